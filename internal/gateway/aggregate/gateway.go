@@ -59,7 +59,7 @@ func (g *Gateway) SetMembers(members []Member) {
 func (g *Gateway) open(ctx context.Context, write func(outgoing)) *session {
 	ctx, cancel := context.WithCancel(ctx)
 	s := &session{
-		g: g, ctx: ctx, cancel: cancel, write: write, starts: make(chan struct{}, maxConcurrentStarts),
+		g: g, ctx: ctx, cancel: cancel, send: write, starts: make(chan struct{}, maxConcurrentStarts), batches: map[string]*batch{},
 		backends: map[string]*backend{}, clientRequests: map[string]*clientRequest{}, serverRequests: map[string]*serverRequest{},
 	}
 	g.mu.Lock()

@@ -158,14 +158,14 @@ func (h *Handler) post(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	m, err := decode(body)
+	in, err := decodeIncoming(body)
 	if err != nil {
 		answerError(w, http.StatusBadRequest, failed(parseError, "%v", err))
 		return
 	}
 
 	var c *httpSession
-	if m.Method == "initialize" && r.Header.Get(sessionHeader) == "" {
+	if !in.batch && in.messages[0].Method == "initialize" && r.Header.Get(sessionHeader) == "" {
 		if c = h.newSession(); c == nil {
 			answerError(w, http.StatusServiceUnavailable, failed(internalError, "the limit of %d sessions is reached", maxSessions))
 			return
@@ -176,20 +176,21 @@ func (h *Handler) post(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	if !m.request() {
-		c.session.handle(m)
+	if in.id() == nil {
+		_ = c.session.receive(in) // only requests are refused
+
 		w.WriteHeader(http.StatusAccepted)
 
 		return
 	}
 
-	c.serveRequest(w, r, m)
+	c.serveRequest(w, r, in)
 }
 
 func answerError(w http.ResponseWriter, status int, e *rpcError) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	_, _ = w.Write([]byte(`{"jsonrpc":"2.0","id":null,"error":` + string(encoded(e)) + `}`)) // the client is gone when this fails
+	_, _ = w.Write(e.line()) // the client is gone when this fails
 }
 
 // newSession starts a session, or returns nil if there are too many.
@@ -233,9 +234,9 @@ func (h *Handler) expire() {
 }
 
 // serveRequest answers a request: with JSON if there is only the response, otherwise with a stream of events.
-func (c *httpSession) serveRequest(w http.ResponseWriter, r *http.Request, m *message) {
+func (c *httpSession) serveRequest(w http.ResponseWriter, r *http.Request, in incoming) {
 	st := newStream()
-	key := string(m.ID)
+	key := string(in.id())
 
 	c.mu.Lock()
 
@@ -246,13 +247,17 @@ func (c *httpSession) serveRequest(w http.ResponseWriter, r *http.Request, m *me
 	c.mu.Unlock()
 
 	if again {
-		answerError(w, http.StatusBadRequest, failed(invalidRequest, "a request with the id %s is already in progress", key))
+		answerError(w, http.StatusBadRequest, inProgress(key))
 		return
 	}
 
 	defer c.removeStream(key, st)
 
-	c.session.handle(m)
+	if e := c.session.receive(in); e != nil {
+		answerError(w, http.StatusBadRequest, e)
+		return
+	}
+
 	c.writeStream(w, r, st, acceptsJSON(r))
 }
 

@@ -34,7 +34,7 @@ func (m *message) response() bool     { return m.Method == "" && m.has(m.ID) }
 
 func (*message) has(raw json.RawMessage) bool { return len(raw) > 0 && string(raw) != "null" }
 
-// decode parses one message. It rejects batches, which MCP no longer has.
+// decode parses one message.
 func decode(line []byte) (*message, error) {
 	m := &message{}
 	if err := json.Unmarshal(line, m); err != nil {
@@ -123,4 +123,13 @@ func (e *rpcError) Error() string { return e.Message }
 
 func failed(code int, format string, args ...any) *rpcError {
 	return &rpcError{Code: code, Message: fmt.Sprintf(format, args...)}
+}
+
+func inProgress(id string) *rpcError {
+	return failed(invalidRequest, "a request with the id %s is already in progress", id)
+}
+
+// line returns the error as a response to no particular request.
+func (e *rpcError) line() []byte {
+	return (&message{ID: json.RawMessage("null"), Error: encoded(e)}).line()
 }

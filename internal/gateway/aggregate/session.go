@@ -9,8 +9,8 @@ import (
 )
 
 // versions are the supported versions of MCP, newest first. Messages are forwarded unchanged, whatever differs between
-// them. 2025-03-26 is not among them, because it has batches; its clients also know the version before.
-var versions = []string{"2025-11-25", "2025-06-18", "2024-11-05"}
+// them.
+var versions = []string{"2025-11-25", "2025-06-18", "2025-03-26", "2024-11-05"}
 
 // agreed returns the version to use with a client: the one it asks for, or else the next older one.
 func agreed(asked string) string {
@@ -35,7 +35,7 @@ type session struct {
 	g      *Gateway
 	ctx    context.Context
 	cancel context.CancelFunc
-	write  func(outgoing)
+	send   func(outgoing)
 	starts chan struct{} // has a value for each server that is starting
 
 	mu             sync.Mutex
@@ -45,6 +45,7 @@ type session struct {
 	order          []*backend
 	backends       map[string]*backend       // by member name
 	clientRequests map[string]*clientRequest // by request ID
+	batches        map[string]*batch         // by the IDs of their unanswered requests
 	writing        int                       // responses that are being written
 	serverRequests map[string]*serverRequest // by the ID that the client gets
 	next           int
@@ -89,9 +90,7 @@ func (s *session) handle(m *message) {
 		s.mu.Unlock()
 
 		if again {
-			e := failed(invalidRequest, "a request with the id %s is already in progress", key)
-			s.write(outgoing{line: (&message{ID: m.ID, Error: encoded(e)}).line()})
-
+			s.write(outgoing{line: (&message{ID: m.ID, Error: encoded(inProgress(key))}).line()})
 			return
 		}
 

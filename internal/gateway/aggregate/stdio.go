@@ -55,13 +55,15 @@ func (s *session) readAll(ctx context.Context, in io.Reader) error {
 			return err
 		}
 
-		m, err := decode(line)
+		in, err := decodeIncoming(line)
 		if err != nil {
-			s.write(outgoing{line: append([]byte(`{"jsonrpc":"2.0","id":null,"error":`), append(encoded(failed(parseError, "%v", err)), '}')...)})
+			s.write(outgoing{line: failed(parseError, "%v", err).line()})
 			continue
 		}
 
-		s.handle(m)
+		if e := s.receive(in); e != nil {
+			s.write(outgoing{line: e.line()})
+		}
 	}
 
 	return nil
