@@ -64,7 +64,7 @@ var mayImport = map[string][]string{
 	// services of a user's machine
 	"internal/launcher":  {"hub", "manifest", "install", "packages", "values", "gateway", "sandbox"},
 	"internal/installer": {"hub", "manifest", "digest", "install", "packages", "versions", "launcher"},
-	"internal/trial":     {"hub", "manifest", "resolve", "install", "packages", "values", "launcher", "gateway"},
+	"internal/trial":     {"hub", "manifest", "resolve", "install", "packages", "values", "launcher", "gateway", "snippet", "migrate", "bundle"},
 	// services of a hub
 	"internal/registry":   {"hub", "manifest", "resolve", "digest", "catalogs", "bundle"},
 	"internal/search":     {"hub", "analysis", "manifest", "vec", "limiter"},

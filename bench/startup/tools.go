@@ -40,7 +40,7 @@ func findTools(ctx context.Context, p *place, dir string) []tool {
 	var found []tool
 
 	for _, t := range []tool{
-		{name: "mcpm", program: filepath.Join(p.dir, "mcpm"), args: []string{"install", "--yes", "--no-hosts"}},
+		{name: "mcpm", program: filepath.Join(p.dir, "mcpm"), args: []string{"install", "--yes", "--no-hosts", "--no-start"}}, // the others start nothing either
 		{name: "npm", kind: model.RegistryTypeNPM, program: "npm", args: []string{"install", "--ignore-scripts", "--no-audit", "--no-fund", "--no-progress"}},
 		{name: "pnpm", kind: model.RegistryTypeNPM, program: filepath.Join(bin, "pnpm"), args: []string{"add", "--ignore-scripts"}},
 		{name: "bun", kind: model.RegistryTypeNPM, program: filepath.Join(bin, "bun"), args: []string{"add", "--ignore-scripts"}},

@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"runtime"
 	"sync"
 	"syscall"
 	"time"
@@ -57,24 +56,25 @@ func openLocal(s *Server, log io.Writer) (*Conn, error) {
 
 	in, toServer, fromServer, out, said, says := pipes[0], pipes[1], pipes[2], pipes[3], pipes[4], pipes[5]
 
-	var server process
-
-	ended := make(chan struct{})
+	var server *spawned
 	if err == nil {
-		server, err = startAndWait(s, in, out, says, ended)
-	}
-
-	for _, f := range []*os.File{in, out, says} {
-		_ = f.Close() // a nil file only says that it is one
+		server, err = spawn(func() (process, error) { return startServer(s, in, out, says) })
 	}
 
 	if err != nil {
-		for _, f := range []*os.File{toServer, fromServer, said} {
-			_ = f.Close()
-		}
-
+		closeFiles(pipes[:]...)
 		return nil, err
 	}
+
+	ended := server.ended
+
+	go func() {
+		if s.Replacer != nil {
+			<-ended
+		}
+
+		closeFiles(in, out, says)
+	}()
 
 	copied := make(chan struct{})
 
@@ -112,34 +112,10 @@ func openLocal(s *Server, log io.Writer) (*Conn, error) {
 	return &Conn{In: toServer, Out: fromServer, stop: stop}, nil
 }
 
-// startAndWait starts a server and waits for it on the same thread, since the kernel ends the server with the thread
-// that started it.
-func startAndWait(s *Server, in, out, says *os.File, ended chan<- struct{}) (process, error) {
-	type started struct {
-		server process
-		err    error
+func closeFiles(files ...*os.File) {
+	for _, f := range files {
+		_ = f.Close() // also works for nil
 	}
-
-	ready := make(chan started, 1)
-
-	go func() {
-		runtime.LockOSThread()
-
-		defer runtime.UnlockOSThread()
-
-		server, err := startServer(s, in, out, says)
-		ready <- started{server, err}
-
-		if err == nil {
-			_, _ = server.wait()
-
-			close(ended)
-		}
-	}()
-
-	r := <-ready
-
-	return r.server, r.err
 }
 
 // openRemote bridges to a server, and starts it first if it is local and listens on HTTP.

@@ -17,6 +17,7 @@ type Server struct {
 	Args    []string
 	Env     []string // the complete environment, "KEY=value"
 	Dir     string   // working directory; "" for that of mcpm
+	Runtime string   // versions of Node.js that its package supports, or ""
 
 	Transport string // of a remote one: streamable-http or sse
 	URL       string
@@ -30,6 +31,9 @@ type Server struct {
 	// Sandbox, if set, has the permissions of a local server. Its Command, Args, Env and Dir are set from the fields
 	// above; in a container, only Args and Env are.
 	Sandbox *sandbox.Spec
+
+	// Replacer, if set, controls the process of a local server. The streams of the server must stay open until it ends.
+	Replacer *Replacer
 }
 
 // Remote reports whether the server is reached by URL.

@@ -79,8 +79,16 @@ func Local(ctx context.Context, s *Server, in, out, errw *os.File) (int, error) 
 	}
 }
 
-// startServer starts a server in its sandbox, or without one.
 func startServer(s *Server, in, out, errw *os.File) (process, error) {
+	if s.Replacer != nil {
+		return s.Replacer.start(s, in, out, errw)
+	}
+
+	return startProcess(s, in, out, errw)
+}
+
+// startProcess starts a server in its sandbox, or without one.
+func startProcess(s *Server, in, out, errw *os.File) (process, error) {
 	if s.Sandbox != nil && s.Sandbox.Container != nil {
 		return startSandboxed(s, "", in, out, errw)
 	}

@@ -53,12 +53,15 @@ func (g *Guard) handleClient(line []byte) error {
 		return nil
 	}
 
+	if e.answer && g.handleOwnResponse(e, g.clientPrefix) {
+		return nil
+	}
+
+	g.restarting.RLock()
+	defer g.restarting.RUnlock()
+
 	switch {
 	case e.answer:
-		if g.handleOwnResponse(e, g.clientPrefix) {
-			return nil
-		}
-
 		if p := g.Vault.placeholderIn(e.line); p != "" { // for example, a text that the client's model wrote for the server
 			return g.server.line(errorLine(e.id, fmt.Sprintf("mcpm: the answer was not forwarded: it contains %s instead of the real value", p)))
 		}
@@ -82,8 +85,16 @@ func (g *Guard) handleClient(line []byte) error {
 		return g.server.line(e.line)
 	}
 
+	return g.handleRequest(e)
+}
+
+func (g *Guard) handleRequest(e *envelope) error {
 	r := &request{id: e.id, method: e.method, begun: time.Now(), size: len(e.line)}
 	r.listens = e.method == "subscriptions/listen" && listens(e.line)
+
+	if g.Sandbox != nil {
+		r.line = e.line
+	}
 
 	ctx, cancel := context.WithCancel(context.Background())
 
@@ -99,6 +110,9 @@ func (g *Guard) handleClient(line []byte) error {
 	switch e.method {
 	case "initialize":
 		g.readCapabilities(e)
+		g.rememberSetup(e)
+	case "logging/setLevel", "resources/subscribe", "resources/unsubscribe":
+		g.rememberSetup(e)
 	case "server/discover", "tools/list":
 		var p struct {
 			Params struct {
@@ -255,7 +269,9 @@ func (g *Guard) callTool(ctx context.Context, e *envelope, r *request) error {
 		}
 	}
 
-	if action == policy.Ask || g.Pins != nil && !g.hasCurrentTools() {
+	r.params = top
+
+	if action == policy.Ask || g.outdated() || g.Pins != nil && !g.hasCurrentTools() {
 		go g.checkAndSend(ctx, line, r, action, by, top)
 		return nil
 	}
@@ -268,8 +284,13 @@ func (g *Guard) callTool(ctx context.Context, e *envelope, r *request) error {
 	return g.send(line, r)
 }
 
-// checkAndSend handles calls that need the list of tools or the user's consent first.
+// checkAndSend handles calls that need a restart, the list of tools, or the user's consent first.
 func (g *Guard) checkAndSend(ctx context.Context, line []byte, r *request, action policy.Action, by string, params map[string]json.RawMessage) {
+	if err := g.restart(); err != nil {
+		g.refuse(r, "the server cannot restart with its new permissions: "+err.Error(), "")
+		return
+	}
+
 	if g.Pins != nil && !g.hasCurrentTools() {
 		if err := g.refreshTools(ctx); err != nil {
 			g.refuse(r, "its definition cannot be compared: "+err.Error(), "")
@@ -283,7 +304,7 @@ func (g *Guard) checkAndSend(ctx context.Context, line []byte, r *request, actio
 	}
 
 	if action == policy.Ask && g.retriesWithInput() {
-		g.requestConsent(r, params)
+		g.requestConsent(r, g.consentForm(r.tool, params["arguments"]), "")
 		return
 	}
 
@@ -294,6 +315,9 @@ func (g *Guard) checkAndSend(ctx context.Context, line []byte, r *request, actio
 		}
 	}
 
+	g.restarting.RLock()
+	defer g.restarting.RUnlock()
+
 	if g.isPending(r) {
 		_ = g.send(line, r) // the reading side notices if the server has ended
 	}
@@ -302,7 +326,11 @@ func (g *Guard) checkAndSend(ctx context.Context, line []byte, r *request, actio
 // send forwards a call and starts its timeout.
 func (g *Guard) send(line []byte, r *request) error {
 	g.mu.Lock()
-	r.sent = true
+	if g.Sandbox != nil {
+		r.line = line
+	}
+
+	r.sent, r.held = true, false
 	r.timer = time.AfterFunc(g.Policy.Timeout, func() { g.expire(r) })
 	g.mu.Unlock()
 

@@ -45,7 +45,8 @@ func (g *Guard) elicitConsent(ctx context.Context, r *request, by string, args j
 type consentAnswer struct {
 	Action  string `json:"action"`
 	Content struct {
-		Allow bool `json:"allow"`
+		Allow  bool   `json:"allow"`
+		Answer string `json:"answer"` // about a permission
 	} `json:"content"`
 }
 

@@ -32,6 +32,7 @@ type Config struct {
 	FindSecret      func(text string) string // returns the first token of a known format, or ""; optional
 	Accept          string                   // command that accepts a tool, without the tool's name
 	Learn           string                   // command that shows what the sandbox of the server blocks, or ""
+	Sandbox         Sandbox                  // nil if the server has none
 
 	// Tell shows a message to the user, once. Print gets lines of the server that are not messages.
 	Tell  func(format string, args ...any)
@@ -64,10 +65,12 @@ type Guard struct {
 	refusals     []string // what the sandbox refused since the last failed call
 	listedAt     time.Time
 	notifyRates  map[string]*rateWindow // by method
+	setup        map[string]setupRequest
 
-	listing sync.Mutex // held while the guard lists the tools
-	done    chan struct{}
-	end     sync.Once
+	restarting sync.RWMutex // held for reading while a message of the client is forwarded
+	listing    sync.Mutex   // held while the guard lists the tools
+	done       chan struct{}
+	end        sync.Once
 }
 
 // request is a request of the client without an answer.
@@ -77,14 +80,17 @@ type request struct {
 	tool        string
 	begun       time.Time
 	size        int
-	masked      string      // what was taken out of its arguments
-	complete    bool        // of tools/list: it asks for the first page
-	cursor      string      // of tools/list
-	listens     bool        // it subscribes to changes of the tools
-	toolChanges int         // changes that the server told before
-	sent        bool        // a call that the server got, which may have done its work
-	timer       *time.Timer // of a call
-	cancel      func()      // ends what is done for it
+	masked      string                     // what was taken out of its arguments
+	complete    bool                       // of tools/list: it asks for the first page
+	cursor      string                     // of tools/list
+	listens     bool                       // it subscribes to changes of the tools
+	toolChanges int                        // changes that the server told before
+	sent        bool                       // a call that the server got, which may have done its work
+	held        bool                       // a failed call that waits for the user's permission
+	line        []byte                     // as the server got it; only kept for servers in a sandbox
+	params      map[string]json.RawMessage // of a call
+	timer       *time.Timer                // of a call
+	cancel      func()                     // ends what is done for it
 }
 
 // maxPending is how many requests of a client may wait at once.
@@ -109,7 +115,7 @@ func New(c Config) *Guard {
 	}
 
 	return &Guard{
-		Config: c, serverPrefix: "mcpm-guard-" + rand.Text() + "-", clientPrefix: "mcpm-guard-" + rand.Text() + "-", done: make(chan struct{}),
+		Config: c, serverPrefix: "mcpm-guard-" + rand.Text() + "-", clientPrefix: "mcpm-guard-" + rand.Text() + "-", done: make(chan struct{}), setup: map[string]setupRequest{},
 		consents: map[string]pendingConsent{}, pending: map[string]*request{}, ownRequests: map[string]chan *envelope{}, blocked: map[string]string{}, listed: map[string]bool{}, notified: map[string]bool{}, notifyRates: map[string]*rateWindow{},
 	}
 }

@@ -17,6 +17,8 @@ type pendingConsent struct {
 	tool    string
 	params  map[string]json.RawMessage // of the original call
 	expires time.Time
+
+	permission string // of the sandbox that the question is about; "" if it is about the call itself
 }
 
 const (
@@ -38,8 +40,8 @@ func (g *Guard) retriesWithInput() bool {
 	return g.clientMeta != nil && json.Unmarshal(g.clientMeta[metaKeys[2]], &can) == nil && len(can.Elicitation) > 0 && string(can.Elicitation) != "null"
 }
 
-// requestConsent answers a call with the question whether it is allowed.
-func (g *Guard) requestConsent(r *request, params map[string]json.RawMessage) {
+// requestConsent answers a call with the question whether it, or a permission that it needs, is allowed.
+func (g *Guard) requestConsent(r *request, form map[string]any, permission string) {
 	if r.size > maxConsentBytes {
 		g.refuse(r, fmt.Sprintf("it has %d bytes; consent requests can have at most %d", r.size, maxConsentBytes), "")
 		return
@@ -54,7 +56,7 @@ func (g *Guard) requestConsent(r *request, params map[string]json.RawMessage) {
 
 	state := fmt.Sprint(g.clientPrefix, g.next)
 	if !full {
-		g.consents[state] = pendingConsent{tool: r.tool, params: params, expires: now.Add(consentTimeout)}
+		g.consents[state] = pendingConsent{tool: r.tool, params: r.params, permission: permission, expires: now.Add(consentTimeout)}
 	}
 	g.mu.Unlock()
 
@@ -68,7 +70,7 @@ func (g *Guard) requestConsent(r *request, params map[string]json.RawMessage) {
 	}
 
 	g.logEntry(audit.Entry{Tool: r.tool, Decision: audit.Asked, Direction: "call", BytesIn: r.size, Millis: since(r.begun)})
-	form := g.consentForm(r.tool, params["arguments"])
+
 	form["mode"] = "form"
 	line, _ := json.Marshal(map[string]any{ // cannot fail for strings and valid JSON
 		"jsonrpc": "2.0", "id": r.id, "result": map[string]any{
@@ -93,7 +95,16 @@ func (g *Guard) consentedParams(state, tool string, params map[string]json.RawMe
 		return nil
 	}
 
-	if json.Unmarshal(params["inputResponses"], &answers) != nil || !answers[consentKey].allowed() {
+	if json.Unmarshal(params["inputResponses"], &answers) != nil {
+		return nil
+	}
+
+	allowed := answers[consentKey].allowed()
+	if q.permission != "" {
+		allowed = g.Sandbox.Decide(q.permission, answers[consentKey].choice())
+	}
+
+	if !allowed {
 		return nil
 	}
 

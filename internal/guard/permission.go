@@ -6,7 +6,80 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/guard/audit"
+	"github.com/mcphub/mcphub/internal/guard/policy"
 )
+
+// Sandbox adds permissions to the sandbox of a running server.
+type Sandbox interface {
+	// Lacks returns the permission without which a call probably failed, or an empty Need.
+	Lacks(Failure) Need
+	// Decide records an answer of AskPermission, and reports whether it allows the permission.
+	Decide(permission, answer string) bool
+	// Outdated reports whether there are permissions that only apply after Restart.
+	Outdated() bool
+	// Restart replaces the process of the server, and keeps its streams.
+	Restart(context.Context) error
+}
+
+// Need is a permission that a running server lacks.
+type Need struct {
+	Permission string // as for mcpm allow
+	Question   string // "" if the user must not be asked
+	Refusal    string // what the sandbox did
+	Command    string // allows it
+}
+
+// needOf returns what the sandbox refused a call with this response.
+func (g *Guard) needOf(r *request, response []byte) Need {
+	g.mu.Lock()
+	sent := r.sent // a server can answer a call that the user has not allowed yet
+	g.mu.Unlock()
+
+	if g.Sandbox == nil || !sent {
+		return Need{}
+	}
+
+	message, failed := errorIn(response)
+	if !failed {
+		return Need{}
+	}
+
+	return g.Sandbox.Lacks(Failure{Tool: r.tool, Arguments: textsIn(r.params["arguments"]), Message: message, Begun: r.begun})
+}
+
+// askAndRepeat asks for a permission, and repeats the failed call if the user gives it. Otherwise it forwards the failure.
+func (g *Guard) askAndRepeat(r *request, need Need, forward func() error) error {
+	if g.retriesWithInput() {
+		g.requestConsent(r, permissionForm(need.Question), need.Permission)
+		return nil
+	}
+
+	g.mu.Lock()
+	can, again, line := g.canElicit, r.held, r.line
+	r.held = true
+	r.timer.Stop()
+	g.mu.Unlock()
+
+	if !can {
+		return forward()
+	}
+
+	if again { // the server answered twice
+		return nil
+	}
+
+	go func() {
+		if !g.Sandbox.Decide(need.Permission, g.AskPermission(need.Question)) {
+			_ = forward() // it does not matter if the client has disconnected
+			return
+		}
+
+		g.logEntry(audit.Entry{Tool: r.tool, Decision: audit.Asked, Reason: "the user allowed " + need.Permission, Direction: "sandbox"})
+		g.checkAndSend(context.Background(), line, r, policy.Allow, "", r.params)
+	}()
+
+	return nil
+}
 
 // AskPermission asks the user whether the server may do something that its sandbox refuses. It returns "once", "always",
 // "never", or "no", and "" if the client cannot ask.
@@ -22,34 +95,39 @@ func (g *Guard) AskPermission(question string) string {
 	ctx, cancel := context.WithTimeout(context.Background(), consentTime)
 	defer cancel()
 
-	answers := []string{"once", "always", "never"}
+	var told struct {
+		Result consentAnswer `json:"result"`
+	}
 
-	e, err := g.call(ctx, &g.client, g.clientPrefix, "elicitation/create", map[string]any{
+	e, err := g.call(ctx, &g.client, g.clientPrefix, "elicitation/create", permissionForm(question))
+	if err != nil || json.Unmarshal(e.line, &told) != nil {
+		return "no"
+	}
+
+	return told.Result.choice()
+}
+
+var choices = []string{"once", "always", "never"}
+
+func permissionForm(question string) map[string]any {
+	return map[string]any{
 		"message": "mcpm: " + escapeInvisible(question),
 		"requestedSchema": map[string]any{
 			"type": "object", "required": []string{"answer"},
 			"properties": map[string]any{"answer": map[string]any{
-				"type": "string", "title": "Answer", "enum": answers, "enumNames": []string{"Yes, until it ends", "Always in this project", "Never"},
+				"type": "string", "title": "Answer", "enum": choices, "enumNames": []string{"Yes, until it ends", "Always in this project", "Never"},
 			}},
 		},
-	})
-	if err != nil {
+	}
+}
+
+// choice returns the answer to a permissionForm.
+func (d consentAnswer) choice() string {
+	if d.Action != "accept" || !slices.Contains(choices, d.Content.Answer) {
 		return "no"
 	}
 
-	var told struct {
-		Result struct {
-			Action  string `json:"action"`
-			Content struct {
-				Answer string `json:"answer"`
-			} `json:"content"`
-		} `json:"result"`
-	}
-	if json.Unmarshal(e.line, &told) != nil || told.Result.Action != "accept" || !slices.Contains(answers, told.Result.Content.Answer) {
-		return "no"
-	}
-
-	return told.Result.Content.Answer
+	return d.Content.Answer
 }
 
 // maxRefusals is how many refusals are kept for the next failed call.
@@ -68,43 +146,24 @@ func (g *Guard) Refused(what, command string) {
 }
 
 // explain adds what the sandbox refused to the result of a failed call.
-func (g *Guard) explain(line []byte) []byte {
-	var result struct {
-		Result struct {
-			IsError bool              `json:"isError"`
-			Content []json.RawMessage `json:"content"`
-		} `json:"result"`
+func (g *Guard) explain(line []byte, need Need) []byte {
+	if need.Refusal != "" {
+		g.Refused(need.Refusal, need.Command)
+		g.tellOnce("%s: the sandbox %s. To allow it: %s", g.Server, need.Refusal, need.Command)
+	} else {
+		g.hintSandbox(line)
 	}
 
 	g.mu.Lock()
-	refusals := g.refusals
-	g.mu.Unlock()
+	defer g.mu.Unlock()
 
-	if len(refusals) == 0 || json.Unmarshal(line, &result) != nil || !result.Result.IsError {
+	if len(g.refusals) == 0 {
 		return line
 	}
 
-	top, err := parseObject(line, envelopeNames...)
-	if err != nil {
-		return line
+	if _, failed := errorIn(line); failed {
+		line, g.refusals = withNotes(line, g.refusals), nil
 	}
 
-	all, err := parseObject(top["result"])
-	if err != nil {
-		return line
-	}
-
-	content := result.Result.Content
-	for _, text := range refusals {
-		content = append(content, encoded(map[string]string{"type": "text", "text": text}))
-	}
-
-	g.mu.Lock()
-	g.refusals = nil
-	g.mu.Unlock()
-
-	all["content"] = encoded(content)
-	top["result"] = encoded(all)
-
-	return encoded(top)
+	return line
 }

@@ -124,20 +124,30 @@ func (g *Guard) handleServer(line []byte) error {
 	return g.deliver(e, r)
 }
 
-// deliver forwards the response to a request.
+// deliver forwards the response to a request, unless the user can allow what a failed call needs.
 func (g *Guard) deliver(e *envelope, r *request) error {
 	clean, found := g.Vault.hideInJSON(e.line)
-	if g.takePending(r.id) == nil {
-		return nil
-	}
+	need := g.needOf(r, clean)
 
-	if r.method == "tools/call" {
+	forward := func() error {
+		if g.takePending(r.id) == nil {
+			return nil
+		}
+
+		if r.method != "tools/call" {
+			return g.client.line(clean)
+		}
+
 		g.logCall(r, len(e.line), found)
-		g.hintSandbox(clean)
-		clean = g.explain(clean)
+
+		return g.client.line(g.explain(clean, need))
 	}
 
-	return g.client.line(clean)
+	if need.Question == "" {
+		return forward()
+	}
+
+	return g.askAndRepeat(r, need, forward)
 }
 
 // permissionErrors are how programs report that the system denied something.

@@ -166,7 +166,7 @@ func Runs(h Host, value json.RawMessage) []string {
 
 	command := all[cmp.Or(h.shape.command, "command")]
 	if json.Unmarshal(command, &args) == nil { // command and arguments in one list
-		return args
+		return withoutWSL(args)
 	}
 
 	var first string
@@ -176,7 +176,7 @@ func Runs(h Host, value json.RawMessage) []string {
 
 	_ = json.Unmarshal(all["args"], &args) // ignore arguments of another type
 
-	return append([]string{first}, args...)
+	return withoutWSL(append([]string{first}, args...))
 }
 
 // remoteOnly lists members that are only valid for remote servers. Codex and opencode reject the whole file if a local

@@ -1,19 +1,21 @@
 package hub
 
 import (
+	"path"
 	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 )
 
-// Types of packages that can be installed without a hub. All but RemotePackage are as in server.json.
+// Types of packages that can be installed without a hub. The first four are as in server.json.
 const (
 	NPMPackage    = "npm"
 	PyPIPackage   = "pypi"
 	OCIPackage    = "oci"
 	MCPBPackage   = "mcpb"
 	RemotePackage = "remote" // its identifier is a URL
+	GitPackage    = "git"    // its identifier is a GitSource
 )
 
 // maxPackage is the maximum length of a package's identifier.
@@ -22,8 +24,9 @@ const maxPackage = 500
 var packageREs = map[string]*lazyregexp.Regexp{
 	NPMPackage:    lazyregexp.New(`^(?:@[a-zA-Z0-9][a-zA-Z0-9._~-]*/)?[a-zA-Z0-9][a-zA-Z0-9._~-]*$`),
 	PyPIPackage:   lazyregexp.New(`^[A-Za-z0-9](?:[A-Za-z0-9._-]*[A-Za-z0-9])?(?:\[[A-Za-z0-9, ._-]+\])?$`),
-	OCIPackage:    lazyregexp.New(`^[a-z0-9][a-zA-Z0-9.:-]*(?:/[a-z0-9][a-z0-9._-]*)*(?::[A-Za-z0-9_][A-Za-z0-9._-]*)?$`),
-	MCPBPackage:   lazyregexp.New(`^https://[^\s"'\\<>]+$`),
+	OCIPackage:    lazyregexp.New(`^[a-z0-9][a-zA-Z0-9.:-]*(?:/[a-z0-9][a-z0-9._-]*)*(?::[A-Za-z0-9_][A-Za-z0-9._-]*)?(?:@sha256:[0-9a-f]{64})?$`),
+	GitPackage:    lazyregexp.New(`^https://\w[\w.:-]*(?:/[\w.~-]+)+(?:#(?:\w[\w./+-]*)?(?:::path:\w[\w./+-]*)?)?$`),
+	MCPBPackage:   lazyregexp.New(`^(?:https://|file:)[^\s"'\\<>]+$`),
 	RemotePackage: lazyregexp.New(`^https?://[^\s"'\\<>@]+$`),
 }
 
@@ -32,7 +35,7 @@ func PackageName(kind, identifier string) (Name, error) {
 	re := packageREs[kind]
 	if re == nil || len(identifier) > maxPackage || !re.MatchString(identifier) {
 		return "", Errorf(Invalid, "%s is not the name of a package", quote(kind+":"+identifier)).
-			WithHint("use npm:PACKAGE, pypi:PACKAGE, oci:IMAGE, mcpb:URL, or the URL of a remote server")
+			WithHint("use npm:PACKAGE, pypi:PACKAGE, oci:IMAGE, mcpb:FILE, or the URL of a repository or remote server")
 	}
 
 	if kind == RemotePackage {
@@ -101,6 +104,13 @@ func Nickname(name string) string {
 	name = strings.ToLower(name)
 	if kind, identifier := Name(name).Package(); kind != "" {
 		name = identifier
+
+		if source := ParseGitSource(name); kind == GitPackage {
+			name = path.Join(strings.TrimSuffix(source.URL, ".git"), source.Dir)
+		} else if kind == MCPBPackage {
+			name = path.Base(strings.TrimPrefix(strings.ReplaceAll(name, "%20", "-"), "file:"))
+			name = strings.TrimSuffix(name, path.Ext(name))
+		}
 	}
 
 	scope, base := "", name
@@ -118,6 +128,7 @@ func Nickname(name string) string {
 
 	base, _, _ = strings.Cut(base, "[")
 	base, _, _ = strings.Cut(base, ":")
+	base, _, _ = strings.Cut(base, "@")
 
 	words := strings.FieldsFunc(base, func(r rune) bool { return r == '-' || r == '_' || r == '.' })
 

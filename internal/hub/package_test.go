@@ -43,7 +43,8 @@ func TestNickname(t *testing.T) {
 	for name, want := range map[string]string{
 		"npm:@playwright/mcp": "playwright", "npm:@modelcontextprotocol/server-filesystem": "filesystem", "pypi:mcp-server-git[cli]": "git",
 		"oci:ghcr.io/github/github-mcp-server:latest": "github", "https://mcp.notion.com/mcp": "notion", "https://api.githubcopilot.com/mcp/": "githubcopilot",
-		"io.github.acme/weather-mcp": "weather", "@acme/mcp": "acme", "mcpb:https://acme.example/notes.mcpb": "acme", "npm:chrome-devtools-mcp": "chrome-devtools",
+		"io.github.acme/weather-mcp": "weather", "@acme/mcp": "acme", "mcpb:https://acme.example/notes.mcpb": "notes",
+		"mcpb:file:dist/My%20Notes.mcpb": "my-notes", "git:https://acme.example/acme/servers.git#v1::path:src/db": "db", "npm:chrome-devtools-mcp": "chrome-devtools",
 	} {
 		if got := Nickname(name); got != want {
 			t.Errorf("%s: got %q, want %q", name, got, want)

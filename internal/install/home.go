@@ -4,6 +4,7 @@
 package install
 
 import (
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"io/fs"
@@ -117,6 +118,27 @@ func ReadFile(path string, limit int64) ([]byte, error) {
 // It fails with Forbidden and the file name if the file is not writable.
 func WriteFile(path string, data []byte, perm fs.FileMode) error {
 	return place(path, data, perm, os.Rename)
+}
+
+// WriteCache replaces a private file that mcpm can create again. It does not wait for the disk, so readers must expect an
+// empty file after a power failure.
+func WriteCache(path string, data []byte) error {
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return writeError(path, err)
+	}
+
+	temp := path + ".new-" + rand.Text()
+
+	err := os.WriteFile(temp, data, 0o600)
+	if err == nil {
+		err = os.Rename(temp, path)
+	}
+
+	if err != nil {
+		_ = os.Remove(temp) // the first error matters
+	}
+
+	return writeError(path, err)
 }
 
 // place writes data to a temporary file next to path, and put moves it into place.

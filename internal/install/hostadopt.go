@@ -152,7 +152,7 @@ func (r *Registrar) own(h hosts.Host, f *hostrecord.File, text []byte, keys []st
 
 // adopted returns the text with one entry replaced.
 func (r *Registrar) adopted(h hosts.Host, text []byte, p Project, a Adoption) ([]byte, error) {
-	value, err := hosts.Render(h, r.entry(p, a.Server, a.Words...))
+	value, err := hosts.Render(h, r.entry(h, p, a.Server, a.Words...))
 	if err != nil {
 		return nil, err
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/install/hostrecord"
 )
 
-func (r *Registrar) entry(p Project, name hub.Name, more ...string) hosts.Entry {
+func (r *Registrar) entry(h hosts.Host, p Project, name hub.Name, more ...string) hosts.Entry {
 	e := hosts.RunEntry(r.Command, name.String())
 	if !p.Global {
 		e.Args = append(e.Args, "-C", p.Dir)
@@ -22,7 +22,7 @@ func (r *Registrar) entry(p Project, name hub.Name, more ...string) hosts.Entry 
 	e.Args = append(e.Args, more...)
 	e.Env = r.EnvVars
 
-	return e
+	return r.wsl.Entry(e, h.UserPath(r.Env))
 }
 
 // entryIn returns the entry for a file. Entries in project files must also work on other machines.
@@ -31,7 +31,7 @@ func (r *Registrar) entryIn(f *hostrecord.File, h hosts.Host, p Project, name hu
 		return h.SharedEntry(name.String(), more...)
 	}
 
-	return r.entry(p, name, more...)
+	return r.entry(h, p, name, more...)
 }
 
 // ownFile is an application's file in a project.

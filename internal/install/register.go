@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -34,6 +33,7 @@ type Registrar struct {
 	Within []string                           // applications whose files may be edited; nil for all
 	Now    func() time.Time                   // clock for the names of backups; nil for the system clock
 
+	wsl      hosts.WSL
 	choices  map[string]map[string]hostchoice.Place // settings in each project's .mcpmrc
 	narrowed hostrecord.Record                      // restrictions from Narrow, saved with the next edit
 	copied   map[string]bool                        // files with a backup from before these edits
@@ -71,7 +71,7 @@ func (r *Registrar) Taking() []hosts.Host {
 }
 
 func (r *Registrar) found(h hosts.Host) bool {
-	return slices.ContainsFunc(h.Traces(r.Env), func(p string) bool { _, err := os.Stat(p); return err == nil })
+	return slices.ContainsFunc(h.Traces(r.Env), exists)
 }
 
 // Register adds the servers of a project to all applications that get servers. If a file cannot be edited, its Change

@@ -101,7 +101,7 @@ func (ln *Launcher) denied(in *Installed) func(egress.Denial) {
 			return
 		}
 
-		command := "mcpm allow" + in.Project.Flag() + " " + in.Name.String() + " " + report.Quote("net="+d.Missing)
+		command := in.allowCommand("net=" + d.Missing)
 		ln.Report.Notef("hint: to allow it: %s\n", command)
 
 		if in.Client != nil {
@@ -153,16 +153,8 @@ func (ln *Launcher) Ended(in *Installed) {
 	ln.Report.Notef("mcpm: the server ran in a sandbox. To find missing permissions: mcpm run%s %s --learn. To add them: mcpm allow%s %s\n", in.Project.Flag(), in.Name, in.Project.Flag(), in.Name)
 }
 
-// Watch reports what a server in a sandbox is refused: each host once, and paths in its arguments and variables that it
-// cannot access.
-func (ln *Launcher) Watch(in *Installed, s *gateway.Server) {
-	if s.Sandbox == nil {
-		return
-	}
-
-	s.Sandbox.Permits = ln.permits(in)
-
-	s.Sandbox.Denied, s.Sandbox.Closed, s.Sandbox.Lost = ln.denied(in), ln.closed(in), ln.lost(in)
+// checkArguments reports paths in the arguments and variables of a server that it cannot access.
+func (ln *Launcher) checkArguments(in *Installed, s *gateway.Server) {
 	if s.Sandbox.Container != nil {
 		return
 	}

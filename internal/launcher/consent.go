@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"sync"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/install/grants"
 	"github.com/mcphub/mcphub/internal/report"
@@ -34,56 +34,75 @@ type Client interface {
 // maxQuestions is how often a server can make mcpm ask the user.
 const maxQuestions = 10
 
-// permits returns a function that decides about connections for which a server had no permission when it started: the
-// user may have added it since, or is asked.
-func (ln *Launcher) permits(in *Installed) func(egress.Denial) bool {
-	var mu sync.Mutex // one question at a time
-
-	decided := map[string]bool{}
-
-	return func(d egress.Denial) bool {
-		if d.Missing == "" || in.Name == "" {
-			return false
-		}
-
-		if ln.granted(in, d) {
-			return true
-		}
-
-		mu.Lock()
-		defer mu.Unlock()
-
-		rule := "net=" + d.Missing
-
-		allowed, known := decided[rule]
-		if known || in.Client == nil || len(decided) >= maxQuestions || ln.neverAsked(in, rule) {
-			return allowed
-		}
-
-		answer := in.Client.Ask("May " + in.Name.String() + " connect to " + report.Clean(d.Missing) + "?")
-		decided[rule] = answer == Once || answer == Always
-
-		if err := ln.remember(in, rule, answer); err != nil {
-			ln.Report.Warnf("the answer about %s could not be stored: %v", in.Name, err)
-		}
-
-		return decided[rule]
+// permits decides about a connection for which the server had no permission when it started: the user may have added it
+// since, or is asked.
+func (sv *Supervisor) permits(d egress.Denial) bool {
+	if d.Missing == "" || sv.in.Name == "" {
+		return false
 	}
+
+	if sv.granted(d) {
+		return true
+	}
+
+	sv.asking.Lock()
+	defer sv.asking.Unlock()
+
+	rule := "net=" + d.Missing
+	if !sv.mayAsk(rule) {
+		return sv.granted(d) // while it waited
+	}
+
+	if answer := sv.in.Client.Ask(sv.hostQuestion(rule)); answer != "" {
+		return sv.Decide(rule, answer)
+	}
+
+	sv.mu.Lock()
+	defer sv.mu.Unlock()
+
+	sv.host, sv.hostAt = rule, time.Now() // some clients can only ask in place of a result
+
+	return false
 }
 
-// granted reports whether the user has allowed a connection with mcpm allow.
-func (ln *Launcher) granted(in *Installed, d egress.Denial) bool {
-	h, err := ln.Home()
-	if err != nil {
-		return false
+func (sv *Supervisor) hostQuestion(rule string) string {
+	return "May " + sv.in.Name.String() + " connect to " + report.Clean(strings.TrimPrefix(rule, "net=")) + "?"
+}
+
+// mayAsk reports whether a permission is still an open question.
+func (sv *Supervisor) mayAsk(permission string) bool {
+	sv.mu.Lock()
+	defer sv.mu.Unlock()
+
+	_, known := sv.decided[permission]
+
+	return !known && sv.in.Client != nil && len(sv.decided) < maxQuestions && !sv.ln.neverAsked(sv.in, permission)
+}
+
+// Decide records the user's answer about a permission, and reports whether it allows it.
+func (sv *Supervisor) Decide(permission string, answer Answer) bool {
+	sv.mu.Lock()
+	defer sv.mu.Unlock()
+
+	sv.decided[permission] = answer == Once || answer == Always
+
+	if err := sv.ln.remember(sv.in, permission, answer); err != nil {
+		sv.ln.Report.Warnf("the answer about %s could not be stored: %v", sv.in.Name, err)
 	}
 
-	kept, err := grants.Of(h, in.Project, in.Name, in.Identity())
-	if err != nil {
-		return false
+	return sv.decided[permission]
+}
+
+// granted reports whether the user has allowed a connection.
+func (sv *Supervisor) granted(d egress.Denial) bool {
+	sv.mu.Lock()
+	defer sv.mu.Unlock()
+
+	if sv.decided["net="+d.Missing] {
+		return true
 	}
 
-	for _, g := range kept.Allow {
+	for _, g := range sv.stored() {
 		text, isNet := strings.CutPrefix(g, "net=")
 		if !isNet {
 			continue

@@ -25,6 +25,7 @@ func TestPermits(t *testing.T) {
 	machine := install.Machine{Home: func() (install.Home, error) { return h, nil }, Getenv: func(string) string { return "" }}
 	ln := &Launcher{Machine: machine, Values: &values.Store{Machine: machine, Report: report.Silent}, Report: report.Silent}
 	p := install.Project{Dir: t.TempDir()}
+	supervise := func(in *Installed) *Supervisor { return &Supervisor{ln: ln, in: in, decided: map[string]bool{}} }
 	denial := func(host string) egress.Denial {
 		return egress.Denial{Host: host, Port: "443", Missing: host + ":443"}
 	}
@@ -47,7 +48,7 @@ func TestPermits(t *testing.T) {
 			return &Installed{Name: "acme/db", Project: p, Locked: &install.Locked{Registry: "http://hub"}, Client: who}, who
 		}
 		first, who := in(tt.says)
-		permits := ln.permits(first)
+		permits := supervise(first).permits
 
 		if tt.beforeStart != "" { // with mcpm allow, while the server runs
 			if err := grants.Change(h, p, hub.Name("acme/db"), first.Identity(), func(d *grants.Decision) { d.Allow = append(d.Allow, tt.beforeStart) }); err != nil {
@@ -60,7 +61,7 @@ func TestPermits(t *testing.T) {
 		}
 
 		second, who := in(No)
-		if got := ln.permits(second)(denial(tt.host)); got != tt.later || who.asked != tt.askedAfter {
+		if got := supervise(second).permits(denial(tt.host)); got != tt.later || who.asked != tt.askedAfter {
 			t.Errorf("%s at the next start: %v, asked %d times", tt.host, got, who.asked)
 		}
 	}

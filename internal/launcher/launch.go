@@ -44,21 +44,26 @@ type Options struct {
 	Contained bool // with Confined: use a container for node and Python
 	Fleeting  bool // with Confined: keep no files of the server, because it is not installed yet
 	Grants    sandboxpolicy.Grants
+
+	Values map[string]string // replace stored ones
+	InArgs []string          // further secrets that may be in arguments
 }
 
-// launched is a server that is ready to start, or the values that it lacks.
-type launched struct {
+// Launched is a server that is ready to start, or the values that it lacks.
+type Launched struct {
 	Server  *gateway.Server
 	Missing []manifest.Missing
 	Key     string // key of the chosen entry in the manifest
 	Spec    manifest.ServerSpec
 	Secrets map[string]string // the secrets among its values, by name
+
+	options Options
 }
 
 // Launch prepares the start of a server. Values come from the environment (not for remote servers), else from mcpm
 // config, else from the defaults in the manifest. They are passed in environment variables or headers. A secret in an
 // argument is refused, unless mcpm config allowed it.
-func (ln *Launcher) Launch(ctx context.Context, p install.Project, name hub.Name, m *manifest.Manifest, o Options) (*launched, error) {
+func (ln *Launcher) Launch(ctx context.Context, p install.Project, name hub.Name, m *manifest.Manifest, o Options) (*Launched, error) {
 	s, err := ln.Settings()
 	if err != nil {
 		return nil, err
@@ -84,6 +89,8 @@ func (ln *Launcher) Launch(ctx context.Context, p install.Project, name hub.Name
 		return nil, err
 	}
 
+	stored = o.over(stored)
+
 	vars, err := ln.valuesOf(ctx, p, name, inputs, stored, o)
 	if err != nil {
 		return nil, &valuesError{err}
@@ -99,7 +106,7 @@ func (ln *Launcher) Launch(ctx context.Context, p install.Project, name hub.Name
 		}
 	}
 
-	ln.addBrowser(inputs, vars, o.Confined)
+	browser := ln.chooseBrowser(inputs, vars, o.Confined)
 
 	if o.Bundle == "" {
 		placeDefaults(inputs, vars, workspace)
@@ -122,7 +129,7 @@ func (ln *Launcher) Launch(ctx context.Context, p install.Project, name hub.Name
 		return nil, err
 	}
 
-	out := &launched{Missing: missing, Key: key, Spec: spec, Secrets: secretsOf(inputs, vars)}
+	out := &Launched{options: o, Missing: missing, Key: key, Spec: spec, Secrets: secretsOf(inputs, vars)}
 	if len(missing) > 0 || o.Peek {
 		return out, nil
 	}
@@ -135,15 +142,12 @@ func (ln *Launcher) Launch(ctx context.Context, p install.Project, name hub.Name
 		Command: l.Command, Args: slices.Concat(l.Args, values.List(stored, values.Arguments), o.Args), Dir: l.Dir, Env: ln.serverEnv(l.Env, o.Bundle != ""),
 		Transport: l.Transport, URL: l.URL, Headers: l.Headers, AllowHTTP: o.AllowHTTP,
 	}
-	if o.Locked != nil {
-		start := func() error { return ln.startPinned(o.Locked, out.Server, o.Confined) }
-		if p := spec.Package; p != nil && p.RegistryType == model.RegistryTypeMCPB {
-			start = func() error { return ln.startArchive(o.Locked, p, out.Server, o.Confined) }
-		}
+	if err := ln.useLocked(spec, out.Server, o); err != nil {
+		return nil, err
+	}
 
-		if err := start(); err != nil {
-			return nil, err
-		}
+	if !o.Contained {
+		ln.chooseRuntime(ctx, name, m, out.Server)
 	}
 
 	if s.DockerRuntime != "" && (l.Command == "docker" || l.Command == "podman") {
@@ -154,10 +158,37 @@ func (ln *Launcher) Launch(ctx context.Context, p install.Project, name hub.Name
 		at := sandboxpolicy.Machine{Home: ln.UserHome, Getenv: ln.Getenv, Runtime: s.DockerRuntime, Workspace: workspace, Bundle: o.Bundle, LookPath: exec.LookPath, Values: vars,
 			Config: "mcpm config" + p.Flag() + " " + name.String(), Allow: "mcpm allow" + p.Flag() + " " + name.String()}
 
-		return out, ln.confine(ctx, at, m, out.Server, l.Env, o)
+		if err := ln.confine(ctx, at, m, out.Server, l.Env, o); err != nil {
+			return nil, err
+		}
 	}
 
-	return out, nil
+	return out, ln.provideBrowser(out.Server, browser)
+}
+
+// over adds the values of the options to stored ones.
+func (o Options) over(stored map[string]install.Value) map[string]install.Value {
+	all := map[string]install.Value{}
+	maps.Copy(all, stored)
+
+	for name, text := range o.Values {
+		all[name] = install.Value{Text: text, Plain: true, InArgs: all[name].InArgs || slices.Contains(o.InArgs, name)}
+	}
+
+	return all
+}
+
+// useLocked makes an installed server start from its locked files.
+func (ln *Launcher) useLocked(spec manifest.ServerSpec, s *gateway.Server, o Options) error {
+	if o.Locked == nil {
+		return nil
+	}
+
+	if p := spec.Package; p != nil && p.RegistryType == model.RegistryTypeMCPB {
+		return ln.startArchive(o.Locked, p, s, o.Confined)
+	}
+
+	return ln.startPinned(o.Locked, s, o.Confined)
 }
 
 // placeDefaults makes paths in the defaults of a package relative to the project. It would look for them among its own files.
@@ -267,7 +298,25 @@ func (ln *Launcher) valuesOf(ctx context.Context, p install.Project, name hub.Na
 
 	maps.Copy(vars, given)
 
-	return vars, nil
+	return vars, ln.dereference(ctx, inputs, vars, o)
+}
+
+// dereference replaces references to password managers, and marks their inputs as secret. A server that the user has not
+// agreed to yet gets none.
+func (ln *Launcher) dereference(ctx context.Context, inputs []values.Input, vars map[string]string, o Options) (err error) {
+	for i, in := range inputs {
+		if !values.IsReference(vars[in.Name]) {
+			continue
+		}
+
+		if inputs[i].Secret = true; o.Peek || o.Fleeting {
+			vars[in.Name] = anyValue(in)
+		} else if vars[in.Name], err = ln.Values.Dereference(ctx, in.Name, vars[in.Name]); err != nil {
+			return err
+		}
+	}
+
+	return nil
 }
 
 // valuesError is an error about values. Unlike others, it does not mean that files were changed, whatever its kind.

@@ -44,6 +44,15 @@ func startNPM(doc *packages.Document, r manifest.Runner, s *gateway.Server, k Co
 		s.Command, s.Args = "node", append([]string{file}, r.Args...)
 	}
 
+	var needs struct {
+		Engines struct {
+			Node string `json:"node"`
+		} `json:"engines"`
+	}
+
+	_ = json.Unmarshal(raw, &needs) // old packages have a list here, which npm ignores, too
+
+	s.Runtime = needs.Engines.Node
 	s.Env = withPath(s.Env, filepath.Join(dir, "node_modules", ".bin"))
 	k.Node(s)
 

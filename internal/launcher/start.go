@@ -1,7 +1,10 @@
 package launcher
 
 import (
+	"cmp"
+	"context"
 	"fmt"
+	"path/filepath"
 	"runtime"
 	"strings"
 
@@ -50,6 +53,26 @@ func (ln *Launcher) startPinned(e *install.Locked, s *gateway.Server, confined b
 	s.Command = tree.Note.Python
 
 	return startPyPI(r, s, kept)
+}
+
+// chooseRuntime uses another installed Node.js or Python if a server does not support the one on PATH. Without one, the
+// server starts anyway, as with npx: many ask for more than they need.
+func (ln *Launcher) chooseRuntime(ctx context.Context, name hub.Name, m *manifest.Manifest, s *gateway.Server) {
+	engine := strings.TrimSuffix(s.Command, "3")
+
+	rng := cmp.Or(m.Engines[engine], s.Runtime)
+	if rng == "" || engine != "node" && engine != "python" {
+		return
+	}
+
+	path, version, fits := ln.Packages.Engines.Choose(ctx, engine, rng)
+	if !fits {
+		ln.Report.Warnf("%s needs %s %s, but this machine has %s; %s", name, engine, report.Clean(rng), version, packages.HowToGet[engine])
+	}
+
+	if path != "" {
+		s.Command, s.Env = path, withPath(s.Env, filepath.Dir(path))
+	}
 }
 
 // startArchive makes a server start from the verified files of its archive.

@@ -10,12 +10,22 @@ import (
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages/archives"
+	"github.com/mcphub/mcphub/internal/resolve"
 )
 
-// Engines caches the installed versions of Node.js and Python.
+// Engines knows the installed versions of Node.js and Python.
 type Engines struct {
+	// Installed returns all programs for "node" or "python". If it is nil, only those on PATH count.
+	Installed func(name string) []string
+
 	mu       sync.Mutex
-	versions map[string]string
+	versions map[string]string // by command
+}
+
+// HowToGet says how to install another version of "node" or "python". It need not be the one on PATH.
+var HowToGet = map[string]string{
+	"node":   "install it from https://nodejs.org, or with nvm, fnm, or mise",
+	"python": "install it from https://www.python.org, or with uv, pyenv, or mise",
 }
 
 // engineTime is the timeout for a program to print its version.
@@ -34,10 +44,41 @@ func (e *Engines) Version(ctx context.Context, name string) string {
 		command = "python"
 	}
 
+	return e.versionOf(ctx, command)
+}
+
+// Choose returns the version of "node" or "python" for a range. That is the one on PATH, unless only another installed one
+// fits; path is then its program.
+func (e *Engines) Choose(ctx context.Context, name, rng string) (path, version string, fits bool) {
+	version = e.Version(ctx, name)
+
+	r, err := resolve.ParseRange(rng)
+	if version == "" || err != nil || r.Tag() != "" || r.Fits(version, nil) {
+		return "", version, true
+	}
+
+	for _, path := range e.all(name) {
+		if other := e.versionOf(ctx, path); other != "" && r.Fits(other, nil) {
+			return path, other, true
+		}
+	}
+
+	return "", version, false
+}
+
+func (e *Engines) all(name string) []string {
+	if e == nil || e.Installed == nil {
+		return nil
+	}
+
+	return e.Installed(name)
+}
+
+func (e *Engines) versionOf(ctx context.Context, command string) string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 
-	if v, ok := e.versions[name]; ok {
+	if v, ok := e.versions[command]; ok {
 		return v
 	}
 
@@ -53,9 +94,9 @@ func (e *Engines) Version(ctx context.Context, name string) string {
 		out = nil
 	}
 
-	e.versions[name] = engineRE.FindString(string(out))
+	e.versions[command] = engineRE.FindString(string(out))
 
-	return e.versions[name]
+	return e.versions[command]
 }
 
 // Entry returns the entry of a server to start: the named one, or the preferred one for "".

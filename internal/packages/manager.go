@@ -204,7 +204,7 @@ func (pm *Manager) pin(ctx context.Context, p Package) (install.Artifact, error)
 
 	t.NPM = func() (*npm.Engine, error) { return pm.npmEngine(ctx, p.Registry) }
 	t.PyPI = func() (*pypi.Engine, error) {
-		e, _, err := pm.pypiEngine(ctx, p.Registry, p.Python)
+		e, _, err := pm.engineFor(ctx, p)
 		return e, err
 	}
 
@@ -425,7 +425,7 @@ func variant(digest string) string {
 
 func (pm *Manager) unpack(ctx context.Context, b *contentstore.Builder, note *TreeNote, doc *Document) error {
 	if doc.Type == model.RegistryTypePyPI {
-		engine, python, err := pm.pypiEngine(ctx, doc.Registry, doc.Python)
+		engine, python, err := pm.engineFor(ctx, Package{Name: doc.Name, Version: doc.Version, Registry: doc.Registry, Python: doc.Python})
 		if err != nil {
 			return err
 		}

@@ -20,20 +20,40 @@ func (pm *Manager) Offer(ctx context.Context, name hub.Name) (*resolve.Offer, er
 		return o, pm.offerNPM(ctx, o, identifier)
 	case hub.PyPIPackage:
 		return o, pm.offerPyPI(ctx, o, identifier)
-	case hub.OCIPackage:
-		version := onlyVersion
-		if i := strings.LastIndexByte(identifier, ':'); i > strings.LastIndexByte(identifier, '/') {
-			version = identifier[i+1:]
-		}
-
-		o.Versions = []resolve.Version{{Version: version, State: hub.Published}}
-	default:
-		o.Versions = []resolve.Version{{Version: onlyVersion, State: hub.Published}}
 	}
 
-	o.DistTags["latest"] = o.Versions[0].Version
+	version, err := pm.currentVersion(ctx, name)
+	o.Versions, o.DistTags["latest"] = []resolve.Version{{Version: version, State: hub.Published}}, version
 
-	return o, nil
+	return o, err
+}
+
+// currentVersion returns the version of a package that has one at a time.
+func (pm *Manager) currentVersion(ctx context.Context, name hub.Name) (string, error) {
+	kind, identifier := name.Package()
+	_, local := hub.FilePath(identifier)
+
+	switch tag := strings.LastIndexByte(identifier, ':'); {
+	case kind == hub.GitPackage:
+		return pm.commitOf(ctx, hub.ParseGitSource(identifier))
+	case kind == hub.OCIPackage && tag > strings.LastIndexByte(identifier, '/'):
+		return identifier[tag+1:], nil
+	case kind == hub.MCPBPackage && local: // so that a changed file is an update
+		sum, err := pm.ArchiveDigest(ctx, identifier)
+		return "sha256-" + sum[:min(len(sum), 12)], err
+	}
+
+	return onlyVersion, nil
+}
+
+// ArchiveDigest returns the SHA-256 that an archive has now.
+func (pm *Manager) ArchiveDigest(ctx context.Context, identifier string) (string, error) {
+	k, err := pm.Archives(ctx)
+	if err != nil {
+		return "", err
+	}
+
+	return k.SHA256(ctx, identifier)
 }
 
 func (pm *Manager) offerNPM(ctx context.Context, o *resolve.Offer, identifier string) error {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/packages/pypi"
 	"github.com/mcphub/mcphub/internal/packages/pypi/wheel"
 )
 
@@ -34,6 +35,10 @@ func (t Tools) Python(ctx context.Context, version string) (Python, error) {
 		return Python{}, err
 	}
 
+	return t.pythonAt(ctx, path)
+}
+
+func (t Tools) pythonAt(ctx context.Context, path string) (Python, error) {
 	out, err := t.run(ctx, "asking Python for its version", os.TempDir(), t.behindShim(path), "-I", "-S", "-c", wheel.Script+"\nprint(sys.executable)\n")
 	if err != nil {
 		return Python{}, err
@@ -61,5 +66,28 @@ func (t Tools) managed(ctx context.Context, version string) (string, error) {
 		}
 	}
 
-	return "", hub.Errorf(hub.NotFound, "a PyPI package needs Python %s, which is not installed", version).WithHint("install it and try again")
+	return "", hub.Errorf(hub.NotFound, "a PyPI package needs Python %s, which is not installed", version).WithHint("%s", HowToGet["python"])
+}
+
+// engineFor returns the engine for a PyPI package. If the package does not support the Python on PATH, it uses another
+// installed one.
+func (pm *Manager) engineFor(ctx context.Context, p Package) (*pypi.Engine, Python, error) {
+	e, python, err := pm.pypiEngine(ctx, p.Registry, p.Python)
+
+	needs := "==" + p.Python + ".*"
+	if p.Python == "" && err == nil {
+		needs = e.RequiresPython(ctx, p.Name, p.Version)
+	}
+
+	if err == nil && (p.Python != "" || pypi.Supports(python.Python, needs)) || err != nil && p.Python == "" {
+		return e, python, err
+	}
+
+	for _, path := range pm.Engines.all("python") {
+		if other, err := pm.tools().pythonAt(ctx, path); err == nil && pypi.Supports(other.Python, needs) {
+			return pm.engineWith(p.Registry, other)
+		}
+	}
+
+	return e, python, err // locking explains what is missing
 }

@@ -105,6 +105,10 @@ func (pm *Manager) pypiEngine(ctx context.Context, registry, version string) (*p
 		return nil, python, err
 	}
 
+	return pm.engineWith(registry, python)
+}
+
+func (pm *Manager) engineWith(registry string, python Python) (*pypi.Engine, Python, error) {
 	pm.mu.Lock()
 	defer pm.mu.Unlock()
 

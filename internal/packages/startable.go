@@ -21,8 +21,9 @@ func (pm *Manager) Archives(ctx context.Context) (archives.Keeper, error) {
 
 	return archives.Keeper{
 		Home: h, Platform: install.Platform, OS: runtime.GOOS, UserHome: pm.UserHome, Offline: pm.Offline,
-		Client: func() *http.Client { return archives.NewClient(pm.UserAgent, err == nil && s.PrivateDownloads) },
-		Begin:  func(label string) func() { return pm.Report.Progress(label, 0).Done }, Warnf: pm.Report.Warnf,
+		Project: func() string { return install.FindProject(pm.Dir).Owner().Dir },
+		Client:  func() *http.Client { return archives.NewClient(pm.UserAgent, err == nil && s.PrivateDownloads) },
+		Begin:   func(label string) func() { return pm.Report.Progress(label, 0).Done }, Warnf: pm.Report.Warnf,
 		Engine: func(name string) string { return pm.Engines.Version(ctx, name) },
 	}, err
 }

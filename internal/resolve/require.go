@@ -20,7 +20,7 @@ func (env Environment) check(r Requires) (bar barrier, notes []string) {
 
 	for _, name := range slices.Sorted(maps.Keys(r.Engines)) {
 		rng := r.Engines[name]
-		here := strings.Fields(env.engine(name))
+		here := strings.Fields(env.engine(name, rng))
 
 		ok, known := engineFits(name, rng, here)
 		switch {
@@ -49,12 +49,12 @@ func (env Environment) check(r Requires) (bar barrier, notes []string) {
 	return bar, notes
 }
 
-func (env Environment) engine(name string) string {
+func (env Environment) engine(name, rng string) string {
 	if v, ok := env.Engines[name]; ok || env.Find == nil {
 		return v
 	}
 
-	return env.Find(name)
+	return env.Find(name, rng)
 }
 
 // on reports whether this machine matches a platform: "linux/amd64", or "linux" for any architecture.

@@ -35,10 +35,10 @@ type Requires struct {
 
 // Environment describes the machine. Unknown facts forbid nothing, but are noted.
 type Environment struct {
-	Engines  map[string]string          // "node": "22.11.0"; several versions are separated by spaces
-	Find     func(engine string) string // called for runtimes that Engines lacks; may be nil
-	Hosts    []string                   // IDs of AI applications, such as "cursor"
-	Platform string                     // "linux/amd64"
+	Engines  map[string]string               // "node": "22.11.0"; several versions are separated by spaces
+	Find     func(engine, rng string) string // returns the best version of a runtime that Engines lacks; may be nil
+	Hosts    []string                        // IDs of AI applications, such as "cursor"
+	Platform string                          // "linux/amd64"
 }
 
 // Offer has all available versions of a server.

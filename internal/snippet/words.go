@@ -4,6 +4,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 )
 
@@ -29,6 +30,16 @@ func commandLines(text string) [][]string {
 	l.endLine()
 
 	return l.lines
+}
+
+// Words splits arguments as a shell does, without expanding anything.
+func Words(line string) ([]string, error) {
+	lines := commandLines("server " + line)
+	if len(lines) != 1 || len(lines[0]) > maxWords {
+		return nil, hub.Errorf(hub.Invalid, "%s is not one list of arguments; put special characters in quotes", shown(line))
+	}
+
+	return lines[0][1:], nil
 }
 
 func (l *lexer) step() {

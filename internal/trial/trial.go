@@ -9,7 +9,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/mcphub/mcphub/internal/gateway"
 	"github.com/mcphub/mcphub/internal/hub"
@@ -25,9 +24,6 @@ import (
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
-// startTime is the time that a server has to start and to list its tools.
-const startTime = time.Minute
-
 // Trial describes packages. It implements versions.Unlisted.
 type Trial struct {
 	Launcher *launcher.Launcher
@@ -35,11 +31,11 @@ type Trial struct {
 	Version  string // of mcpm
 	Report   report.Reporter
 
-	// Known is what the user or an earlier version says of a package: arguments, settings, permissions. It may be nil.
+	// Known returns the manifest of an earlier version, with its arguments, settings, and permissions. It may be nil.
 	Known func(name hub.Name) *manifest.Manifest
 
-	// Given are values of settings, by name.
-	Given map[hub.Name]map[string]string
+	Request *Request // what the user asks for now, or nil
+	NoStart bool     // only read the code
 }
 
 // Offer returns the versions of a package.
@@ -49,13 +45,24 @@ func (t *Trial) Offer(ctx context.Context, name hub.Name) (*resolve.Offer, error
 
 // Describe downloads and starts a version of a package, and returns its manifest and its locked packages.
 func (t *Trial) Describe(ctx context.Context, name hub.Name, version string) (*manifest.Manifest, *install.Locked, error) {
+	kind, identifier := name.Package()
+	if kind == hub.GitPackage {
+		return t.fromRepository(ctx, name, version)
+	}
+
 	m, err := t.draft(name, version)
 	if err != nil {
 		return nil, nil, err
 	}
 
-	if kind, _ := name.Package(); kind == hub.RemotePackage {
+	if kind == hub.RemotePackage {
 		return m, nil, nil // it may need a sign-in first
+	}
+
+	if p := m.Servers["default"].Package; kind == hub.MCPBPackage && p != nil {
+		if p.FileSHA256, err = t.Launcher.Packages.ArchiveDigest(ctx, identifier); err != nil {
+			return nil, nil, err
+		}
 	}
 
 	e := &install.Locked{Version: version}
@@ -69,26 +76,22 @@ func (t *Trial) Describe(ctx context.Context, name hub.Name, version string) (*m
 		}
 	}
 
-	if rules := namedHosts(m); t.asked(name) && len(rules) > 0 {
-		m.Permissions = widest(m.Permissions, manifest.Permissions{Network: &manifest.NetworkPermissions{Outbound: rules}})
-	}
-
-	if err := t.addHosts(name, m, e); err != nil {
+	if err := t.readCode(name, m, e); err != nil {
 		return nil, nil, err
 	}
 
-	if on, err := t.Launcher.SandboxedByDefault(); err != nil || !on {
+	if on, err := t.Launcher.SandboxedByDefault(); err != nil || !on || t.NoStart {
 		return m, e, err // it must not start without a sandbox before the user agrees
 	}
 
 	return m, e, t.start(ctx, name, m, e)
 }
 
-// addHosts adds permissions for the hosts in the code of a package.
-func (t *Trial) addHosts(name hub.Name, m *manifest.Manifest, e *install.Locked) error {
+// readCode adds permissions for what the code of a package uses.
+func (t *Trial) readCode(name hub.Name, m *manifest.Manifest, e *install.Locked) error {
 	for i := range e.Artifacts {
 		art := &e.Artifacts[i]
-		if art.Tree == nil || art.Type == model.RegistryTypeMCPB {
+		if !art.Here(install.Platform) {
 			continue
 		}
 
@@ -97,14 +100,7 @@ func (t *Trial) addHosts(name hub.Name, m *manifest.Manifest, e *install.Locked)
 			return err
 		}
 
-		var rules []string
-		for _, host := range hostsIn(tree.Dir, name) {
-			rules = append(rules, host+":443")
-		}
-
-		if len(rules) > 0 {
-			m.Permissions = widest(m.Permissions, manifest.Permissions{Network: &manifest.NetworkPermissions{Outbound: rules}})
-		}
+		usesIn(tree.Dir, name).addTo(m)
 	}
 
 	return nil
@@ -112,6 +108,10 @@ func (t *Trial) addHosts(name hub.Name, m *manifest.Manifest, e *install.Locked)
 
 // draft returns the manifest of a version without what only a start shows.
 func (t *Trial) draft(name hub.Name, version string) (*manifest.Manifest, error) {
+	if r := t.Request; r != nil {
+		return next(r.Draft, version), nil
+	}
+
 	if t.Known != nil {
 		if m := t.Known(name); m != nil {
 			return next(m, version), nil
@@ -130,6 +130,7 @@ func Draft(name hub.Name, version string) (*manifest.Manifest, error) {
 	switch kind {
 	case "":
 		return nil, hub.Errorf(hub.Invalid, "%s is not a package", name)
+	case hub.GitPackage: // the repository has the manifest
 	case hub.RemotePackage:
 		spec.Remote = &model.Transport{Type: model.TransportTypeStreamableHTTP, URL: identifier}
 	default:
@@ -165,7 +166,7 @@ func next(old *manifest.Manifest, version string) *manifest.Manifest {
 func (t *Trial) start(ctx context.Context, name hub.Name, m *manifest.Manifest, e *install.Locked) error {
 	defer t.Report.Progress("starting "+name.String()+" in the sandbox", 0).Done()
 
-	ctx, cancel := context.WithTimeout(ctx, startTime)
+	ctx, cancel := context.WithTimeout(ctx, launcher.StartTime)
 	defer cancel()
 
 	ready, err := t.Launcher.Packages.Ready(m, e)
@@ -174,11 +175,11 @@ func (t *Trial) start(ctx context.Context, name hub.Name, m *manifest.Manifest, 
 	}
 
 	tried := *ready
-	tried.Permissions = t.before(name, m) // until the user agrees
+	tried.Permissions = t.before(m) // until the user agrees
 
 	first, err := t.once(ctx, name, &tried, e)
 	if err == nil && first.report == nil && first.needs.Subprocess && len(first.missing) == 0 { // such as git
-		tried.Permissions = widest(t.before(name, m), manifest.Permissions{Subprocess: true})
+		tried.Permissions = widest(t.before(m), manifest.Permissions{Subprocess: true})
 		first, err = t.once(ctx, name, &tried, e)
 	}
 
@@ -188,17 +189,12 @@ func (t *Trial) start(ctx context.Context, name hub.Name, m *manifest.Manifest, 
 
 	m.Permissions = widest(m.Permissions, first.needs)
 
-	if first.report == nil && !t.asked(name) && m.Permissions != nil {
-		return nil // it may need what it had before, which the user sees and can accept
-	}
-
 	if first.report == nil {
-		if asked := settingsIn(first.failure, t.Launcher.Getenv); len(asked) > 0 {
+		if asked := settingsIn(first.failure, t.getenv(m)); t.asked() && first.needs.Network == nil {
 			ask(m, first.key, asked)
-			return nil
 		}
 
-		return failed(name, first.failure)
+		return nil // it may need its permissions. The start after the user agrees decides
 	}
 
 	m.Permissions = widest(m.Permissions, projectFiles(first.report.Capabilities))
@@ -212,14 +208,11 @@ func (t *Trial) start(ctx context.Context, name hub.Name, m *manifest.Manifest, 
 
 // asked reports whether the description of a package comes from the user, and not from the files of a project, which may
 // be untrusted.
-func (t *Trial) asked(name hub.Name) bool {
-	_, ok := t.Given[name]
-	return ok
-}
+func (t *Trial) asked() bool { return t.Request != nil }
 
 // before returns the permissions of a server before the user agrees: to read files that the user named.
-func (t *Trial) before(name hub.Name, m *manifest.Manifest) *manifest.Permissions {
-	if !t.asked(name) {
+func (t *Trial) before(m *manifest.Manifest) *manifest.Permissions {
+	if !t.asked() {
 		return nil
 	}
 
@@ -227,7 +220,7 @@ func (t *Trial) before(name hub.Name, m *manifest.Manifest) *manifest.Permission
 }
 
 // getenv returns the variables for a server. The files of a project cannot ask for any.
-func (t *Trial) getenv(name hub.Name, m *manifest.Manifest) func(string) string {
+func (t *Trial) getenv(m *manifest.Manifest) func(string) string {
 	settings := map[string]bool{}
 
 	for _, spec := range m.Servers {
@@ -237,11 +230,11 @@ func (t *Trial) getenv(name hub.Name, m *manifest.Manifest) func(string) string 
 	}
 
 	return func(key string) string {
-		if v, ok := t.Given[name][key]; ok {
-			return v
+		if r := t.Request; r != nil && r.Given[key] != "" {
+			return r.Given[key]
 		}
 
-		if settings[key] && !t.asked(name) {
+		if settings[key] && !t.asked() {
 			return ""
 		}
 
@@ -261,9 +254,14 @@ type outcome struct {
 // once starts a server with the permissions in its manifest.
 func (t *Trial) once(ctx context.Context, name hub.Name, m *manifest.Manifest, e *install.Locked) (*outcome, error) {
 	ln := *t.Launcher
-	ln.Getenv = t.getenv(name, m)
+	ln.Getenv = t.getenv(m)
 
-	l, err := ln.Launch(ctx, t.Project, name, m, launcher.Options{Locked: e, Confined: true, Fleeting: true})
+	options := launcher.Options{Locked: e, Confined: true, Fleeting: true}
+	if r := t.Request; r != nil {
+		options.Values, options.InArgs = r.Given, r.InArgs
+	}
+
+	l, err := ln.Launch(ctx, t.Project, name, m, options)
 	if err != nil {
 		return nil, err
 	}
@@ -280,8 +278,8 @@ func (t *Trial) once(ctx context.Context, name hub.Name, m *manifest.Manifest, e
 	seen.Into(l.Server.Sandbox, l.Server.Reads, l.Server.Sandbox.Container == nil)
 
 	o.report, o.failure = gateway.Inspect(ctx, l.Server, nil, "mcpm", t.Version)
-	if ctx.Err() != nil && o.failure != nil {
-		return nil, failed(name, o.failure)
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return nil, ctx.Err()
 	}
 
 	place, err := ln.LearnPlace(t.Project, l.Server)
@@ -294,19 +292,11 @@ func (t *Trial) once(ctx context.Context, name hub.Name, m *manifest.Manifest, e
 	return o, nil
 }
 
-// failed explains why a server cannot be installed.
-func failed(name hub.Name, err error) error {
-	var known *hub.Error
-	if !errors.As(err, &known) {
-		return err
-	}
-
-	return hub.Errorf(known.Kind, "%s does not start: %s", name, known.Message).WithIssues(known.Issues).
-		WithHint("if it needs arguments, add them: mcpm install -- npx PACKAGE ARGUMENTS").WithCause(err)
-}
-
 // variable matches names of environment variables in messages. Single words could be anything.
 var variable = lazyregexp.New(`\b[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+\b`)
+
+// complaint matches lines about a missing value, unlike those of a stack trace.
+var complaint = lazyregexp.New(`(?i)requir|missing|\bset\b|provide|variable|\benv|KeyError|not (found|defined|configured)`)
 
 // settingsIn returns the environment variables that a server misses, according to its output.
 func settingsIn(err error, getenv func(string) string) []string {
@@ -318,6 +308,10 @@ func settingsIn(err error, getenv func(string) string) []string {
 	var out []string
 
 	for _, issue := range known.Issues {
+		if !complaint.MatchString(issue.Message) {
+			continue
+		}
+
 		for _, name := range variable.FindAllString(issue.Message, -1) {
 			if getenv(name) == "" && !slices.Contains(out, name) && !isCode(name) && len(out) < maxAsked {
 				out = append(out, name)

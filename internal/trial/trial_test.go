@@ -46,7 +46,7 @@ func TestHostsIn(t *testing.T) {
 			}
 		}
 
-		if got := strings.Join(hostsIn(tree, tt.pkg), " "); got != tt.want {
+		if got := strings.Join(usesIn(tree, tt.pkg).hosts, " "); got != tt.want {
 			t.Errorf("%s: got %q, want %q", name, got, tt.want)
 		}
 	}
@@ -94,14 +94,14 @@ func TestBeforeConsent(t *testing.T) {
 	tr := &Trial{Launcher: &launcher.Launcher{}}
 	tr.Launcher.Getenv = func(name string) string { return "value of " + name }
 
-	if get := tr.getenv("npm:x", m); tr.before("npm:x", m) != nil || get("CLOUD_KEY") != "" || get("PATH") != "value of PATH" {
-		t.Errorf("a project gets %+v and %q", tr.before("npm:x", m), get("CLOUD_KEY"))
+	if get := tr.getenv(m); tr.before(m) != nil || get("CLOUD_KEY") != "" || get("PATH") != "value of PATH" {
+		t.Errorf("a project gets %+v and %q", tr.before(m), get("CLOUD_KEY"))
 	}
 
-	tr.Given = map[hub.Name]map[string]string{"npm:x": {}}
+	tr.Request = &Request{}
 
-	p := tr.before("npm:x", m)
-	if p == nil || p.Network != nil || p.Filesystem[0].Access != "read" || tr.getenv("npm:x", m)("CLOUD_KEY") == "" {
+	p := tr.before(m)
+	if p == nil || p.Network != nil || p.Filesystem[0].Access != "read" || tr.getenv(m)("CLOUD_KEY") == "" {
 		t.Errorf("the user gets %+v", p)
 	}
 }

@@ -4,6 +4,8 @@ package values
 import (
 	"cmp"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -120,7 +122,28 @@ func inputOf(in model.Input) manifest.Input {
 
 // Check validates a value for the input. Errors do not contain secrets.
 func (in Input) Check(v string) error {
+	if IsReference(v) {
+		return nil // the secret is checked when the server starts
+	}
+
 	return manifest.Rule{Type: in.Type, Choices: in.Choices, Secret: in.Secret}.Check(in.Name, v)
+}
+
+// Path makes a value absolute if it is a path, because servers start in another directory.
+func (in Input) Path(v, dir, home string) (_ string, isPath bool) {
+	if in.Type != "filepath" || v == "" || in.Secret || len(in.Choices) > 0 || strings.ContainsAny(v, "\n${") || IsReference(v) {
+		return v, false
+	}
+
+	if rest, ok := strings.CutPrefix(v, "~"); ok && home != "" && (rest == "" || os.IsPathSeparator(rest[0])) {
+		v = filepath.Join(home, rest)
+	}
+
+	if !filepath.IsAbs(v) {
+		v = filepath.Join(dir, v)
+	}
+
+	return filepath.Clean(v), true
 }
 
 // collector collects inputs and merges duplicates.

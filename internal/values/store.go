@@ -122,6 +122,24 @@ func (st *Store) Set(ctx context.Context, p install.Project, name hub.Name, set 
 	return out, nil
 }
 
+// AllowInArgs records that secrets may be in the command line of their server.
+func AllowInArgs(h install.Home, p install.Project, name hub.Name, inputs []string) error {
+	own, err := h.OwnValues(p, name)
+	if err != nil {
+		return err
+	}
+
+	set := map[string]install.Value{}
+
+	for _, k := range inputs {
+		v := own[k]
+		v.InArgs = true
+		set[k] = v
+	}
+
+	return h.SetValues(p, name, set, nil)
+}
+
 // forget deletes removed secrets from their places.
 func forget(ctx context.Context, v *secret.Vault, p install.Project, name hub.Name, before map[string]install.Value, gone func(string, install.Value) bool) error {
 	for _, k := range slices.Sorted(maps.Keys(before)) {

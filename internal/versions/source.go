@@ -142,7 +142,7 @@ func (p *Source) Needs(ctx context.Context, name hub.Name, version string) (reso
 		return resolve.Needs{Dependencies: e.Dependencies}, nil
 	}
 
-	if name.Unlisted() { // its packages are part of it
+	if kind, _ := name.Package(); kind != "" && kind != hub.GitPackage { // its packages are part of it
 		return resolve.Needs{}, nil
 	}
 
@@ -196,10 +196,7 @@ func (p *Source) Fetch(ctx context.Context, name hub.Name, version string) (*Fet
 			return nil, err
 		}
 
-		f := described(m)
-		f.Locked = locked
-
-		return p.keep(name, version, f), nil
+		return p.keep(name, version, Described(m, locked)), nil
 	}
 
 	c, err := p.Client(name)
@@ -244,8 +241,19 @@ func (p *Source) keep(name hub.Name, version string, f *Fetched) *Fetched {
 	return f
 }
 
-// described returns a version whose manifest was written on this machine.
-func described(m *manifest.Manifest) *Fetched {
+// FromLock returns a locked package that no hub describes. Another start could show other tools and permissions than
+// those that the project agreed on.
+func FromLock(e *install.Locked) (*Fetched, error) {
+	m, _, err := manifest.Parse(e.Described)
+	if err != nil {
+		return nil, err
+	}
+
+	return Described(m, e), nil
+}
+
+// Described returns a version whose manifest was written on this machine.
+func Described(m *manifest.Manifest, e *install.Locked) *Fetched {
 	canonical := m.Canonical()
 	d := &wire.VersionDetail{Manifest: canonical}
 	d.Name, d.Version.Version, d.State, d.ManifestDigest = m.Name, m.Version, hub.Published, digest.SHA256(canonical)
@@ -261,7 +269,11 @@ func described(m *manifest.Manifest) *Fetched {
 		}
 	}
 
-	return &Fetched{Detail: d, Canonical: canonical, Manifest: m}
+	if e != nil && e.Bundle() != nil {
+		d.Bundle = &wire.Bundle{Integrity: e.Bundle().Integrity, Size: e.Bundle().Size}
+	}
+
+	return &Fetched{Detail: d, Canonical: canonical, Manifest: m, Locked: e}
 }
 
 // checkManifest verifies a manifest with its digest. JSON responses may escape its bytes ("<" as \u003c), in which case
@@ -329,6 +341,14 @@ func (p *Source) NotFound(err error, name hub.Name) error {
 
 // FetchBundle downloads the bundle of a server into the store.
 func (p *Source) FetchBundle(ctx context.Context, h install.Home, name hub.Name, version string, b install.Artifact) error {
+	if kind, _ := name.Package(); kind == hub.GitPackage { // describing it packs the files of the commit again
+		if _, _, err := p.Unlisted.Describe(ctx, name, version); err != nil || h.HasBundle(b) {
+			return err
+		}
+
+		return hub.Errorf(hub.Integrity, "the files of the commit %s do not match the lockfile", version).WithHint("restore mcpm-lock.json from version control")
+	}
+
 	c, err := p.Client(name)
 	if err != nil {
 		return err

@@ -43,6 +43,7 @@ type App struct {
 
 	mu       sync.Mutex
 	clients  map[string]*wire.Client
+	wsl      func() hosts.WSL
 	engines  packages.Engines
 	builds   build.Consent
 	packages *packages.Manager
@@ -61,6 +62,8 @@ func NewApp(env *Env) *App {
 		return s, err
 	})
 	a.Store = sync.OnceValues(func() (install.Home, error) { return install.OpenHome(a.Getenv, a.Env.UserHome) })
+	a.engines.Installed = func(name string) []string { return env.programs().All(name) }
+	a.wsl = sync.OnceValue(func() hosts.WSL { return a.Machine().FindWSL() })
 	a.builds.Home, a.builds.Ask = a.Store, a.askToBuild
 
 	return a
@@ -349,6 +352,8 @@ func (a *App) Registrar(dryRun bool) (*install.Registrar, error) {
 		Home: h, Command: a.Exe, DryRun: dryRun, Takes: s.TakesHost, Now: a.Now,
 		Env: hosts.Env{OS: a.OS, Home: a.Env.UserHome, Getenv: a.Getenv, Override: s.HostPaths, Find: findDir},
 	}
+	r.UseWSL(a.wsl())
+
 	if path, err := a.Machine().LookPath("mcpm"); err == nil {
 		r.OnPath = sameFile(path, a.Exe)
 	}

@@ -316,6 +316,12 @@ func (o *authOptions) visit(ctx context.Context, address string, back *callback,
 		}
 	}
 
+	if !o.fromStdin && (o.noBrowser || o.IO.Interactive()) {
+		o.IO.Notef("%s\n", o.IO.Wrap("If your browser is on another machine, it ends at a page that does not load. Paste the address of that page here.", 0))
+
+		go back.readPasted(o.IO.In, func(text string) { o.IO.Notef("%s Paste the whole address.\n", text) })
+	}
+
 	return back.wait(ctx)
 }
 

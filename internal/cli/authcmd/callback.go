@@ -1,12 +1,16 @@
 package authcmd
 
 import (
+	"bufio"
 	"context"
 	"crypto/subtle"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
+	"net/url"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -59,29 +63,57 @@ func (c *callback) close() {
 	}
 }
 
-// answer accepts a response that contains the secret state.
-func (c *callback) answer(w http.ResponseWriter, r *http.Request) {
-	q := r.URL.Query()
+// accept takes the query of a response that contains the secret state. It returns a text for the user.
+func (c *callback) accept(q url.Values) (text string, ok bool) {
 	if state := c.state.Load(); state == nil || *state == "" || subtle.ConstantTimeCompare([]byte(*state), []byte(q.Get("state"))) != 1 {
-		http.Error(w, "This sign-in does not match the one that mcpm started.", http.StatusBadRequest)
-		return
+		return "This sign-in does not match the one that mcpm started.", false
 	}
 
 	res := result{found: &auth.AuthorizationResult{Code: q.Get("code"), State: q.Get("state"), Iss: q.Get("iss")}}
-	text := "You are signed in. You can close this page and return to the terminal."
+	text = "You are signed in. You can close this page and return to the terminal."
 
 	switch {
 	case q.Get("error") != "":
 		res = result{err: hub.Errorf(hub.Forbidden, "the sign-in failed: %s", report.Clean(q.Get("error")))}
 		text = "The sign-in failed. You can close this page and return to the terminal."
 	case res.found.Code == "":
-		http.Error(w, "The address contains no code.", http.StatusBadRequest)
-		return
+		return "The address contains no code.", false
 	}
 
 	select {
 	case c.came <- res:
 	default:
+	}
+
+	return text, true
+}
+
+// readPasted accepts the address at which a browser on another machine ended up, since it cannot reach this one.
+func (c *callback) readPasted(in io.Reader, refused func(text string)) {
+	for lines := bufio.NewScanner(in); lines.Scan(); {
+		line := strings.Trim(lines.Text(), " \t\r\"'")
+		if line == "" {
+			continue
+		}
+
+		_, query, _ := strings.Cut(line, "?")
+		query, _, _ = strings.Cut(query, "#")
+		q, _ := url.ParseQuery(query) // a damaged one has no state
+
+		text, ok := c.accept(q)
+		if ok {
+			return
+		}
+
+		refused(text)
+	}
+}
+
+func (c *callback) answer(w http.ResponseWriter, r *http.Request) {
+	text, ok := c.accept(r.URL.Query())
+	if !ok {
+		http.Error(w, text, http.StatusBadRequest)
+		return
 	}
 
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")

@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -72,7 +71,7 @@ func (o *configOptions) given(ctx context.Context, s *server) (set map[string]st
 		}
 
 		switch {
-		case written && in.Secret:
+		case written && in.Secret && !values.IsReference(v):
 			typed = append(typed, k)
 		case written:
 		case o.IO.Interactive():
@@ -126,25 +125,17 @@ func (o *configOptions) piped(k string) (string, error) {
 	return v, err
 }
 
-// check returns a value as it is stored. It makes paths absolute, because servers start in another directory.
+// check returns a value as it is stored.
 func (o *configOptions) check(in values.Input, v string) (string, error) {
 	if err := in.Check(v); err != nil {
 		return "", err
 	}
 
-	if in.Type != "filepath" || v == "" || in.Secret || len(in.Choices) > 0 || strings.ContainsAny(v, "\n${") {
+	v, isPath := in.Path(v, o.Dir, o.Env.UserHome)
+	if !isPath {
 		return v, nil
 	}
 
-	if rest, ok := strings.CutPrefix(v, "~"); ok && o.Env.UserHome != "" && (rest == "" || os.IsPathSeparator(rest[0])) {
-		v = filepath.Join(o.Env.UserHome, rest)
-	}
-
-	if !filepath.IsAbs(v) {
-		v = filepath.Join(o.Dir, v)
-	}
-
-	v = filepath.Clean(v)
 	if _, err := os.Stat(v); err != nil {
 		o.IO.Warnf("%s is %s, which does not exist", in.Name, v)
 	}
@@ -246,20 +237,7 @@ func (o *configOptions) allowInArgs(s *server) error {
 		return err
 	}
 
-	own, err := h.OwnValues(s.project, s.name)
-	if err != nil {
-		return err
-	}
-
-	set := map[string]install.Value{}
-
-	for _, k := range o.inArgs {
-		v := own[k]
-		v.InArgs = true
-		set[k] = v
-	}
-
-	if err := h.SetValues(s.project, s.name, set, nil); err != nil {
+	if err := values.AllowInArgs(h, s.project, s.name, o.inArgs); err != nil {
 		return err
 	}
 

@@ -265,12 +265,8 @@ func (m *members) launch(ctx context.Context, name hub.Name) (*launcher.Installe
 		return nil, nil, nil, in.Needs(l.Missing, l.Spec)
 	}
 
-	m.o.App.Launcher().Watch(in, l.Server)
-
 	g, err := m.guards.For(in, l.Key, l.Spec, l.Secrets)
-	if l.Server.Sandbox != nil {
-		g.Confined("mcpm run " + in.Name.String() + " --learn")
-	}
+	g.Confined(m.o.Launcher().Supervise(in, l))
 
 	return in, l.Server, g, err
 }

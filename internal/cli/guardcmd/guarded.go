@@ -113,12 +113,22 @@ func (gs *Guards) For(in *launcher.Installed, key string, spec manifest.ServerSp
 	return g, nil
 }
 
-// Confined tells the guard that the server runs in a sandbox. learn is the command that shows which permissions it
-// lacks.
-func (g *Guard) Confined(learn string) {
-	if g != nil {
-		g.config.Learn = learn
+// Confined connects the guard to the sandbox of its server. Both may be nil.
+func (g *Guard) Confined(sv *launcher.Supervisor) {
+	if g != nil && sv != nil {
+		g.config.Learn, g.config.Sandbox = "mcpm run "+g.config.Server+" --learn", supervised{sv}
 	}
+}
+
+// supervised implements [guard.Sandbox].
+type supervised struct{ *launcher.Supervisor }
+
+func (s supervised) Lacks(f guard.Failure) guard.Need {
+	return guard.Need(s.Supervisor.Lacks(launcher.Failure(f)))
+}
+
+func (s supervised) Decide(permission, answer string) bool {
+	return s.Supervisor.Decide(permission, launcher.Answer(answer))
 }
 
 // declared returns the tools in the manifest, with their definitions if there are any. For mirrored servers it only

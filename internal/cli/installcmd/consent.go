@@ -82,20 +82,23 @@ func (o *apply) decide(ctx context.Context, a *app.App, pl *plan, asking []step,
 
 // ask asks the user, and shows details as often as they want.
 func (o *apply) ask(ctx context.Context, a *app.App, asking []step) error {
-	question := "  Install? [y/N/d for details]"
+	question, answers := "  Install? [y/N/d for details]", "nyd"
 	if o.verb == "update" {
 		question = "  Update? [y/N/d for details]"
+	} else if o.verb == "install" {
+		question, answers = "  Install? [y/N/d for details/c to customize]", "nydc"
 	}
 
 	for {
 		asked := a.Now()
-		answer, err := a.IO.Choose(ctx, question, "nyd")
+		answer, err := a.IO.Choose(ctx, question, answers)
 		o.waited += a.Now().Sub(asked)
 
 		switch {
 		case err != nil:
 			return err
-		case answer == 'y':
+		case answer == 'y' || answer == 'c':
+			o.everySetting = answer == 'c'
 			return nil
 		case answer == 'n':
 			return app.ErrDeclined
@@ -288,7 +291,7 @@ func showNew(ctx context.Context, a *app.App, st step) {
 // unlistedSource says where packages come from that no hub describes.
 var unlistedSource = map[string]string{
 	hub.NPMPackage: "from npm, not from a hub", hub.PyPIPackage: "from PyPI, not from a hub", hub.OCIPackage: "a container image, not from a hub",
-	hub.MCPBPackage: "a downloaded archive, not from a hub", hub.RemotePackage: "a remote server, not from a hub",
+	hub.MCPBPackage: "an archive, not from a hub", hub.GitPackage: "from a Git repository, not from a hub", hub.RemotePackage: "a remote server, not from a hub",
 }
 
 // originOf returns the catalog or registry that the hub imported a server from, "" if it cannot be asked.

@@ -17,7 +17,10 @@ func environment(ctx context.Context, a *app.App, hosts bool) (resolve.Environme
 	env := resolve.Environment{
 		Engines:  map[string]string{"mcp": protocols},
 		Platform: runtime.GOOS + "/" + runtime.GOARCH,
-		Find:     func(engine string) string { return a.Packages().Engines.Version(ctx, engine) },
+		Find: func(engine, rng string) string {
+			_, version, _ := a.Packages().Engines.Choose(ctx, engine, rng)
+			return version
+		},
 	}
 
 	if hosts {

@@ -31,15 +31,13 @@ func (o *apply) execute(ctx context.Context, a *app.App, pl *plan) error {
 		return err
 	}
 
-	a.WhileAsking(func(ctx context.Context, ask func() error) error {
-		asked := a.Now()
-		err := o.turn.Ask(ctx, pl.sources(), ask)
-		o.waited += a.Now().Sub(asked)
-
-		return err
-	})
+	a.WhileAsking(func(ctx context.Context, ask func() error) error { return o.whileAsking(ctx, a, pl, ask) })
 
 	if err := fetch(ctx, a, pl); err != nil {
+		return err
+	}
+
+	if err := o.setUp(ctx, a, pl); err != nil {
 		return err
 	}
 
@@ -92,7 +90,11 @@ func (o *apply) execute(ctx context.Context, a *app.App, pl *plan) error {
 		}
 	}
 
-	return h.Remember(pl.owner)
+	if err := h.Remember(pl.owner); err != nil {
+		return err
+	}
+
+	return pl.keepSetups(ctx, a, h)
 }
 
 // check makes sure that all mcp.json files can be edited before anything is written.
@@ -179,6 +181,7 @@ type installedJSON struct {
 	Asks     []permissions.Ask `json:"asks"`
 	Tools    int               `json:"tools"`
 	Members  []string          `json:"members,omitempty"` // workspace members that depend on it
+	Started  *bool             `json:"started,omitempty"` // missing if it was not tried
 }
 
 type hostJSON struct {
@@ -311,6 +314,9 @@ func summary(a *app.App, pl *plan, changes []install.Change, dryRun bool, second
 		a.IO.Notef("%s up to date.\n", isAre(len(pl.next.Servers), "server"))
 	case verb == "uninstall", len(pl.steps) == 0 && len(pl.remove) > 0:
 		a.IO.Notef("Removed %s%s. Undo with mcpm rollback%s.\n", hub.Plural(len(pl.remove), "server"), took(seconds), pl.flag())
+	case len(pl.failing()) > 0:
+		a.IO.Notef("Added %s, but %s did not start. To try again: mcpm test%s %s. Undo with mcpm rollback%[3]s.\n",
+			hub.Plural(len(pl.steps), "server"), hub.List(pl.failing()), pl.flag(), pl.failing()[0])
 	case verb == "update" && len(pl.steps) > 0:
 		a.IO.Notef("Updated %s%s. Undo with mcpm rollback%s.\n", hub.Plural(len(pl.steps), "server"), took(seconds), pl.flag())
 	case len(pl.steps) == 0:
@@ -356,6 +362,10 @@ func (pl *plan) answer(changes []install.Change, dryRun bool, seconds float64) c
 
 		if st.previous != nil && st.previous.Version != st.Version {
 			j.Previous = st.previous.Version
+		}
+
+		if st.started || st.failure != nil {
+			j.Started = &st.started
 		}
 
 		if j.Asks == nil {

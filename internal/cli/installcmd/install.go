@@ -39,6 +39,9 @@ type apply struct {
 	locked  bool
 	waited  time.Duration // for the user's answers
 	turn    *projectlock.Lock
+
+	noStart      bool
+	everySetting bool // the user wants to be asked for optional settings, too
 }
 
 func (o *apply) flags(c *cobra.Command) {
@@ -112,7 +115,7 @@ func (o *installOptions) run(ctx context.Context) error {
 		return err
 	}
 
-	know(pl.trial, requests)
+	pl.know(requests)
 
 	if err := o.prepare(ctx, o.App, pl); err != nil {
 		return err
@@ -162,10 +165,6 @@ func (o *installOptions) run(ctx context.Context) error {
 		return err
 	}
 
-	if err := o.keepGiven(ctx, pl, refs, requests); err != nil {
-		return err
-	}
-
 	return o.report(ctx, o.App, pl, begun)
 }
 
@@ -211,6 +210,7 @@ func (o *installOptions) edit(ctx context.Context, pl *plan, refs []app.Ref) (fr
 // preferFlags adds the flags of commands that choose versions.
 func (o *apply) preferFlags(c *cobra.Command) {
 	c.Flags().BoolVar(&o.widen, "accept-permissions", false, "with --yes: also accept new permissions")
+	c.Flags().BoolVar(&o.noStart, "no-start", false, "do not start new servers to check that they answer")
 	c.Flags().BoolVar(&o.lowest, "prefer-lowest", false, "choose the lowest matching versions, to test your ranges")
 	c.Flags().BoolVar(&o.locked, "prefer-locked", true, "keep locked versions while they match")
 }

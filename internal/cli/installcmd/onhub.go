@@ -3,6 +3,7 @@ package installcmd
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/cli/onhub"
@@ -10,6 +11,8 @@ import (
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/migrate"
 	"github.com/mcphub/mcphub/internal/snippet"
+	"github.com/mcphub/mcphub/internal/trial"
+	"github.com/mcphub/mcphub/internal/values"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
@@ -56,11 +59,8 @@ func (o *installOptions) described(ctx context.Context, l *onhub.Lookup, s snipp
 		values = fit.Values
 	}
 
-	declared := onhub.InputNames(k.Manifest, k.Manifest.Servers[key])
-	for name := range values {
-		if !slices.Contains(declared, name) {
-			return "", nil, nil
-		}
+	if !o.placeValues(k.Manifest, key, values) {
+		return "", nil, nil
 	}
 
 	if o.yes || !o.IO.Interactive() {
@@ -74,6 +74,38 @@ func (o *installOptions) described(ctx context.Context, l *onhub.Lookup, s snipp
 	}
 
 	return k.Name, values, nil
+}
+
+// placeValues makes paths absolute, and removes placeholders, for which the user is asked. It returns false if the entry
+// does not declare a value.
+func (o *installOptions) placeValues(m *manifest.Manifest, key string, given map[string]string) bool {
+	inputs := values.InputsOf(m, m.Servers[key])
+	at := trial.Place{Dir: o.Dir, Home: o.Env.UserHome}
+
+	for name, text := range given {
+		i := slices.IndexFunc(inputs, func(in values.Input) bool { return in.Name == name })
+		if i < 0 {
+			return false
+		}
+
+		var lines []string
+
+		for line := range strings.SplitSeq(text, "\n") {
+			if scheme, path, ok := at.PathIn(line); ok && scheme != "" {
+				return false // a database in a file, which needs other permissions
+			} else if ok && inputs[i].Type == "filepath" {
+				lines = append(lines, path)
+			} else if !snippet.Placeholder(line) {
+				lines = append(lines, line)
+			}
+		}
+
+		if given[name] = strings.Join(lines, "\n"); len(lines) == 0 {
+			delete(given, name)
+		}
+	}
+
+	return true
 }
 
 // asCommand returns the entry that an AI application would have for a server.

@@ -38,6 +38,9 @@ type plan struct {
 	hosts  []string           // the AI applications in --host
 	strays []*workspaces.Part // members with their own lockfile
 	folded map[hub.Name]bool
+
+	requests map[hub.Name]*trial.Request
+	setups   map[hub.Name]*setup
 }
 
 // step installs one server that is new or changes its version.
@@ -46,7 +49,9 @@ type step struct {
 	previous *install.Locked // nil if it is new
 	old      *manifest.Manifest
 	new      *versions.Fetched
-	direct   bool // it is in mcp.json
+	direct   bool  // it is in mcp.json
+	started  bool  // it has answered
+	failure  error // why it does not start
 }
 
 // newPlan reads the selected mcp.json files, and those that share their lockfile.
@@ -65,7 +70,7 @@ func newPlan(a *app.App, scope *workspaces.Selection, command string) (*plan, er
 		command = ""
 	}
 
-	pl := &plan{scope: scope, owner: scope.Owner, lock: lock, provider: a.Versions(lock), folded: map[hub.Name]bool{}}
+	pl := &plan{scope: scope, owner: scope.Owner, lock: lock, provider: a.Versions(lock), folded: map[hub.Name]bool{}, setups: map[hub.Name]*setup{}}
 	pl.provider.Command = command
 	pl.trial = a.Trial(scope.Owner, lock)
 	pl.provider.Unlisted = pl.trial
@@ -140,7 +145,7 @@ func warnManifest(a *app.App, p install.Project, text []byte) {
 
 // prepare sets the machine's environment and the flags in the resolver.
 func (o *apply) prepare(ctx context.Context, a *app.App, pl *plan) error {
-	pl.provider.Shelf = o.verb == "install"
+	pl.provider.Shelf, pl.trial.NoStart = o.verb == "install", o.noStart
 	switch {
 	case o.lowest:
 		pl.solver.Prefer = resolve.PreferLowest
@@ -309,7 +314,7 @@ func (pl *plan) compare(ctx context.Context) error {
 		id := c.ID()
 
 		old := pl.lock.Servers[id]
-		if old != nil && old.Of(id) != c.Name { // the alias was for another server
+		if r := pl.requests[id]; old != nil && old.Of(id) != c.Name || r != nil && r.Custom { // the alias was for another server or command
 			old = nil
 		}
 
@@ -334,7 +339,7 @@ func (pl *plan) compare(ctx context.Context) error {
 			return launcher.Lost(id, c.Version, lacking)
 		}
 
-		f, err := pl.provider.Fetch(ctx, c.Name, c.Version)
+		f, err := pl.version(ctx, c, old)
 		if err != nil {
 			return err
 		}

@@ -1,9 +1,9 @@
 package installcmd
 
 import (
-	"cmp"
 	"context"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,24 +12,20 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/onhub"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
-	"github.com/mcphub/mcphub/internal/migrate"
 	"github.com/mcphub/mcphub/internal/report"
+	"github.com/mcphub/mcphub/internal/resolve"
 	"github.com/mcphub/mcphub/internal/snippet"
 	"github.com/mcphub/mcphub/internal/trial"
+	"github.com/mcphub/mcphub/internal/versions"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
-// request is a package that the user asked for, with what a README says of it.
-type request struct {
-	alias hub.Name
-	draft *manifest.Manifest
-	given map[string]string // values of its settings
-}
-
-// asked parses the arguments of mcpm install: names of servers, or what READMEs show.
-func (o *installOptions) asked(ctx context.Context) ([]app.Ref, map[hub.Name]request, error) {
+// asked parses the arguments of mcpm install: names of servers, or what READMEs show. It returns what they say of each
+// server, by its name in the project.
+func (o *installOptions) asked(ctx context.Context) ([]app.Ref, map[hub.Name]*trial.Request, error) {
 	all, err := o.snippets()
 	if err != nil {
 		return nil, nil, err
@@ -40,64 +36,111 @@ func (o *installOptions) asked(ctx context.Context) ([]app.Ref, map[hub.Name]req
 		return refs, nil, err
 	}
 
+	if all, err = o.usable(all); err != nil {
+		return nil, nil, err
+	}
+
 	l, err := onhub.New(o.App)
 	if err != nil {
 		return nil, nil, err
 	}
 
-	var args []string
+	var refs []app.Ref
 
-	requests := map[hub.Name]request{}
+	requests := map[hub.Name]*trial.Request{}
+	o.args = nil
 
 	for _, s := range all {
-		if s.Problem != nil {
-			if len(all) == 1 {
-				return nil, nil, s.Problem
-			}
-
-			o.IO.Warnf("%s is left out: %v", report.Clean(s.Name), s.Problem)
-
-			continue
-		}
-
-		if s.Type == snippet.Hub {
-			args = append(args, s.ID+app.Join("@", s.Version))
-			continue
-		}
-
-		if s.Type != snippet.Git {
-			name, values, err := o.described(ctx, l, s)
-			if err != nil {
-				return nil, nil, err
-			}
-
-			if name != "" {
-				args = append(args, name.String())
-				requests[name] = request{given: values}
-
-				continue
-			}
-		}
-
-		arg, r, err := requestOf(s, o.Dir)
+		ref, r, err := o.refOf(ctx, l, s, all)
 		if err != nil {
 			return nil, nil, err
 		}
 
-		args = append(args, arg)
-		requests[hub.Name(r.draft.Name)] = r
+		if requests[ref.Name] != nil {
+			return nil, nil, app.Usage("two servers would be called %s", ref.Name).WithHint("name them in JSON: mcpm install '{\"mcpServers\": {\"NAME\": ...}}'")
+		}
+
+		refs, o.args, requests[ref.Name] = append(refs, ref), append(o.args, s.ID), r
 	}
 
-	o.args = args
+	return refs, requests, nil
+}
 
-	refs, err := app.ParseRefs(args, app.ParseAsked)
-	for i := range refs {
-		if r := requests[refs[i].Of]; r.alias != "" {
-			refs[i].Name = r.alias
+// usable returns the servers to install. The code blocks of a README are ways to install the same servers, so only the
+// first one with a server counts.
+func (o *installOptions) usable(all []snippet.Server) ([]snippet.Server, error) {
+	first := slices.IndexFunc(all, func(s snippet.Server) bool { return s.Problem == nil && s.Type != snippet.Git })
+	if first < 0 {
+		if first = 0; all[0].Problem != nil {
+			return nil, all[0].Problem
 		}
 	}
 
-	return refs, requests, err
+	var out []snippet.Server
+
+	others := 0
+
+	for _, s := range all {
+		switch {
+		case s.Part != all[first].Part:
+			others++
+		case s.Problem != nil:
+			o.IO.Warnf("%s is left out: %v", report.Clean(s.Name), s.Problem)
+		default:
+			out = append(out, s)
+		}
+	}
+
+	if others > 0 {
+		o.IO.Notef("Using the first example in the text. To use another one, pass only that.\n")
+	}
+
+	return out, nil
+}
+
+var notInAlias = lazyregexp.New(`[^a-z0-9._-]+`)
+
+// refOf returns the dependency for a server of a snippet: its entry on the hub, or else the package itself.
+func (o *installOptions) refOf(ctx context.Context, l *onhub.Lookup, s snippet.Server, all []snippet.Server) (app.Ref, *trial.Request, error) {
+	if s.Type == snippet.Hub {
+		ref, err := app.ParseAsked(s.ID + app.Join("@", s.Version))
+		return ref, &trial.Request{}, err
+	}
+
+	twice := slices.ContainsFunc(all, func(other snippet.Server) bool { return other.ID == s.ID && other.Name != s.Name })
+	if s.Type != snippet.Git && !twice {
+		name, given, err := o.described(ctx, l, s)
+		if err != nil {
+			return app.Ref{}, nil, err
+		}
+
+		if name != "" {
+			ref, err := app.ParseAsked(name.String())
+			return ref, &trial.Request{Given: given}, err
+		}
+	}
+
+	at := trial.Place{Dir: o.Dir, Home: o.Env.UserHome}
+	if !o.global {
+		at.Workspace = install.FindProject(o.Dir).Dir
+	}
+
+	r, err := trial.NewRequest(s, at)
+	if err != nil {
+		return app.Ref{}, nil, err
+	}
+
+	arg := r.Draft.Name
+	if (s.Type == model.RegistryTypeNPM || s.Type == model.RegistryTypePyPI) && s.Version != "latest" {
+		arg += app.Join("@", s.Version)
+	}
+
+	ref, err := app.ParseAsked(arg)
+	if alias := strings.Trim(notInAlias.ReplaceAllString(strings.ToLower(s.Name), "-"), "-._"); alias != "" {
+		ref.Name = hub.Name(alias)
+	}
+
+	return ref, r, err
 }
 
 // snippets returns the servers in the arguments, in a file, or in standard input. It returns nil if the arguments are
@@ -131,201 +174,41 @@ func (o *installOptions) snippets() ([]snippet.Server, error) {
 	return snippet.Parse(o.args)
 }
 
-var notInAlias = lazyregexp.New(`[^a-z0-9._-]+`)
+// know adds what the user's text says of the servers.
+func (pl *plan) know(requests map[hub.Name]*trial.Request) {
+	pl.requests = requests
 
-// know tells a trial what the user's text says of packages.
-func know(t *trial.Trial, requests map[hub.Name]request) {
-	before := t.Known
-	t.Known = func(name hub.Name) *manifest.Manifest {
-		if r, ok := requests[name]; ok && r.draft != nil {
-			return r.draft
-		}
+	for id, r := range requests {
+		s := pl.setupOf(id)
+		s.inArgs = r.InArgs
 
-		return before(name)
-	}
-
-	t.Given = map[hub.Name]map[string]string{}
-	for name, r := range requests {
-		t.Given[name] = r.given
+		maps.Copy(s.values, r.Given)
 	}
 }
 
-// keepGiven stores the values in the user's text like mcpm config.
-func (o *installOptions) keepGiven(ctx context.Context, pl *plan, refs []app.Ref, requests map[hub.Name]request) error {
-	if o.dryRun {
-		return nil
+// version returns a version of a server. A package without a hub is described for each name in the project, since each
+// has its own arguments. old is its entry in the lockfile, or nil.
+func (pl *plan) version(ctx context.Context, c resolve.Choice, old *install.Locked) (*versions.Fetched, error) {
+	switch kind, _ := c.Name.Package(); {
+	case kind != "" && old != nil && old.Version == c.Version:
+		return versions.FromLock(old)
+	case kind == "" || kind == hub.GitPackage || pl.provider.Offline && pl.requests[c.ID()] == nil:
+		return pl.provider.Fetch(ctx, c.Name, c.Version)
 	}
 
-	for _, r := range refs {
-		if err := Keep(ctx, o.App, pl.owner, r.Name, requests[cmp.Or(r.Of, r.Name)].given, migrate.Secret); err != nil {
-			return err
-		}
+	t := *pl.trial
+	t.Known = nil
+
+	if old == nil {
+		t.Request = pl.requests[c.ID()]
+	} else if before, err := versions.FromLock(old); err == nil { // a damaged one is described again
+		t.Known = func(hub.Name) *manifest.Manifest { return before.Manifest }
 	}
 
-	return nil
-}
-
-// requestOf converts a server of a snippet to an argument of mcpm install and a draft of its manifest.
-func requestOf(s snippet.Server, dir string) (string, request, error) {
-	id := s.ID + s.Extras
-
-	switch s.Type {
-	case snippet.Git:
-		return "", request{}, hub.Errorf(hub.Invalid, "%s is a repository; mcpm installs packages", report.Clean(s.ID)).
-			WithHint("look for the name of its package in its README: mcpm install npm:PACKAGE")
-	case model.RegistryTypeOCI:
-		if strings.HasPrefix(s.Version, "sha256:") {
-			return "", request{}, hub.Errorf(hub.Invalid, "%s has a digest instead of a tag", report.Clean(s.ID)).WithHint("use a tag; the lockfile has the digest")
-		}
-
-		id += app.Join(":", s.Version)
-	}
-
-	name, err := hub.PackageName(s.Type, id)
+	m, locked, err := t.Describe(ctx, c.Name, c.Version)
 	if err != nil {
-		return "", request{}, err
+		return nil, err
 	}
 
-	r := request{given: map[string]string{}}
-	if r.draft, err = trial.Draft(name, ""); err != nil {
-		return "", r, err
-	}
-
-	spec := r.draft.Servers["default"]
-	if spec.Package != nil {
-		describePackage(spec.Package, s)
-	} else {
-		describeRemote(spec.Remote, s)
-	}
-
-	r.draft.Permissions = pathsIn(s.Args, dir)
-
-	for _, in := range s.Inputs {
-		if in.Value != "" {
-			r.given[in.Name] = in.Value
-		}
-	}
-
-	r.alias = hub.Name(strings.Trim(notInAlias.ReplaceAllString(strings.ToLower(s.Name), "-"), "-._"))
-	if r.alias == "" {
-		r.alias = hub.Name(hub.Nickname(string(name)))
-	}
-
-	arg := string(name)
-	if (s.Type == model.RegistryTypeNPM || s.Type == model.RegistryTypePyPI) && s.Version != "latest" {
-		arg += app.Join("@", s.Version)
-	}
-
-	return arg, r, nil
-}
-
-// pathsIn returns permissions for the files and directories among the arguments, which the user wants the server to use.
-func pathsIn(args []string, dir string) *manifest.Permissions {
-	var p manifest.Permissions
-
-	for _, path := range args {
-		if _, value, ok := strings.Cut(path, "="); ok && strings.HasPrefix(path, "-") {
-			path = value // of --option=PATH
-		}
-
-		if path == "" || strings.HasPrefix(path, "-") || !filepath.IsAbs(path) && !strings.ContainsAny(path, `./\`) {
-			continue
-		}
-
-		if !filepath.IsAbs(path) {
-			path = filepath.Join(dir, path)
-		}
-
-		if _, err := os.Stat(path); err == nil {
-			p.Filesystem = append(p.Filesystem, manifest.PathPermission{Path: path, Access: "write"})
-		}
-	}
-
-	if p.Filesystem == nil {
-		return nil
-	}
-
-	return &p
-}
-
-// describePackage adds arguments and settings to a package.
-func describePackage(p *model.Package, s snippet.Server) {
-	p.RegistryBaseURL = s.Registry
-
-	named := func(name, value string) {
-		a := model.Argument{Type: model.ArgumentTypeNamed, Name: name}
-		a.Value = value
-		p.RuntimeArguments = append(p.RuntimeArguments, a)
-	}
-
-	for _, with := range s.With {
-		named("--with", with)
-	}
-
-	if s.Python != "" {
-		named("--python", s.Python)
-	}
-
-	for _, m := range s.Mounts {
-		value := m.Source + ":" + m.Target
-		if m.ReadOnly {
-			value += ":ro"
-		}
-
-		named("-v", value)
-	}
-
-	for _, option := range s.Options {
-		name, value, _ := strings.Cut(option, "=")
-		named(name, value)
-	}
-
-	if s.Command != "" && s.Type != model.RegistryTypeOCI {
-		named(map[string]string{model.RegistryTypeNPM: "--package", model.RegistryTypePyPI: "--from"}[s.Type], s.ID+s.Extras)
-
-		program := model.Argument{Type: model.ArgumentTypePositional}
-		program.Value = s.Command
-		p.RuntimeArguments = append(p.RuntimeArguments, program)
-	}
-
-	for i, word := range s.Args {
-		p.PackageArguments = append(p.PackageArguments, argumentOf(i, word))
-	}
-
-	for _, in := range s.Inputs {
-		kv := model.KeyValueInput{Name: in.Name}
-		kv.IsSecret, kv.Placeholder, kv.IsRequired = in.Secret, in.Example, in.Value == ""
-		p.EnvironmentVariables = append(p.EnvironmentVariables, kv)
-	}
-}
-
-// argumentOf returns an argument of a server. The user is asked for the value in place of a placeholder.
-func argumentOf(i int, word string) model.Argument {
-	a := model.Argument{Type: model.ArgumentTypePositional}
-	if !snippet.Placeholder(word) {
-		a.Value = word
-		return a
-	}
-
-	a.ValueHint, a.Placeholder, a.IsRequired = "argument"+string(rune('1'+i%9)), word, true
-	if strings.ContainsAny(word, `/\`) {
-		a.ValueHint, a.Format = "path", model.FormatFilePath
-		if i > 0 {
-			a.ValueHint += string(rune('1' + i%9))
-		}
-	}
-
-	return a
-}
-
-func describeRemote(t *model.Transport, s snippet.Server) {
-	if s.Transport != "" {
-		t.Type = s.Transport
-	}
-
-	for _, in := range s.Inputs {
-		kv := model.KeyValueInput{Name: in.Name}
-		kv.IsSecret, kv.Placeholder, kv.IsRequired = in.Secret, in.Example, in.Value == ""
-		t.Headers = append(t.Headers, kv)
-	}
+	return versions.Described(m, locked), nil
 }

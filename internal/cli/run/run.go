@@ -126,8 +126,8 @@ func (o *runOptions) run(ctx context.Context) error {
 		return err
 	}
 
-	if l.Server.Sandbox != nil && learning == nil {
-		g.Confined("mcpm run " + in.Name.String() + " --learn")
+	if learning == nil {
+		g.Confined(o.Launcher().Supervise(in, l))
 	}
 
 	files := o.Files
@@ -148,7 +148,7 @@ func (o *runOptions) run(ctx context.Context) error {
 		return o.bridge(used, in, l.Server, files)
 	}
 
-	o.tell(in, l.Server, learning != nil)
+	o.tell(in, l.Server)
 
 	if l.Server.Remote() {
 		return o.startAndBridge(used, l.Server, files)
@@ -225,15 +225,11 @@ func (o *runOptions) waiting() {
 }
 
 // tell prints the permissions of a server if they differ from the default.
-func (o *runOptions) tell(in *launcher.Installed, s *gateway.Server, learning bool) {
+func (o *runOptions) tell(in *launcher.Installed, s *gateway.Server) {
 	switch {
 	case s.Sandbox != nil && s.Sandbox.Container != nil && s.Sandbox.Container.Open:
 		o.IO.Notef("mcpm: %s %s runs in its own container, without the sandbox of mcpm\n", in.Name, in.Version())
 	case s.Sandbox != nil:
-		if !learning {
-			o.App.Launcher().Watch(in, s)
-		}
-
 		o.IO.Debugf("mcpm: %s %s runs in a sandbox\n", in.Name, in.Version())
 	default:
 		o.IO.Notef("mcpm: %s %s runs without a sandbox, with full access to your account\n", in.Name, in.Version())

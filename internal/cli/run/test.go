@@ -143,7 +143,7 @@ func (o *testOptions) one(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, o.timeout)
 	defer cancel()
 
-	o.App.Launcher().Watch(in, l.Server)
+	o.Launcher().Supervise(in, l)
 
 	client := o.HTTP
 	if o.name != "" { // only installed servers have a sign-in

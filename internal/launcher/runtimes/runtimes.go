@@ -69,6 +69,30 @@ func (m Machine) Path() string {
 	return path
 }
 
+// All returns the installed programs for "node" or "python", wherever they are.
+func (m Machine) All(runtime string) []string {
+	name, places := "node", Machine.node
+	if runtime == "python" {
+		name, places = map[bool]string{true: "python", false: "python3"}[m.OS == "windows"], Machine.python
+	}
+
+	var all []string
+
+	for _, dir := range slices.Concat(filepath.SplitList(m.Getenv("PATH")), places(m), m.everywhere()) {
+		if !filepath.IsAbs(dir) || filepath.Base(dir) == "shims" {
+			continue
+		}
+
+		for _, path := range append([]string{filepath.Join(dir, name)}, newest(filepath.Join(dir, name+".[1-9][0-9]"))...) {
+			if path, err := exec.LookPath(path); err == nil && !slices.Contains(all, path) {
+				all = append(all, path)
+			}
+		}
+	}
+
+	return all
+}
+
 // find returns the first directory that has one of the programs. It ignores relative ones, since others may control the
 // working directory.
 func (m Machine) find(dirs, names []string) (string, bool) {

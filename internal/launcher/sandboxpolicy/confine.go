@@ -127,7 +127,7 @@ func (at Machine) spec(m *manifest.Manifest, s *gateway.Server, set map[string]s
 	}
 
 	if s.Dir == "" { // in its temporary home, files with relative paths would be lost
-		if writable(at.Workspace, out.Mounts) {
+		if Writable(at.Workspace, out.Mounts) {
 			s.Dir = at.Workspace // as without a sandbox
 		} else if at.Private != "" {
 			s.Dir, s.Writes = at.Private, append(slices.Clone(s.Writes), at.Private)
@@ -164,8 +164,8 @@ func (at Machine) spec(m *manifest.Manifest, s *gateway.Server, set map[string]s
 	return out, err
 }
 
-// writable reports whether a server can write to a directory. The innermost mount decides.
-func writable(dir string, mounts []sandbox.Mount) bool {
+// Writable reports whether a server can write to a directory. The innermost mount decides.
+func Writable(dir string, mounts []sandbox.Mount) bool {
 	var nearest sandbox.Mount
 	for _, m := range mounts {
 		if Seen(dir, []sandbox.Mount{m}) && len(m.Path) >= len(nearest.Path) {

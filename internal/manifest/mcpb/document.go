@@ -44,7 +44,8 @@ func ParseDocument(raw []byte) (*Document, error) {
 		return nil, hub.Errorf(hub.Invalid, "the lockfile has no start command for the archive %s", jsonc.Quote(d.URL))
 	}
 
-	if err := CheckURL(d.URL); err != nil {
+	_, local := hub.FilePath(d.URL)
+	if err := CheckURL(d.URL); err != nil && !local {
 		return nil, err
 	}
 

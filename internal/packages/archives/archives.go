@@ -19,7 +19,6 @@ import (
 	"github.com/mcphub/mcphub/internal/manifest/mcpb"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/resolve"
-	"github.com/mcphub/mcphub/internal/safehttp"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
@@ -31,10 +30,11 @@ type Keeper struct {
 	UserHome string
 	Offline  bool
 
-	Client func() *http.Client              // for untrusted URLs
-	Begin  func(label string) (done func()) // reports slow operations
-	Engine func(name string) string         // returns the version of node or python, or ""
-	Warnf  func(format string, args ...any)
+	Project func() string                    // returns the directory for relative paths
+	Client  func() *http.Client              // for untrusted URLs
+	Begin   func(label string) (done func()) // reports slow operations
+	Engine  func(name string) string         // returns the version of node or python, or ""
+	Warnf   func(format string, args ...any)
 }
 
 // Locked returns the locked archive of a package, or nil. It fails with Integrity if the lockfile was changed.
@@ -77,6 +77,10 @@ func Of(art *install.Artifact) (*mcpb.Document, error) {
 // its digests.
 func (k Keeper) Pin(ctx context.Context, p *model.Package, e, old *install.Locked) error {
 	if d, _, err := Locked(e, p); d != nil || err != nil {
+		return err
+	}
+
+	if err := mcpb.CheckURL(p.Identifier); err != nil && e.Registry != "" { // a hub cannot name files of this machine
 		return err
 	}
 
@@ -140,16 +144,9 @@ func (k Keeper) checkRuntimes(s *mcpb.Start) error {
 
 // with downloads the archive of a package, verifies its SHA-256, and passes its contents to a function.
 func (k Keeper) with(ctx context.Context, p *model.Package, use func(*bundle.Zip, *mcpb.Document) error) error {
-	if k.Offline {
-		return hub.Errorf(hub.NotFound, "its archive %s is not on this machine, and --offline is set", report.Clean(p.Identifier))
-	}
 	defer k.Begin("downloading " + path.Base(report.Clean(p.Identifier)))()
 
-	client := k.Client()
-	open := func(from int64) (io.ReadCloser, error) {
-		body, _, err := Open(ctx, client, p.Identifier, from)
-		return body, err
-	}
+	open := func(from int64) (io.ReadCloser, error) { return k.open(ctx, p.Identifier, from) }
 	err := k.Home.WithArchive(p.FileSHA256, open, func(f *os.File, size int64) error {
 		sum := digest.NewHasher()
 		if _, err := io.Copy(sum, f); err != nil {
@@ -177,13 +174,9 @@ func (k Keeper) with(ctx context.Context, p *model.Package, use func(*bundle.Zip
 	})
 
 	var he *hub.Error
-	switch kind := hub.KindOf(err); {
-	case kind == hub.Integrity && errors.As(err, &he) && len(he.Issues) == 0:
+	if hub.KindOf(err) == hub.Integrity && errors.As(err, &he) && len(he.Issues) == 0 {
 		return hub.Errorf(hub.Integrity, "its archive %s has changed since it was published", report.Clean(p.Identifier)).
 			WithIssues([]hub.Issue{{Message: "expected  sha256:" + p.FileSHA256}, {Message: he.Message}}).WithHint("contact the publisher; nothing was installed").WithCause(err)
-	case errors.Is(err, safehttp.ErrPrivateAddress) && errors.As(err, &he):
-		return hub.Errorf(hub.Forbidden, "its archive %s: %s", report.Clean(p.Identifier), he.Message).
-			WithHint("if you trust this address, set MCPM_PRIVATE_DOWNLOADS=1, or privateDownloads in ~/.mcpmrc").WithCause(err)
 	}
 
 	return err

@@ -16,6 +16,7 @@ type era struct {
 	own   string               // the package itself
 	until time.Time            // its release; zero if the index has no dates
 	later []pep508.Requirement // without dates: what its next releases need, which have the bounds that were added since
+	needs []pep508.Requirement // without dates: what it needs itself
 }
 
 // calendar is the lowest first number of versions that are dates, such as 2025.1 or 24.2. They do not tell what is
@@ -40,7 +41,16 @@ func (x *indexes) eraOf(ctx context.Context, t *target, own pep508.Requirement) 
 		return &era{own: own.Name, until: at}
 	}
 
-	return &era{own: own.Name, later: x.needsSince(ctx, t, p, i)}
+	e, r := &era{own: own.Name, later: x.needsSince(ctx, t, p, i)}, p.releases[i]
+	if len(r.wheels) == 0 { // reading its needs would take a build
+		return e
+	}
+
+	if m, err := x.needs(ctx, p, r, t.likely(p, r, r.first())); err == nil { // the search reports the error
+		e.needs = m.Requires
+	}
+
+	return e
 }
 
 // maxLater is how many later releases of a package are read.
@@ -116,6 +126,25 @@ func (e *era) last(p *project) *release {
 		i := slices.IndexFunc(p.releases, func(r *release) bool { return in[r.place] && !r.version.IsPrerelease() })
 		if i > 0 && slices.Compare(p.releases[i].version.Series(), p.releases[0].version.Series()) < 0 {
 			return p.releases[i]
+		}
+	}
+
+	return e.lowestSDK(p)
+}
+
+// lowestSDK returns the lowest release of an MCP SDK that the package accepts, or nil. Without any dates, that is the best
+// sign of its major version.
+func (e *era) lowestSDK(p *project) *release {
+	i := slices.IndexFunc(e.needs, func(need pep508.Requirement) bool { return need.Name == p.name })
+	if i < 0 || p.name != "mcp" && p.name != "fastmcp" {
+		return nil
+	}
+
+	in, first := p.in(e.needs[i].Range), map[string]int{"mcp": 1, "fastmcp": 2}[p.name] // few packages used earlier ones
+
+	for _, r := range slices.Backward(p.releases) {
+		if in[r.place] && !r.version.IsPrerelease() && int(r.version.Series()[0]) >= first {
+			return r
 		}
 	}
 

@@ -22,10 +22,18 @@ func TestEra(t *testing.T) {
 			mcp 1.9
 			mcp 2.0
 			other 3.0`, "mcp 1.9, other 3.0, server 1.0"},
-		{"nothing known", `
-			server 1.0 | mcp
+		{"nothing known but the lowest SDK", `
+			server 1.0 | mcp>=1.2 & other>=1
+			mcp 1.2
 			mcp 1.9
-			mcp 2.0`, "mcp 2.0, server 1.0"},
+			mcp 2.0
+			other 1.0
+			other 2.0`, "mcp 1.9, other 2.0, server 1.0"},
+		{"made for the new SDK", `
+			server 1.0 | mcp>=2
+			mcp 1.9
+			mcp 2.0
+			mcp 2.1`, "mcp 2.1, server 1.0"},
 	} {
 		w, _ := parseWorld(tt.index)
 		e, _ := serve(t, w)

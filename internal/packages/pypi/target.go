@@ -103,7 +103,7 @@ func (t *target) wheel(p *project, r *release, pinned bool) (*file, error) {
 	case yanked:
 		return nil, hub.Errorf(hub.NotFound, "%s was withdrawn by its publisher", what).WithHint("use another version, or ask for exactly this one")
 	case old != "":
-		return nil, hub.Errorf(hub.Invalid, "%s needs Python %s, and this is %s", what, old, t.version).WithHint("install another version of Python, or use another version of the package")
+		return nil, hub.Errorf(hub.Invalid, "%s needs Python %s, and this is %s", what, old, t.version).WithHint("install that Python, for example with uv, pyenv, or mise, or use another version of the package")
 	}
 
 	reason := fmt.Sprintf("%s has no wheel for %s, and no source distribution", what, t)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/packages/pypi/pep508"
+	"github.com/mcphub/mcphub/internal/packages/pypi/wheel"
 )
 
 // Release is a version that the index offers.
@@ -29,4 +30,26 @@ func (e *Engine) Releases(ctx context.Context, name string) ([]Release, error) {
 	}
 
 	return list, nil
+}
+
+// RequiresPython returns the versions of Python that a release supports, or "" if the index does not say.
+func (e *Engine) RequiresPython(ctx context.Context, name, version string) string {
+	p, err := e.begin().indexes.project(ctx, pep508.Normalize(name))
+	if err != nil {
+		return ""
+	}
+
+	for _, r := range p.releases {
+		if r.version.String() == version {
+			return r.first().python
+		}
+	}
+
+	return ""
+}
+
+// Supports reports whether an interpreter is among versions such as ">=3.12".
+func Supports(python wheel.Python, versions string) bool {
+	t, err := newTarget(python)
+	return err == nil && t.supports(versions)
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/launcher/sandboxpolicy"
+	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages"
@@ -35,9 +35,61 @@ var references = []string{
 // documentation starts the names of hosts that only have texts.
 var documentation = []string{"docs.", "doc.", "developer.", "developers.", "help.", "support.", "www.", "blog.", "console.", "dashboard.", "app.", "status.", "wiki.", "learn.", "cdn."}
 
-// hostsIn returns the hosts to which a package's own code connects, as far as its addresses show: a start does not show
-// them, since servers only connect when a tool is called. It returns none if there are too many.
-func hostsIn(tree string, name hub.Name) []string {
+// uses is what the code of a package needs. A start does not show it, since servers only act when a tool is called.
+type uses struct {
+	hosts    []string
+	programs bool
+	browser  bool
+}
+
+// Words in code that starts programs, and in code that starts a browser.
+var (
+	programWords = []string{"child_process", `"execa"`, `'execa'`, "simple-git", "cross-spawn", "import subprocess", "from subprocess", "create_subprocess_", "import pypandoc"}
+	browserWords = []string{"puppeteer.launch(", "chromium.launch", `"playwright-core`, `'playwright-core`, `"playwright"`, `'playwright'`, `"puppeteer-core"`, `'puppeteer-core'`}
+)
+
+func (u *uses) read(code string) {
+	has := func(word string) bool { return strings.Contains(code, word) }
+
+	u.programs = u.programs || slices.ContainsFunc(programWords, has)
+	u.browser = u.browser || slices.ContainsFunc(browserWords, func(word string) bool {
+		return has(word) && (strings.Contains(word, ".launch") || has("from "+word) || has("require("+word))
+	})
+
+	for _, m := range hostRE.FindAllStringSubmatch(code, -1) {
+		if connects(m[1]) && len(u.hosts) < maxRead && !slices.Contains(u.hosts, m[1]) {
+			u.hosts = append(u.hosts, m[1])
+		}
+	}
+}
+
+func (u uses) addTo(m *manifest.Manifest) {
+	p := manifest.Permissions{Subprocess: u.programs || u.browser}
+
+	var rules []string
+	for _, host := range u.hosts {
+		rules = append(rules, host+":443")
+	}
+
+	if pkg := m.Servers["default"].Package; u.browser && pkg != nil {
+		rules = []string{"*:443", "*:80"}
+
+		if !slices.ContainsFunc(pkg.EnvironmentVariables, func(kv model.KeyValueInput) bool { return kv.Name == launcher.BrowserSetting }) {
+			kv := model.KeyValueInput{Name: launcher.BrowserSetting}
+			kv.Format, kv.Description = model.FormatFilePath, "Path of Chrome or Chromium. Default: the installed one."
+			pkg.EnvironmentVariables = append(slices.Clone(pkg.EnvironmentVariables), kv)
+		}
+	}
+
+	if len(rules) > 0 {
+		p.Network = &manifest.NetworkPermissions{Outbound: rules}
+	}
+
+	m.Permissions = widest(m.Permissions, p)
+}
+
+// usesIn reads the code of a package, without its dependencies.
+func usesIn(tree string, name hub.Name) uses {
 	dirs := []string{tree}
 
 	kind, identifier := name.Package()
@@ -50,7 +102,7 @@ func hostsIn(tree string, name hub.Name) []string {
 		dirs = pythonDirs(tree, project)
 	}
 
-	var out []string
+	var u uses
 
 	files := 0
 
@@ -78,25 +130,21 @@ func hostsIn(tree string, name hub.Name) []string {
 				return nil //nolint:nilerr // see above
 			}
 
-			for _, m := range hostRE.FindAllStringSubmatch(string(raw), -1) {
-				if connects(m[1]) && !slices.Contains(out, m[1]) {
-					out = append(out, m[1])
-				}
-			}
+			u.read(string(raw))
 
 			return nil
 		})
 	}
 
-	if len(out) > maxHosts {
+	if len(u.hosts) > maxHosts {
 		own, _, _ := strings.Cut(hub.Nickname(string(name)), "-")
-		out = slices.DeleteFunc(out, func(host string) bool { return !strings.Contains(host, own) })
-		out = out[:min(len(out), maxHosts)]
+		u.hosts = slices.DeleteFunc(u.hosts, func(host string) bool { return !strings.Contains(host, own) })
+		u.hosts = u.hosts[:min(len(u.hosts), maxHosts)]
 	}
 
-	slices.Sort(out)
+	slices.Sort(u.hosts)
 
-	return out
+	return u
 }
 
 // pythonDirs returns the directories of a distribution among others in a tree.
@@ -149,25 +197,4 @@ func connects(host string) bool {
 	})
 
 	return !refers && !strings.HasSuffix(host, ".example") && !slices.ContainsFunc(documentation, func(front string) bool { return strings.HasPrefix(host, front) })
-}
-
-// namedHosts returns rules for the hosts in the arguments and settings that the user wrote, such as the URL of a database.
-func namedHosts(m *manifest.Manifest) []string {
-	var out []string
-
-	for _, spec := range m.Servers {
-		if spec.Package == nil {
-			continue
-		}
-
-		for _, a := range spec.Package.PackageArguments {
-			out = append(out, sandboxpolicy.HostsIn(a.Value)...)
-		}
-
-		for _, e := range spec.Package.EnvironmentVariables {
-			out = append(out, sandboxpolicy.HostsIn(e.Value)...)
-		}
-	}
-
-	return out
 }

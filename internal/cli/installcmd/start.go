@@ -1,0 +1,104 @@
+package installcmd
+
+import (
+	"context"
+	"errors"
+	"runtime"
+
+	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/launcher"
+	"github.com/mcphub/mcphub/internal/report"
+	"golang.org/x/sync/errgroup"
+)
+
+// setUp configures the downloaded servers and starts each new version once, before the project changes.
+func (o *apply) setUp(ctx context.Context, a *app.App, pl *plan) error {
+	if o.verb != "install" && o.verb != "update" {
+		return nil
+	}
+
+	for _, st := range pl.steps {
+		if err := o.configure(ctx, a, pl, st); err != nil {
+			return err
+		}
+	}
+
+	var group errgroup.Group
+
+	group.SetLimit(runtime.GOMAXPROCS(0))
+
+	for i := range pl.steps {
+		st := &pl.steps[i]
+		if o.noStart || st.previous != nil && st.previous.Version == st.Version {
+			continue
+		}
+
+		in := &launcher.Installed{Name: st.ID(), Project: pl.of(st.ID()).Project, Locked: pl.next.Servers[st.ID()], Manifest: st.new.Manifest}
+		s := pl.setupOf(st.ID())
+
+		group.Go(func() error {
+			st.started, st.failure = a.Launcher().Try(ctx, in, launcher.Attempt{Values: s.values, InArgs: s.inArgs, Unconfined: o.asks(a), Version: app.Version})
+			return ctx.Err()
+		})
+	}
+
+	if err := group.Wait(); err != nil {
+		return err
+	}
+
+	for _, st := range pl.steps {
+		if err := o.judgeStart(ctx, a, pl, st); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// judgeStart decides about a server that does not start. Scripts rely on installing servers from a hub before their
+// databases run, so for them it is a warning.
+func (o *apply) judgeStart(ctx context.Context, a *app.App, pl *plan, st step) error {
+	if st.failure == nil {
+		return nil
+	}
+
+	e := hub.Errorf(hub.Unavailable, "%s does not start: %s", st.ID(), st.failure).WithCause(st.failure)
+	if cause, ok := errors.AsType[*hub.Error](st.failure); ok {
+		e.Issues = cause.Issues
+	}
+
+	if st.Name.Unlisted() && !o.asks(a) {
+		return app.No(e.WithHint("check its arguments and variables; to install it anyway, add --no-start"))
+	}
+
+	a.IO.Warnf("%s", report.Clean(e.Message))
+
+	for _, issue := range e.Issues[:min(len(e.Issues), 3)] {
+		a.IO.Notef("  %s\n", report.Clean(issue.Message))
+	}
+
+	if !o.asks(a) {
+		return nil
+	}
+
+	return o.whileAsking(ctx, a, pl, func() error {
+		answer, err := a.IO.Choose(ctx, "  Keep it anyway? [y/N]", "ny")
+		if err == nil && answer != 'y' {
+			return app.ErrDeclined
+		}
+
+		return err
+	})
+}
+
+// failing returns the servers that did not start.
+func (pl *plan) failing() (names []string) {
+	for _, st := range pl.steps {
+		if st.failure != nil {
+			names = append(names, st.ID().String())
+		}
+	}
+
+	return names
+}

@@ -1,0 +1,132 @@
+package guard
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+const (
+	restartTime = 2 * time.Minute  // for a whole restart
+	finishTime  = 20 * time.Second // for running calls before it
+	maxSetup    = 1000             // requests that are repeated after it
+)
+
+// setupRequest is a request of the client whose effect lasts for the session.
+type setupRequest struct {
+	method string
+	params json.RawMessage
+}
+
+// rememberSetup keeps what a new process of the server needs to continue the session.
+func (g *Guard) rememberSetup(e *envelope) {
+	top, err := parseObject(e.line)
+	if g.Sandbox == nil || err != nil || len(e.line) > maxFailure {
+		return
+	}
+
+	key := e.method
+	if params, err := parseObject(top["params"]); err == nil && params["uri"] != nil {
+		key = "resource " + stringValue(params["uri"])
+	}
+
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	if e.method == "resources/unsubscribe" {
+		delete(g.setup, key)
+	} else if len(g.setup) < maxSetup {
+		g.setup[key] = setupRequest{e.method, slices.Clone(top["params"])}
+	}
+}
+
+// outdated reports whether the server must restart for the permissions that it has now.
+func (g *Guard) outdated() bool { return g.Sandbox != nil && g.Sandbox.Outdated() }
+
+// restart replaces an outdated server. The client keeps its session: its messages wait meanwhile.
+func (g *Guard) restart() error {
+	if !g.outdated() {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), restartTime)
+	defer cancel()
+
+	for end := time.Now().Add(finishTime); time.Now().Before(end); {
+		if calls, _ := g.unanswered(); len(calls) == 0 || hub.Sleep(ctx, 20*time.Millisecond) != nil {
+			break
+		}
+	}
+
+	g.restarting.Lock()
+	defer g.restarting.Unlock()
+
+	if !g.outdated() { // another call was faster
+		return nil
+	}
+
+	if err := g.Sandbox.Restart(ctx); err != nil {
+		return err
+	}
+
+	calls, others := g.unanswered()
+	for _, r := range calls {
+		g.refuse(r, "the server was restarted with new permissions", "Check whether it took effect before you call it again")
+	}
+
+	if err := g.repeatSetup(ctx); err != nil {
+		return err
+	}
+
+	for _, r := range others {
+		if err := g.server.line(r.line); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// unanswered returns the requests that the server is working on. All but calls can be repeated safely.
+func (g *Guard) unanswered() (calls, others []*request) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	for _, r := range g.pending {
+		if r.method != "tools/call" {
+			others = append(others, r)
+		} else if r.sent && !r.held {
+			calls = append(calls, r)
+		}
+	}
+
+	return calls, others
+}
+
+func (g *Guard) repeatSetup(ctx context.Context) error {
+	g.mu.Lock()
+	setup := maps.Clone(g.setup)
+	g.toolsCurrent = false // the new process may have other tools
+	g.toolChanges++
+	g.mu.Unlock()
+
+	for _, key := range slices.Sorted(maps.Keys(setup)) { // initialize is first
+		if _, err := g.call(ctx, &g.server, g.serverPrefix, setup[key].method, setup[key].params); err != nil {
+			return err
+		}
+
+		if key != "initialize" {
+			continue
+		}
+
+		if err := g.server.line([]byte(`{"jsonrpc":"2.0","method":"notifications/initialized"}`)); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}

@@ -1,0 +1,134 @@
+package launcher
+
+import (
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/gateway"
+	"github.com/mcphub/mcphub/internal/launcher/sandboxpolicy"
+	"github.com/mcphub/mcphub/internal/lazyregexp"
+	"github.com/mcphub/mcphub/internal/report"
+)
+
+// Failure is a call of a tool that failed.
+type Failure struct {
+	Tool      string
+	Arguments []string // the texts among them
+	Message   string   // of the server
+	Begun     time.Time
+}
+
+// The kernel does not report which files and programs it refuses, and tracing every system call would slow servers down.
+// So these patterns read it from the messages of Node.js, Python, and Go. A server that invents such a message only gets a
+// question for the user.
+var (
+	programRE = lazyregexp.New(`spawn(?:Sync)? (\S+) E(?:ACCES|PERM)|fork/exec (\S+): permission denied|\[Errno (?:2|13)\] [^:]+: '([^']+)'`)
+	quotedRE  = lazyregexp.New(`'(/[^'\n]+)'|"(/[^"\n]+)"|(?:^|\s)(/[^\s'",:;]+)`)
+	readOnly  = lazyregexp.New(`(?i)\bEROFS\b|read-?only (file system|database)`)
+	ownRule   = lazyregexp.New(`(?i)\b(outside|not (in|within)) (of )?(the )?allowed`)
+	changing  = lazyregexp.New(`(?i)(^|[_-])(write|create|edit|save|move|rename|delete|remove|append|insert|update|patch|commit|export|add)`)
+)
+
+// maxCandidates is how many paths and programs of one message are looked up.
+const maxCandidates = 32
+
+// Lacks returns the permission without which a call probably failed, or an empty Need.
+func (sv *Supervisor) Lacks(f Failure) Need {
+	sv.mu.Lock()
+	s, host, hostAt := sv.server, sv.host, sv.hostAt
+	sv.mu.Unlock()
+
+	permission, action := sv.lacksProgram(s, f)
+	if permission == "" {
+		permission, action = sv.lacksPath(s, f)
+	}
+
+	if permission == "" {
+		if hostAt.Before(f.Begun) || !sv.mayAsk(host) {
+			return Need{}
+		}
+
+		return Need{Permission: host, Question: sv.hostQuestion(host) + " If so, mcpm repeats the call."} // the refusal is reported already
+	}
+
+	sv.mu.Lock()
+	sv.lacking = true
+	sv.mu.Unlock()
+
+	n := Need{Permission: permission, Refusal: "did not let the server " + action, Command: sv.in.allowCommand(permission)}
+	if sv.replacer.Running() && sv.mayAsk(permission) {
+		n.Question = "May " + sv.in.Name.String() + " " + action + "? If so, mcpm restarts it and repeats the call."
+	}
+
+	return n
+}
+
+func (sv *Supervisor) lacksProgram(s *gateway.Server, f Failure) (permission, action string) {
+	if s.Sandbox.Subprocess {
+		return "", ""
+	}
+
+	for _, name := range groupsOf(programRE, f.Message) {
+		if slices.Contains(f.Arguments, name) && filepath.IsAbs(name) {
+			continue // an executable file that it was asked to read
+		}
+
+		if _, err := sv.ln.LookPath(name); err == nil {
+			return "subprocess", "start other programs, such as " + report.Clean(filepath.Base(name))
+		}
+	}
+
+	return "", ""
+}
+
+func (sv *Supervisor) lacksPath(s *gateway.Server, f Failure) (permission, action string) {
+	at, err := sv.ln.LearnPlace(sv.in.Project, s)
+	if err != nil || ownRule.MatchString(f.Message) {
+		return "", ""
+	}
+
+	refusedWrite := readOnly.MatchString(f.Message)
+	write := refusedWrite || changing.MatchString(f.Tool)
+
+	for _, path := range slices.Concat(f.Arguments, groupsOf(quotedRE, f.Message)) {
+		if u, err := url.Parse(path); err == nil && u.Scheme == "file" {
+			path = u.Path
+		}
+
+		if rest, ok := strings.CutPrefix(path, "~/"); ok {
+			path = filepath.Join(at.Home, rest)
+		}
+
+		if path = filepath.Clean(path); !filepath.IsAbs(path) || ofMachine(path) {
+			continue
+		}
+
+		mounts := s.Sandbox.Mounts
+		if sandboxpolicy.Writable(path, mounts) || sandboxpolicy.Seen(path, mounts) && !refusedWrite {
+			continue
+		}
+
+		switch grant := at.Grant(path, write); {
+		case grant == "" || sandboxpolicy.Writable(grant, mounts) || !write && sandboxpolicy.Seen(grant, mounts):
+		case write:
+			return "write=" + grant, "read and change " + report.Clean(grant)
+		default:
+			return "read=" + grant, "read " + report.Clean(grant)
+		}
+	}
+
+	return "", ""
+}
+
+// groupsOf returns what the alternatives of a pattern capture.
+func groupsOf(re *lazyregexp.Regexp, text string) []string {
+	var out []string
+	for _, m := range re.FindAllStringSubmatch(text, maxCandidates) {
+		out = append(out, strings.Join(m[1:], ""))
+	}
+
+	return out
+}

@@ -1,0 +1,110 @@
+package launcher
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/gateway"
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/install"
+)
+
+// StartTime is the time that a new server has to start and to list its tools.
+const StartTime = time.Minute
+
+// Attempt has the options of Try.
+type Attempt struct {
+	Values     map[string]string // that are not stored yet
+	InArgs     []string          // secrets that may be in arguments
+	Unconfined bool              // also start a server that has no sandbox
+	Version    string            // of mcpm
+}
+
+// Try starts a server that is being installed, as mcpm run will, and reports whether it answered. It returns false without
+// an error if that cannot be tried: values are missing, or the server is remote and may need a sign-in.
+func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, error) {
+	h, err := ln.Home()
+	if err != nil {
+		return false, err
+	}
+
+	c, err := ln.Confinement(in, Asked{})
+	if err != nil || !c.On && !a.Unconfined {
+		return false, err
+	}
+
+	if b := in.Locked.Bundle(); b != nil {
+		if in.Bundle, _, err = h.OpenBundle(*b); err != nil {
+			return false, err
+		}
+	}
+
+	o := Options{Bundle: in.Bundle, Locked: in.Locked, Confined: c.On, Contained: c.Container, Grants: c.Grants, Values: a.Values, InArgs: a.InArgs, Peek: true}
+
+	l, err := ln.Launch(ctx, in.Project, in.Name, in.Manifest, o)
+	if err != nil || len(l.Missing) > 0 || remote(l.Spec) {
+		return false, err
+	}
+
+	mark := answeredMark(h, in.Locked)
+	if _, err := os.Stat(mark); err == nil && onlyProject(a.Values, in.Project) {
+		return true, nil
+	}
+
+	defer ln.Report.Progress("starting "+in.Name.String(), 0).Done()
+
+	o.Peek = false
+	if l, err = ln.Launch(ctx, in.Project, in.Name, in.Manifest, o); err != nil || l.Server == nil {
+		return false, err
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, StartTime)
+	defer cancel()
+
+	if _, err := gateway.Inspect(ctx, l.Server, nil, "mcpm", a.Version); err != nil {
+		if e, ok := errors.AsType[*hub.Error](err); ok && e.Kind == hub.Unavailable { // a path in the store means nothing to users
+			e.Message = strings.Replace(e.Message, l.Server.Command, "it", 1)
+		}
+
+		return false, in.StartError(l.Server, err)
+	}
+
+	_ = install.WriteCache(mark, nil) // otherwise it starts again
+
+	return true, nil
+}
+
+// answeredMark returns the file that says that these exact files have answered on this machine, so that further projects
+// need not wait for a start.
+func answeredMark(h install.Home, e *install.Locked) string {
+	parts := []string{e.Manifest}
+
+	for _, art := range e.Artifacts {
+		if parts = append(parts, art.Integrity); art.Tree != nil {
+			parts = append(parts, art.Tree.Integrity)
+		}
+	}
+
+	key, _ := json.Marshal(parts) // texts always marshal
+	sum := sha256.Sum256(key)
+
+	return filepath.Join(h.Dir, "cache", "answered", hex.EncodeToString(sum[:16]))
+}
+
+// onlyProject reports whether there are no new values that could be wrong.
+func onlyProject(given map[string]string, p install.Project) bool {
+	for _, v := range given {
+		if v != p.Dir {
+			return false
+		}
+	}
+
+	return true
+}
