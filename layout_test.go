@@ -24,6 +24,7 @@ var mayImport = map[string][]string{
 	// foundation
 	"internal/hub":        {},
 	"internal/sandbox":    {},
+	"internal/certs":      {},
 	"internal/topk":       {},
 	"internal/lazyregexp": {},
 	"internal/input":      {},
@@ -91,7 +92,7 @@ var mayImport = map[string][]string{
 var testsMayImport = []string{"conform", "hub", "manifest", "digest", "bundle", "backend/sqlstore", "backend/blobstore", "backend/bleveindex", "backend/localvec", "backend/memcache", "wire", "catalogs", "safehttp", "hosts", "embed", "search", "sandbox"}
 
 // everyPackageMayImport are small packages without dependencies on others, which complement the standard library.
-var everyPackageMayImport = []string{"topk", "lazyregexp", "input", "report"}
+var everyPackageMayImport = []string{"topk", "lazyregexp", "input", "report", "certs"}
 
 const (
 	maxFile, maxTestFile = 400, 600

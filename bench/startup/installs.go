@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/packages/mirror"
@@ -35,6 +34,15 @@ type installCase struct {
 	packages []model.Package
 }
 
+// kind returns the type of the packages, or "" for the case with all servers, which only mcpm can install.
+func (x installCase) kind() string {
+	if len(x.packages) == 0 {
+		return ""
+	}
+
+	return x.packages[0].RegistryType
+}
+
 // usage is what one installation took, with all processes that it started.
 type usage struct {
 	wall, cpu time.Duration
@@ -45,13 +53,13 @@ type usage struct {
 // results has the usage of each round by case, by tool, and cold (0) or warm (1).
 type results map[string]map[string][2][]usage
 
-func (p *place) compare(ctx context.Context, dir string, rounds int) error {
-	dir, err := filepath.Abs(dir)
+func (p *place) compare(ctx context.Context, registry mirror.Options, only string, rounds int) error {
+	dir, err := filepath.Abs(registry.Dir)
 	if err != nil {
 		return err
 	}
 
-	m, err := mirror.New(ctx, mirror.Options{Dir: dir, Log: os.Stderr})
+	m, err := mirror.New(ctx, registry)
 	if err != nil {
 		return err
 	}
@@ -67,6 +75,10 @@ func (p *place) compare(ctx context.Context, dir string, rounds int) error {
 	go func() { _ = s.Serve(l) }()
 
 	c := &comparison{place: p, mirror: m, url: "http://" + l.Addr().String(), tools: findTools(ctx, p, filepath.Join(dir, "tools"))}
+	c.tools = slices.DeleteFunc(c.tools, func(t tool) bool {
+		return only != "" && t.kind != "" && !slices.Contains(strings.Split(only, ","), t.name)
+	})
+
 	if err := c.findPackages(); err != nil {
 		return err
 	}
@@ -76,6 +88,12 @@ func (p *place) compare(ctx context.Context, dir string, rounds int) error {
 			if err := m.Fill(p.RegistryType, p.Identifier, p.Version); err != nil {
 				return err
 			}
+		}
+	}
+
+	for _, x := range c.cases { // the mirror compresses each document for its first client
+		if _, _, err := c.install(ctx, c.tools[0], x); err != nil {
+			return err
 		}
 	}
 
@@ -127,7 +145,7 @@ func (c *comparison) findPackages() error {
 		t.name = fmt.Sprintf("these %d at once", len(t.servers))
 	}
 
-	c.cases = append(c.cases, *together[model.RegistryTypeNPM], *together[model.RegistryTypePyPI])
+	c.cases = append(c.cases, *together[model.RegistryTypeNPM], *together[model.RegistryTypePyPI], installCase{name: "all at once", servers: packages})
 
 	return nil
 }
@@ -141,7 +159,7 @@ func (c *comparison) round(ctx context.Context, n int, all results) error {
 
 		for i := range c.tools {
 			t := c.tools[(i+n)%len(c.tools)]
-			if !t.installs(x.packages[0].RegistryType) {
+			if !t.installs(x.kind()) {
 				continue
 			}
 
@@ -211,26 +229,24 @@ func (c *comparison) measure(ctx context.Context, dir, project string, t tool, x
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
 	defer cancel()
 
+	self, err := os.Executable()
+	if err != nil {
+		return usage{}, err
+	}
+
 	command := t.command(c.url, x)
-	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
+	cmd := exec.CommandContext(ctx, self, append([]string{measureFlag}, command...)...)
 	cmd.Dir, cmd.Env = project, c.environ(filepath.Join(dir, "home"))
 
-	begun := time.Now()
 	out, err := cmd.CombinedOutput()
-	u := usage{wall: time.Since(begun)}
-
 	if err != nil {
-		return u, fmt.Errorf("%s: %w: %s", strings.Join(command, " "), err, out)
+		return usage{}, fmt.Errorf("%s: %w: %s", strings.Join(command, " "), err, out)
 	}
 
-	if r, ok := cmd.ProcessState.SysUsage().(*syscall.Rusage); ok {
-		u.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-		u.memory = r.Maxrss << 10
-	}
+	u := usage{disk: onDisk(dir)}
+	_, err = fmt.Sscan(string(out), &u.wall, &u.cpu, &u.memory)
 
-	u.disk = onDisk(dir)
-
-	return u, nil
+	return u, err
 }
 
 // environ is the same for all tools. Requests to other hosts fail, because they go through a proxy that refuses them.

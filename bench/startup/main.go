@@ -19,6 +19,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/packages/mirror"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
@@ -30,12 +31,20 @@ const (
 )
 
 func main() {
+	if len(os.Args) > 2 && os.Args[1] == measureFlag {
+		os.Exit(measureCommand(os.Args[2:]))
+	}
+
 	rounds := flag.Int("rounds", 9, "number of starts of each program; the first is not counted")
 	ten := flag.Bool("ten", true, "also install ten servers")
 
 	compare := flag.Int("compare", 0, "only compare installations with npm, pnpm, bun, and uv; the number of `rounds`")
-	cache := flag.String("cache", ".cache/registries", "`directory` with the packages for -compare")
+	only := flag.String("tools", "", "compare only with these `tools`, such as bun,uv")
+	registry := mirror.Options{Log: os.Stderr}
 
+	flag.StringVar(&registry.Dir, "cache", ".cache/registries", "`directory` with the packages for -compare")
+	flag.DurationVar(&registry.Delay, "delay", 0, "delay of each response of the mirror, such as 20ms")
+	flag.Int64Var(&registry.Bandwidth, "bandwidth", 0, "`bytes` per second of the mirror; 0 for no limit")
 	flag.Parse()
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
@@ -43,7 +52,7 @@ func main() {
 
 	err := run(ctx, func(p *place) error {
 		if *compare > 0 {
-			return p.compare(ctx, *cache, *compare)
+			return p.compare(ctx, registry, *only, *compare)
 		}
 
 		if err := p.starts(ctx, *rounds); err != nil || !*ten {
@@ -143,12 +152,18 @@ func (p *place) starts(ctx context.Context, rounds int) error {
 
 	mcpm := filepath.Join(p.dir, "mcpm")
 
+	bare, err := filepath.Glob(filepath.Join(p.dir, "home/store/packages/trees/*/node_modules/.bin/mcp-server-everything"))
+	if err != nil || len(bare) != 1 {
+		return fmt.Errorf("the store has %d programs of server-everything (%v)", len(bare), err)
+	}
+
 	rows := []struct {
 		name    string
 		command []string
 		times   []time.Duration
 	}{
 		{name: "npx -y, server-everything", command: []string{"npx", "-y", "@modelcontextprotocol/server-everything"}},
+		{name: "node, server-everything", command: []string{"node", bare[0]}},
 		{name: "mcpm run, server-everything", command: []string{mcpm, "run", everys}},
 		{name: "mcpm run --sandbox, server-everything", command: []string{mcpm, "run", "--sandbox", everys}},
 		{name: "mcpm gateway, server-everything", command: []string{mcpm, "gateway", everys}},
@@ -182,7 +197,7 @@ func (p *place) starts(ctx context.Context, rounds int) error {
 		slices.Sort(r.times[1:])
 
 		median := r.times[1:][len(r.times[1:])/2]
-		if !strings.HasPrefix(r.name, "mcpm") {
+		if r.command[0] == "npx" || r.command[0] == "uvx" {
 			yardstick = median
 		}
 

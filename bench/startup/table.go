@@ -26,7 +26,7 @@ func (c *comparison) print(all results, rounds int) {
 		var cases []map[string][2][]usage
 
 		for _, x := range c.cases {
-			if x.packages[0].RegistryType != kind || len(all[x.name]) < len(names) {
+			if x.kind() != kind || len(all[x.name]) < len(names) {
 				continue
 			}
 
@@ -45,6 +45,39 @@ func (c *comparison) print(all results, rounds int) {
 			fmt.Printf("| %s |%s\n", name, ratiosOf(cases, name))
 		}
 	}
+
+	c.printTogether(all)
+}
+
+// printTogether compares mcpm for all servers with the fastest tool for npm followed by the one for PyPI.
+func (c *comparison) printTogether(all results) {
+	last := len(c.cases) - 1
+
+	ours, ok := all[c.cases[last].name]["mcpm"]
+	if !ok {
+		return // interrupted
+	}
+
+	fmt.Printf("\n## All %d servers at once\n\n| caches | mcpm | fastest tools, one after the other | ratio |\n|---|---|---|---|\n", len(packages))
+
+	for warm, name := range []string{"empty", "full"} {
+		var others time.Duration
+
+		for _, x := range c.cases[last-2 : last] {
+			fastest := time.Hour
+
+			for tool, u := range all[x.name] {
+				if tool != "mcpm" {
+					fastest = min(fastest, median(u[warm], wall))
+				}
+			}
+
+			others += fastest
+		}
+
+		took := median(ours[warm], wall)
+		fmt.Printf("| %s | %.3f | %.3f | %.2f |\n", name, took.Seconds(), others.Seconds(), float64(took)/float64(others))
+	}
 }
 
 func wall(u usage) time.Duration { return u.wall }
@@ -57,7 +90,7 @@ func timesOf(x map[string][2][]usage, names []string) string {
 
 	for _, name := range names {
 		cold, warm := median(x[name][0], wall), median(x[name][1], wall)
-		fmt.Fprintf(&row, " %.2f, %.2f |", cold.Seconds(), warm.Seconds())
+		fmt.Fprintf(&row, " %.2f, %.3f |", cold.Seconds(), warm.Seconds())
 
 		if name != "mcpm" {
 			fastest = [2]time.Duration{min(fastest[0], cold), min(fastest[1], warm)}
@@ -65,7 +98,7 @@ func timesOf(x map[string][2][]usage, names []string) string {
 	}
 
 	mcpm := x["mcpm"]
-	fmt.Fprintf(&row, " %.1f, %.1f |", float64(median(mcpm[0], wall))/float64(fastest[0]), float64(median(mcpm[1], wall))/float64(fastest[1]))
+	fmt.Fprintf(&row, " %.2f, %.2f |", float64(median(mcpm[0], wall))/float64(fastest[0]), float64(median(mcpm[1], wall))/float64(fastest[1]))
 
 	return row.String()
 }

@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/certs"
 	"github.com/mcphub/mcphub/internal/hub"
 )
 
@@ -104,16 +105,15 @@ func (b *Bridge) setUp() error {
 		b.Backoff = 500 * time.Millisecond
 	}
 
-	h := http.Client{Transport: &http.Transport{
+	h := http.Client{Transport: certs.Use(&http.Transport{
 		Proxy:               http.ProxyFromEnvironment,
 		DialContext:         (&net.Dialer{Timeout: 15 * time.Second, KeepAlive: 30 * time.Second}).DialContext,
 		TLSHandshakeTimeout: 15 * time.Second,
-		TLSClientConfig:     http.DefaultTransport.(*http.Transport).TLSClientConfig.Clone(), // mcpm adds certificates there
 		ForceAttemptHTTP2:   true,
 		DisableCompression:  true, // compression would delay events until a block is full
 		MaxIdleConnsPerHost: 16,
 		IdleConnTimeout:     90 * time.Second,
-	}}
+	})}
 	if b.HTTP != nil {
 		h = *b.HTTP
 	}

@@ -5,9 +5,11 @@ package packages
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/json"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/mcphub/mcphub/internal/digest"
 	"github.com/mcphub/mcphub/internal/hub"
@@ -70,14 +72,29 @@ func (d *Document) Integrity() (string, error) {
 
 // ParseDocument parses a document. It fails with Invalid for documents that mcpm would not create, since the lockfile
 // may be untrusted.
+// The result is shared and must not be changed.
 func ParseDocument(raw []byte) (*Document, error) {
+	key := sha256.Sum256(raw)
+	if d, ok := parsed.Load(key); ok {
+		return d.(*Document), nil
+	}
+
 	d := &Document{}
 	if err := json.Unmarshal(raw, d); err != nil {
 		return nil, hub.Errorf(hub.Invalid, "the locked packages are invalid: %v", err)
 	}
 
-	return d, d.check()
+	if err := d.check(); err != nil {
+		return d, err
+	}
+
+	parsed.Store(key, d)
+
+	return d, nil
 }
+
+// parsed has the valid documents by the SHA-256 of their text, since one command needs each several times.
+var parsed sync.Map
 
 var (
 	npmName     = lazyregexp.New(`^(@[a-z0-9~][a-z0-9._~-]*/)?[a-zA-Z0-9~_][a-zA-Z0-9._~-]*$`)

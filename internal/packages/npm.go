@@ -2,6 +2,7 @@ package packages
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"strings"
 
@@ -41,6 +42,8 @@ func (t Tools) Resolve(ctx context.Context, p Package) (*Document, error) {
 	if d.text, err = d.Canonical(); err != nil {
 		return nil, err
 	}
+
+	parsed.Store(sha256.Sum256(d.text), d)
 
 	if !d.refused {
 		t.remember(p, d)

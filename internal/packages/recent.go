@@ -77,7 +77,10 @@ func (t Tools) recent(p Package) *Document {
 		return nil
 	}
 
-	return d
+	known := *d
+	known.text = raw // remember wrote the canonical form
+
+	return &known
 }
 
 // remember caches a resolution. Errors are ignored, since the package can be resolved again.

@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/certs"
 	"github.com/mcphub/mcphub/internal/hub"
 )
 
@@ -57,12 +58,11 @@ func NewClient(opts Options) *http.Client {
 	return &http.Client{
 		Timeout:       g.opts.Timeout,
 		CheckRedirect: checkRedirect,
-		Transport: userAgent{opts.UserAgent, g.through(&http.Transport{
-			TLSClientConfig: http.DefaultTransport.(*http.Transport).TLSClientConfig.Clone(), // mcpm adds certificates there
-			Proxy:           proxyOf, DialContext: g.dial, ForceAttemptHTTP2: true, TLSHandshakeTimeout: 10 * time.Second,
+		Transport: userAgent{opts.UserAgent, g.through(certs.Use(&http.Transport{
+			Proxy: proxyOf, DialContext: g.dial, ForceAttemptHTTP2: true, TLSHandshakeTimeout: 10 * time.Second,
 			ResponseHeaderTimeout: 30 * time.Second, IdleConnTimeout: 30 * time.Second, MaxIdleConnsPerHost: 4,
 			MaxResponseHeaderBytes: 256 << 10,
-		})},
+		}))},
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/certs"
 	"github.com/mcphub/mcphub/internal/hub"
 )
 
@@ -92,16 +93,15 @@ func NewClient(base string, opts ClientOptions) (*Client, error) {
 }
 
 func newTransport() *http.Transport {
-	return &http.Transport{
+	return certs.Use(&http.Transport{
 		Proxy:                 http.ProxyFromEnvironment,
 		DialContext:           (&net.Dialer{Timeout: 10 * time.Second, KeepAlive: 30 * time.Second}).DialContext,
 		TLSHandshakeTimeout:   10 * time.Second,
 		ResponseHeaderTimeout: 60 * time.Second,
 		IdleConnTimeout:       30 * time.Second,
 		MaxIdleConnsPerHost:   8,
-		TLSClientConfig:       http.DefaultTransport.(*http.Transport).TLSClientConfig.Clone(), // mcpm adds certificates there
 		ForceAttemptHTTP2:     true,
-	}
+	})
 }
 
 // Base returns the hub's address without a slash at the end.

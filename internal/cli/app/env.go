@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cli/browser"
+	"github.com/mcphub/mcphub/internal/certs"
 	"github.com/mcphub/mcphub/internal/cli/term"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher/runtimes"
@@ -69,7 +70,7 @@ func System() *Env {
 		env.Exe = exe
 	}
 
-	trustCertificates(env.Getenv)
+	certs.Trust(env.Getenv)
 
 	if path := env.programs().Path(); path != os.Getenv("PATH") {
 		_ = os.Setenv("PATH", path) // for servers, too; if it fails, the start reports what is missing

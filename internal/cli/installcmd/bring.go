@@ -9,6 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/install/projectlock"
+	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/values"
 )
 
@@ -95,7 +96,13 @@ func Keep(ctx context.Context, a *app.App, p install.Project, name hub.Name, giv
 		return err
 	}
 
-	_, inputs, err := a.Launcher().Inputs(p, in.Manifest, "")
+	in.Project = p
+
+	return keep(ctx, a, in, given, secret)
+}
+
+func keep(ctx context.Context, a *app.App, in *launcher.Installed, given map[string]string, secret func(name, value string) bool) error {
+	_, inputs, err := a.Launcher().Inputs(in.Project, in.Manifest, "")
 	if err != nil {
 		return err
 	}
@@ -109,7 +116,7 @@ func Keep(ctx context.Context, a *app.App, p install.Project, name hub.Name, giv
 		}
 	}
 
-	done, err := a.Values().Set(ctx, p, name, given, secrets, nil)
+	done, err := a.Values().Set(ctx, in.Project, in.Name, given, secrets, nil)
 	if err != nil {
 		return err
 	}

@@ -137,7 +137,15 @@ func (pl *plan) keepSetups(ctx context.Context, a *app.App, h install.Home) erro
 		p, s := pl.of(id).Project, pl.setups[id]
 
 		secret := func(name, value string) bool { return name != values.Arguments && migrate.Secret(name, value) }
-		if err := Keep(ctx, a, p, id, s.values, secret); err != nil {
+
+		var err error
+		if i := slices.IndexFunc(pl.steps, func(st step) bool { return st.ID() == id }); i >= 0 && len(s.values) > 0 {
+			err = keep(ctx, a, &launcher.Installed{Name: id, Project: p, Manifest: pl.steps[i].new.Manifest}, s.values, secret)
+		} else {
+			err = Keep(ctx, a, p, id, s.values, secret)
+		}
+
+		if err != nil {
 			return err
 		}
 

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -134,11 +135,18 @@ func (b *Builder) adopt(dir string, p *Pack) (bool, error) {
 	return true, nil
 }
 
+// linking limits the archives that are linked at the same time, like unpacking.
+var linking = make(chan struct{}, runtime.GOMAXPROCS(0))
+
 // link puts files of an archive into the tree. Both lists have the same order.
 func (b *Builder) link(p *Pack, from, to []file) error {
+	linking <- struct{}{}
+
 	p.mu.RLock()
 	err := b.linkFrom(p.dir, from, to)
 	p.mu.RUnlock()
+
+	<-linking
 
 	if errors.Is(err, ErrGone) {
 		p.lose()
@@ -152,14 +160,32 @@ func (b *Builder) linkFrom(dir string, from, to []file) error {
 		return ErrGone
 	}
 
+	pack, err := openDir(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return ErrGone
+	} else if err != nil {
+		return err
+	}
+	defer pack.close()
+
+	tree, err := openDir(b.dir)
+	if err != nil {
+		return err
+	}
+	defer tree.close()
+
 	for i, f := range to {
 		if err := b.mkdir(path.Dir(f.path)); err != nil {
 			return err
 		}
 
+		err := pack.link(from[i].path, tree, f.path)
+		if err == nil {
+			continue
+		}
+
 		source, at := dir+separator+filepath.FromSlash(from[i].path), b.path(f.path)
 
-		err := os.Link(source, at)
 		if errors.Is(err, fs.ErrExist) { // another archive has the same file: the last one counts
 			if err = os.Remove(at); err == nil {
 				err = os.Link(source, at)

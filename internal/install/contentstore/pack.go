@@ -291,12 +291,15 @@ func write(to string, exec bool, r io.Reader, hash crypto.Hash) (file, error) {
 func writeText(to string, exec bool, text []byte, hash crypto.Hash) (file, error) {
 	f := file{exec: exec, size: int64(len(text))}
 
-	if hash == crypto.SHA256 {
-		sum := sha256.Sum256(text)
-		f.sum = hex.EncodeToString(sum[:])
-	} else {
-		sum := sha512.Sum512(text)
-		f.sum = hex.EncodeToString(sum[:])
+	var (
+		hashing sync.WaitGroup
+		sum     string
+	)
+
+	if len(text) < inMemory/4 {
+		sum = hexSum(hash, text)
+	} else { // the last large file often keeps everything else waiting
+		hashing.Go(func() { sum = hexSum(hash, text) })
 	}
 
 	err := create(to, &f, text)
@@ -306,7 +309,22 @@ func writeText(to string, exec bool, text []byte, hash crypto.Hash) (file, error
 		}
 	}
 
+	hashing.Wait()
+
+	f.sum = sum
+
 	return f, err
+}
+
+func hexSum(hash crypto.Hash, text []byte) string {
+	if hash == crypto.SHA256 {
+		sum := sha256.Sum256(text)
+		return hex.EncodeToString(sum[:])
+	}
+
+	sum := sha512.Sum512(text)
+
+	return hex.EncodeToString(sum[:])
 }
 
 // mkdirAll creates a directory below a root and those above it, unless they are in made.

@@ -19,6 +19,10 @@ func openDir(path string) (directory, error) {
 
 func (d directory) close() {}
 
+func (d directory) link(name string, to directory, as string) error {
+	return os.Link(filepath.Join(d.path, name), filepath.Join(to.path, as))
+}
+
 func (d directory) lstat(name string) (status, error) {
 	info, err := os.Lstat(filepath.Join(d.path, name))
 	if err != nil {

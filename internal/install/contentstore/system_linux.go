@@ -37,6 +37,10 @@ func (d directory) lstat(name string) (status, error) {
 	return status{regular: st.Mode&unix.S_IFMT == unix.S_IFREG, size: st.Size, time: st.Mtim.Nano()}, nil
 }
 
+func (d directory) link(name string, to directory, as string) error {
+	return unix.Linkat(d.fd, name, to.fd, as, 0)
+}
+
 // create writes a new file and adds its modification time to f. Package os needs twice as many system calls, since it
 // prepares each file for waiting.
 func create(path string, f *file, content []byte) error {

@@ -151,7 +151,7 @@ func (m Machine) Remember() error {
 		return err
 	}
 
-	return install.WriteFile(m.file(), append(raw, '\n'), 0o600)
+	return install.WriteCache(m.file(), append(raw, '\n'))
 }
 
 // temporary reports whether a directory belongs to one terminal, as those of fnm, or to one project.

@@ -8,6 +8,8 @@ import (
 	"hash"
 	"io"
 	"os"
+
+	"github.com/mcphub/mcphub/internal/packages/inflate"
 )
 
 // inMemory is the size up to which archives are not written to disk.
@@ -48,9 +50,9 @@ func (c *Client) Download(ctx context.Context, r Request, sum hash.Hash, limit i
 
 	from := io.TeeReader(io.LimitReader(body, limit+1), sum)
 
-	var head bytes.Buffer
+	head := bufferFor(body.(*file).size)
 
-	n, err := io.CopyN(&head, from, inMemory)
+	n, err := io.CopyN(head, from, inMemory)
 	if errors.Is(err, io.EOF) {
 		return &Archive{ReaderAt: bytes.NewReader(head.Bytes()), Size: n, text: head.Bytes()}, nil
 	}
@@ -65,12 +67,17 @@ func (c *Client) Download(ctx context.Context, r Request, sum hash.Hash, limit i
 	}
 
 	a := &Archive{ReaderAt: temp, temp: temp}
-	if a.Size, err = io.Copy(temp, io.MultiReader(&head, from)); err != nil {
+	if a.Size, err = io.Copy(temp, io.MultiReader(head, from)); err != nil {
 		a.Close()
 		return nil, err
 	}
 
 	return a, nil
+}
+
+// bufferFor returns a buffer that need not grow for an answer with the announced size.
+func bufferFor(size int64) *bytes.Buffer {
+	return bytes.NewBuffer(inflate.Grow(nil, int(min(max(size, 0), inMemory))+bytes.MinRead)[:0])
 }
 
 // Bytes returns the whole file if it is in memory, or nil.

@@ -28,6 +28,9 @@ type kept struct {
 	ETag         string    `json:"etag,omitempty"`
 	LastModified string    `json:"lastModified,omitempty"`
 	Until        time.Time `json:"until"` // no request is needed before
+	Gzip         bool      `json:"gzip,omitempty"`
+
+	raw []byte // the document as the registry sent it
 }
 
 // maxFresh is the longest time for which a document is used without asking the registry.
@@ -67,13 +70,18 @@ func (c *Client) Get(ctx context.Context, r Request) ([]byte, error) {
 
 	next := &kept{URL: withoutUser(r.URL), ETag: res.Header.Get("ETag"), LastModified: res.Header.Get("Last-Modified"), Until: freshUntil(res.Header)}
 	if res.StatusCode == http.StatusNotModified {
-		next.ETag, next.LastModified = have.ETag, have.LastModified
-		save(path, next, body)
+		next.ETag, next.LastModified, next.Gzip, next.raw = have.ETag, have.LastModified, have.Gzip, have.raw
+		save(path, next)
 
 		return body, nil
 	}
 
-	body, err = readDocument(res)
+	received := bufferFor(res.ContentLength)
+	if _, err = received.ReadFrom(io.LimitReader(res.Body, maxDocument+1)); err == nil {
+		next.raw, next.Gzip = received.Bytes(), res.Header.Get("Content-Encoding") == "gzip"
+		body, err = next.text()
+	}
+
 	if err != nil {
 		return nil, unreachable(ctx, res.Request.URL, err)
 	}
@@ -82,23 +90,22 @@ func (c *Client) Get(ctx context.Context, r Request) ([]byte, error) {
 		return nil, hub.Errorf(hub.TooLarge, "%s is larger than %d MB", withoutUser(r.URL), maxDocument>>20)
 	}
 
-	save(path, next, body)
+	save(path, next)
 
 	return body, nil
 }
 
-// readDocument reads an answer, which is compressed if the registry can do that. Package http would take longer.
-func readDocument(res *http.Response) ([]byte, error) {
-	raw, err := io.ReadAll(io.LimitReader(res.Body, maxDocument+1))
-	if err != nil || res.Header.Get("Content-Encoding") != "gzip" {
-		return raw, err
+// text returns the document, which is compressed if the registry can do that. Package http would take longer.
+func (k *kept) text() ([]byte, error) {
+	if !k.Gzip {
+		return k.raw, nil
 	}
 
-	if text, ok := inflate.Gzip(nil, raw, maxDocument); ok {
+	if text, ok := inflate.Gzip(nil, k.raw, maxDocument); ok {
 		return text, nil
 	}
 
-	zipped, err := gzip.NewReader(bytes.NewReader(raw))
+	zipped, err := gzip.NewReader(bytes.NewReader(k.raw))
 	if err != nil {
 		return nil, err
 	}
@@ -118,9 +125,8 @@ func (c *Client) path(r Request) string {
 	}
 
 	sum := sha256.Sum256(key)
-	name := hex.EncodeToString(sum[:])
 
-	return filepath.Join(c.Dir, name[:2], name[2:])
+	return filepath.Join(c.Dir, hex.EncodeToString(sum[:]))
 }
 
 // load returns a cached document, or nil. Damaged ones count as missing.
@@ -135,9 +141,13 @@ func load(path string) (*kept, []byte) {
 	}
 
 	head, body, ok := bytes.Cut(raw, []byte("\n"))
-	k := &kept{}
+	k := &kept{raw: body}
 
 	if !ok || json.Unmarshal(head, k) != nil {
+		return nil, nil
+	}
+
+	if body, err = k.text(); err != nil {
 		return nil, nil
 	}
 
@@ -145,7 +155,7 @@ func load(path string) (*kept, []byte) {
 }
 
 // save caches a document. Errors are ignored, since it can be downloaded again.
-func save(path string, k *kept, body []byte) {
+func save(path string, k *kept) {
 	head, err := json.Marshal(k)
 	if path == "" || err != nil {
 		return
@@ -164,7 +174,7 @@ func save(path string, k *kept, body []byte) {
 
 	_, err = f.Write(append(head, '\n'))
 	if err == nil {
-		_, err = f.Write(body)
+		_, err = f.Write(k.raw)
 	}
 
 	if err = errors.Join(err, f.Close()); err == nil {

@@ -22,7 +22,7 @@ func (c *Client) Open(ctx context.Context, r Request) (io.ReadCloser, error) {
 		return nil, err
 	}
 
-	f := &file{ctx: ctx, c: c, r: r, body: res.Body, left: attempts - 1}
+	f := &file{ctx: ctx, c: c, r: r, body: res.Body, size: res.ContentLength, left: attempts - 1}
 	if etag := res.Header.Get("ETag"); !strings.HasPrefix(etag, "W/") {
 		f.etag = etag
 	}
@@ -37,6 +37,7 @@ type file struct {
 	r    Request
 	body io.ReadCloser
 	etag string // strong; "" if the registry gives none
+	size int64  // as the registry says; -1 if unknown
 	at   int64  // bytes read
 	left int    // interruptions that are still accepted
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // atOnce is the number of tasks of a queue that run at the same time.
-const atOnce = 16
+const atOnce = 48
 
 // Queue runs tasks with a result that several callers need, such as downloads: each once, unless it fails.
 type Queue[T any] struct {

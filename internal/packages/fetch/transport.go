@@ -144,11 +144,11 @@ func (t *transport) to(u *url.URL) *http.Transport {
 		config.GetClientCertificate = t.options.Clients[c.client].load
 	}
 
-	// It keeps few connections, since HTTP/2 sends everything over one.
+	// The public registries use HTTP/2, which sends everything over one connection. Others need one for each request.
 	t.connections[c] = &http.Transport{
 		Proxy: t.proxy, DialContext: (&net.Dialer{Timeout: 15 * time.Second, KeepAlive: 30 * time.Second}).DialContext, ForceAttemptHTTP2: true,
 		TLSHandshakeTimeout: 15 * time.Second, ResponseHeaderTimeout: time.Minute, IdleConnTimeout: time.Minute,
-		MaxIdleConnsPerHost: 16, MaxConnsPerHost: 16, MaxResponseHeaderBytes: 256 << 10, TLSClientConfig: config,
+		MaxIdleConnsPerHost: atOnce, MaxConnsPerHost: atOnce, MaxResponseHeaderBytes: 256 << 10, TLSClientConfig: config,
 	}
 
 	return t.connections[c]

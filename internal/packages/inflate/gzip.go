@@ -36,15 +36,21 @@ func Gzip(space, raw []byte, limit int) ([]byte, bool) {
 		return nil, false
 	}
 
-	if size > cap(space) {
-		space = make([]byte, size)
-	}
-
-	space = space[:size]
+	space = Grow(space, size)
 
 	if n, err := Inflate(space, body); err != nil || n != len(body) || crc32.ChecksumIEEE(space) != sum {
 		return nil, false
 	}
 
 	return space, true
+}
+
+// Grow returns memory of a size for decompressed data: space if it is large enough.
+func Grow(space []byte, size int) []byte {
+	if size > cap(space) {
+		space = make([]byte, max(size, min(2*cap(space), 4<<20)))
+		prepare(space)
+	}
+
+	return space[:size]
 }

@@ -5,6 +5,7 @@ package inflate
 import (
 	"encoding/binary"
 	"errors"
+	"slices"
 	"sync"
 )
 
@@ -188,35 +189,34 @@ func (d *decoder) match(e entry) error {
 // up to seven bytes behind it.
 const (
 	spaceIn  = 16
-	spaceOut = 3 + 258 + 8
+	spaceOut = 3 + 258 + 16
 )
 
 // quick decompresses most of a block, as long as no step can reach the end of the input or output. It reports whether the
 // block has ended. It does the same as block, with fewer checks.
 func (d *decoder) quick() (done bool, err error) {
-	in, out, at, to, hold, n := d.in, d.out, d.at, d.to, d.bits, d.n
-	symbols, distances := &d.symbols, &d.distances
+	in, out, at, to, hold, n := slices.Clip(d.in), slices.Clip(d.out), d.at, d.to, d.bits, d.n
 
 	for at+spaceIn <= len(in) && to+spaceOut <= len(out) {
-		hold |= binary.LittleEndian.Uint64(in[at:]) << (n & 63)
+		hold |= binary.LittleEndian.Uint64(in[at:at+8]) << (n & 63)
 		at += int((63 - n) >> 3)
 		n |= 56
 
-		e := symbols[hold&(1<<symbolBits-1)]
+		e := d.symbols[hold&(1<<symbolBits-1)]
 		if e&literal != 0 {
 			out[to] = byte(e >> 16)
 			to++
 			hold >>= e & 63
 			n -= uint(e & 63)
 
-			e = symbols[hold&(1<<symbolBits-1)]
+			e = d.symbols[hold&(1<<symbolBits-1)]
 			if e&literal != 0 {
 				out[to] = byte(e >> 16)
 				to++
 				hold >>= e & 63
 				n -= uint(e & 63)
 
-				e = symbols[hold&(1<<symbolBits-1)]
+				e = d.symbols[hold&(1<<symbolBits-1)]
 				if e&literal != 0 {
 					out[to] = byte(e >> 16)
 					to++
@@ -227,7 +227,7 @@ func (d *decoder) quick() (done bool, err error) {
 				}
 			}
 
-			hold |= binary.LittleEndian.Uint64(in[at:]) << (n & 63)
+			hold |= binary.LittleEndian.Uint64(in[at:at+8]) << (n & 63)
 			at += int((63 - n) >> 3)
 			n |= 56
 		}
@@ -236,7 +236,7 @@ func (d *decoder) quick() (done bool, err error) {
 			if e&more != 0 {
 				hold >>= symbolBits
 				n -= symbolBits
-				e = symbols[(uint64(e>>16)+hold&(1<<(e>>12&15)-1))%symbolTable]
+				e = d.symbols[(uint64(e>>16)+hold&(1<<(e>>12&15)-1))%symbolTable]
 			}
 
 			if e&literal != 0 {
@@ -260,11 +260,11 @@ func (d *decoder) quick() (done bool, err error) {
 		hold >>= e >> 12 & 15
 		n -= uint(e >> 12 & 15)
 
-		e = distances[hold&(1<<distanceBits-1)]
+		e = d.distances[hold&(1<<distanceBits-1)]
 		if e&more != 0 {
 			hold >>= distanceBits
 			n -= distanceBits
-			e = distances[(uint64(e>>16)+hold&(1<<(e>>12&15)-1))%distanceTable]
+			e = d.distances[(uint64(e>>16)+hold&(1<<(e>>12&15)-1))%distanceTable]
 		}
 
 		hold >>= e & 63
@@ -277,11 +277,7 @@ func (d *decoder) quick() (done bool, err error) {
 			return true, ErrCorrupt
 		}
 
-		if distance < 8 {
-			repeat(out, to, distance, length)
-		} else {
-			copyWords(out, to, distance, length)
-		}
+		copyMatch(out, to, distance, length)
 
 		to += length
 	}
@@ -291,11 +287,19 @@ func (d *decoder) quick() (done bool, err error) {
 	return false, nil
 }
 
-// copyWords is like repeat for distances of at least eight. It copies eight bytes at a time, so the last ones may go beyond
-// the end.
-func copyWords(out []byte, to, distance, length int) {
-	for end := to + length; to < end; to += 8 {
-		binary.LittleEndian.PutUint64(out[to:], binary.LittleEndian.Uint64(out[to-distance:]))
+// copyMatch is like repeat, but may write up to 16 bytes beyond the end. It is inlined and calls nothing, so that the
+// state of quick stays in registers.
+func copyMatch(out []byte, to, distance, length int) {
+	for end := to + length; to < end; {
+		chunk := [16]byte(out[to-distance : to-distance+16])
+		*(*[16]byte)(out[to : to+16]) = chunk
+
+		if distance >= 16 {
+			to += 16
+		} else { // the pattern is twice as long now
+			to += distance
+			distance *= 2
+		}
 	}
 }
 

@@ -73,7 +73,7 @@ func (e *Engine) load(ctx context.Context, x archive) (*contentstore.Pack, error
 
 	id := hex.EncodeToString(want[:20])
 	if !x.whole {
-		id += "-code2"
+		id += "-code3"
 	}
 
 	if p := e.Store.Pack(id); p != nil {

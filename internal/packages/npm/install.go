@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"path"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -127,38 +126,32 @@ func (e *Engine) place(ctx context.Context, b *contentstore.Builder, root *node,
 		}
 	})
 
-	packs := make([]*contentstore.Pack, len(nodes))
-	group, wait := errgroup.WithContext(ctx)
+	group, ctx := errgroup.WithContext(ctx)
 
-	for i, n := range nodes {
-		if !n.inBundle {
-			group.Go(func() (err error) {
-				packs[i], err = e.get(wait, find(all[n]))
-				return err
-			})
-		}
-	}
+	// Each package is placed as soon as it has arrived, but after the one around it, whose whole directory may be moved.
+	placed := map[*node]chan struct{}{}
 
-	if err := group.Wait(); err != nil {
-		return err
-	}
+	for _, n := range nodes {
+		outer, done := placed[n.parent], make(chan struct{})
+		placed[n] = done
 
-	group = &errgroup.Group{}
-	group.SetLimit(runtime.GOMAXPROCS(0))
+		group.Go(func() error {
+			defer close(done)
 
-	for i, n := range nodes { // outer ones first, because whole directories are moved to their places
-		if packs[i] == nil {
-			continue
-		}
+			if !n.inBundle {
+				e.start(ctx, find(all[n]))
+			}
 
-		adopted, err := b.Adopt(n.location(), packs[i])
-		if err != nil {
-			return errors.Join(err, group.Wait())
-		}
+			if outer != nil {
+				<-outer
+			}
 
-		if !adopted {
-			group.Go(func() error { return e.link(ctx, b, n.location(), find(all[n]), packs[i]) })
-		}
+			if n.inBundle {
+				return nil
+			}
+
+			return e.put(ctx, b, n.location(), find(all[n]))
+		})
 	}
 
 	if err := group.Wait(); err != nil {
@@ -168,15 +161,19 @@ func (e *Engine) place(ctx context.Context, b *contentstore.Builder, root *node,
 	return linkPrograms(b, nodes, e.Host.OS == "win32")
 }
 
-// link adds links to the files of a package to a tree. It fetches them again if they were removed in the meantime.
-func (e *Engine) link(ctx context.Context, b *contentstore.Builder, at string, x archive, pack *contentstore.Pack) error {
+// put adds the files of a package to a tree. It fetches them again if they were removed in the meantime.
+func (e *Engine) put(ctx context.Context, b *contentstore.Builder, at string, x archive) error {
 	for {
-		err := b.Place(at, pack)
-		if !errors.Is(err, contentstore.ErrGone) {
+		pack, err := e.get(ctx, x)
+		if err != nil {
 			return err
 		}
 
-		if pack, err = e.get(ctx, x); err != nil {
+		if adopted, err := b.Adopt(at, pack); adopted || err != nil {
+			return err
+		}
+
+		if err := b.Place(at, pack); !errors.Is(err, contentstore.ErrGone) {
 			return err
 		}
 	}

@@ -50,6 +50,11 @@ func module(name, ending string) string {
 	}
 }
 
+// ofRepository are files at the top of a package that only its developers use.
+var ofRepository = map[string]bool{
+	".editorconfig": true, ".eslintignore": true, ".nycrc": true, ".travis.yml": true, "CHANGELOG.md": true, "HISTORY.md": true, "History.md": true,
+}
+
 // endings of declarations and sources, in this order.
 var typed = []string{".d.ts", ".d.mts", ".d.cts", ".ts", ".mts", ".cts", ".tsx"}
 
@@ -86,6 +91,10 @@ func (s *spares) take(name string, exec bool, size int64, r io.Reader) (taken bo
 	if ending := path.Ext(name); ending == ".js" || ending == ".cjs" || ending == ".mjs" {
 		s.modules[module(name, ending)] = true
 		return false, nil
+	}
+
+	if ofRepository[name] || strings.HasPrefix(name, ".github/") {
+		return true, nil
 	}
 
 	if _, ok := candidate(name); !ok || s.bytes+size > maxSpares {

@@ -3,6 +3,7 @@ package pypi
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
@@ -258,7 +259,7 @@ func (p *project) best(r pep508.Requirement, t *target) (*release, *file) {
 
 // early has the requests that were sent ahead of need.
 type early struct {
-	seen    sync.Map // requirements by name and extras
+	seen    sync.Map // requirements by name, extras, and whether this machine needs them
 	running sync.WaitGroup
 	chosen  func(*file) // called for wheels that are probably installed; can be nil
 }
@@ -268,7 +269,7 @@ type early struct {
 //
 // here says that this machine needs it, for which the first target stands.
 func (x *indexes) ahead(ctx context.Context, r pep508.Requirement, here bool, targets []*target, sent *early) {
-	if _, known := sent.seen.LoadOrStore(r.Name+"["+strings.Join(r.Extras, ",")+"]", true); known || r.URL != "" {
+	if _, known := sent.seen.LoadOrStore(fmt.Sprint(r.Name, r.Extras, here), true); known || r.URL != "" {
 		return
 	}
 

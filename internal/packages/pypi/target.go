@@ -18,6 +18,7 @@ type target struct {
 	builds  bool // releases without a fitting wheel can be built
 
 	mu     sync.Mutex
+	chosen sync.Map        // the best wheel by release, some of which have hundreds
 	ranges map[string]bool // supported versions of Python, and whether this one is in them
 }
 
@@ -64,6 +65,10 @@ func (r *release) tagsOf() []wheel.Name {
 // wheel returns the best wheel of a release for the target, or its source distribution if that can be built, or why there
 // is none. Only exactly requested releases may be withdrawn ones.
 func (t *target) wheel(p *project, r *release, pinned bool) (*file, error) {
+	if f, ok := t.chosen.Load(r); ok && !pinned {
+		return f.(*file), nil
+	}
+
 	names := make([]wheel.Name, len(r.wheels))
 	old, yanked, late := "", false, false
 
@@ -81,6 +86,10 @@ func (t *target) wheel(p *project, r *release, pinned bool) (*file, error) {
 	}
 
 	if best := t.tags.Best(names); best >= 0 {
+		if !pinned {
+			t.chosen.Store(r, r.wheels[best])
+		}
+
 		return r.wheels[best], nil
 	}
 

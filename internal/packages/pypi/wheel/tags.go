@@ -169,6 +169,10 @@ func (t Tags) Rank(n Name) (int, bool) {
 			pair, paired := t.pairs[python+"-"+abi]
 			pure, free := t.pure[python+"-"+abi]
 
+			if !paired && !free {
+				continue
+			}
+
 			for _, platform := range n.Platforms {
 				rank, ok := pure*(len(t.platforms)+1), free
 

@@ -13,7 +13,6 @@ import (
 	"io/fs"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"sync"
 
@@ -283,12 +282,12 @@ func (s *space) content(archive io.ReaderAt, f *zip.File) ([]byte, bool) {
 		return nil, false
 	}
 
-	s.in = slices.Grow(s.in[:0], int(f.CompressedSize64))[:f.CompressedSize64]
+	s.in = inflate.Grow(s.in, int(f.CompressedSize64))
 	if _, err := archive.ReadAt(s.in, at); err != nil {
 		return nil, false
 	}
 
-	s.out = slices.Grow(s.out[:0], int(f.UncompressedSize64))[:f.UncompressedSize64]
+	s.out = inflate.Grow(s.out, int(f.UncompressedSize64))
 	if n, err := inflate.Inflate(s.out, s.in); err != nil || n != len(s.in) || crc32.ChecksumIEEE(s.out) != f.CRC32 {
 		return nil, false
 	}
