@@ -9,7 +9,7 @@ TAGS     = nomsgpack
 FUZZTIME ?= 20s
 TARGETS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
 
-.PHONY: help run build test unit race e2e services stop-services lint bench generate dist man fuzz cross
+.PHONY: help run build test unit race e2e services stop-services lint bench generate dist catalog man fuzz cross
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:[^#]*##/\t/' | expand -t 16
@@ -57,6 +57,10 @@ generate: ## regenerate files: pages, schema, references, and with Node the styl
 
 dist: ## build a release in dist/: archives, packages, installers, and manifests for all systems
 	go run ./tools/dist -version '$(VERSION)' -targets '$(TARGETS)' -out dist
+
+catalog: ## update the servers of the starter catalog, and report what changed
+	go run ./tools/catalog -write $(SERVERS)
+	go generate ./internal/catalogs
 
 man: ## write the manual pages of mcpm into bin/man, for packages
 	@mkdir -p bin/man

@@ -79,9 +79,10 @@ var mayImport = map[string][]string{
 	"cmd/mcphub": {"hub", "download", "manifest", "resolve", "digest", "hosts", "wire", "catalogs", "safehttp", "bundle", "gateway", "auth", "registry", "search", "playground", "sandbox", "embed", "api", "oci", "web", "limiter",
 		"backend/sqlstore", "backend/blobstore", "backend/bleveindex", "backend/opensearch", "backend/localvec", "backend/weaviate", "backend/memcache"},
 	"cmd/mcpm":       {"cli", "sandbox"},
-	"tools/dist":     {"download"},                // builds releases
-	"docs":           {},                          // the manual, embedded
-	"docs/reference": {"cli", "manifest", "docs"}, // makes parts of it
+	"tools/catalog":  {"hub", "manifest", "install", "launcher", "gateway", "values", "cli", "sandbox"}, // refreshes the starter catalog
+	"tools/dist":     {"download"},                                                                      // builds releases
+	"docs":           {},                                                                                // the manual, embedded
+	"docs/reference": {"cli", "manifest", "docs"},                                                       // makes parts of it
 	"bench": {"hub", "manifest", "wire", "registry", "digest", "search", "embed", "limiter", "packages", "catalogs", "install", // measures; nothing imports it
 		"backend/sqlstore", "backend/bleveindex", "backend/localvec", "backend/opensearch", "backend/weaviate"},
 	"e2e": {"hub", "wire", "packages"}, // drives the built programs

@@ -28,6 +28,8 @@ func commands() map[string]func(*testscript.TestScript, bool, []string) {
 		"account":       cmdAccount,
 		"get":           cmdGet,
 		"call":          cmdCall,
+		"connect":       cmdConnect,
+		"use":           cmdUse,
 		"conform":       cmdConform,
 		"conformclient": cmdConformClient,
 		"await":         cmdAwait,

@@ -66,11 +66,12 @@ func startMirror(ctx context.Context) (stop func(), err error) {
 var needs = map[string][]struct{ kind, name, version string }{
 	"npx": {
 		{"npm", "@modelcontextprotocol/server-everything", ""},
+		{"npm", "@modelcontextprotocol/server-filesystem", ""},
 		{"npm", "@modelcontextprotocol/inspector", "1.0.2"},
 		{"npm", "@modelcontextprotocol/conformance", "0.1.13"},
 	},
 	"uvx":     {{"pypi", "mcp-server-time", ""}},
-	"python3": {{"pypi", "mcp-server-time", ""}, {"pypi", "docopt", "0.6.2"}, {"pypi", "setuptools", ""}},
+	"python3": {{"pypi", "mcp-server-time", ""}, {"pypi", "mcp-server-git", ""}, {"pypi", "docopt", "0.6.2"}, {"pypi", "setuptools", ""}},
 	"make":    {{"npm", "unix-dgram", "2.0.7"}},
 }
 

@@ -38,7 +38,7 @@ func (w *world) stock() {
 	w.hub.add(w.t, postgres1, nil)
 	w.hub.add(w.t, postgres2, nil)
 	w.hub.add(w.t, tickets, nil)
-	w.hub.add(w.t, reports, nil)
+	w.hub.add(w.t, reports, nil) // its program is missing, so it does not start
 }
 
 func (w *world) transcript(runs ...[]string) string {

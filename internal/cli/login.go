@@ -155,6 +155,8 @@ func (o *loginOptions) ask(ctx context.Context, registry string) (user, password
 	}
 
 	if user == "" {
+		o.IO.Notef("No account yet? Ask the administrator of this hub for one.\n")
+
 		if user, err = o.IO.Line(ctx, "Account on "+registry, ""); err != nil {
 			return "", "", err
 		}

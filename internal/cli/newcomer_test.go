@@ -56,7 +56,7 @@ func TestInitPackage(t *testing.T) {
 		"pypi acme-weather==1.0.0":                                       `"identifier":"acme-weather","version":"1.0.0"`,
 		"pypi " + model.RegistryURLPyPI + "/project/acme-weather/1.0.0/": `"identifier":"acme-weather","version":"1.0.0"`,
 		"oci ghcr.io/acme/weather:1.0.0":                                 `"identifier":"ghcr.io/acme/weather:1.0.0"`,
-		"npm " + npm + "/package/@acme/weather":                          "needs an exact version",
+		"npm " + npm + "/package/@acme/weather":                          `"identifier":"@acme/weather","version":"1.0.0"`, // the latest
 		"npm " + npm + "/":                                               "is not a package",
 		"npm " + model.RegistryURLPyPI + "/project/acme-weather/1.0.0/":  "is not a package",
 		"pypi " + model.RegistryURLPyPI + "/search/?q=weather":           "is not a package",

@@ -1,8 +1,10 @@
 package install
 
 import (
+	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
+	"fmt"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/install/contentstore"
@@ -19,3 +21,17 @@ func (t *Tree) ID(platform string) string {
 
 // LockTree locks a tree, and waits if another process is creating it.
 func (h Home) LockTree(id string) (unlock func(), err error) { return h.lock("tree-" + id) }
+
+// Fingerprint identifies the manifest and all files of a locked server, in whichever project it is.
+func (l *Locked) Fingerprint() string {
+	sum := sha256.New()
+	fmt.Fprintf(sum, "%q", l.Manifest)
+
+	for _, art := range l.Artifacts {
+		if fmt.Fprintf(sum, " %q", art.Integrity); art.Tree != nil {
+			fmt.Fprintf(sum, "%q", art.Tree.Integrity)
+		}
+	}
+
+	return hex.EncodeToString(sum.Sum(nil))
+}

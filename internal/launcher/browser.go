@@ -2,15 +2,12 @@ package launcher
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"encoding/hex"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/sandbox"
 	"github.com/mcphub/mcphub/internal/values"
@@ -72,17 +69,22 @@ func (ln *Launcher) provideBrowser(s *gateway.Server, browser string) error {
 	}
 
 	if s.Sandbox != nil && ln.OS == "linux" {
-		script, err := ln.browserScript(browser)
-		if err != nil {
-			return err
-		}
-
-		s.Sandbox.Mounts = append(s.Sandbox.Mounts, sandbox.Mount{Path: script})
 		if browser == ln.browser() && !sandboxpolicy.System(browser) { // others need a permission
 			s.Sandbox.Mounts = append(s.Sandbox.Mounts, sandbox.Mount{Path: filepath.Dir(browser)})
 		}
 
-		s.Sandbox.Links = append(s.Sandbox.Links, sandbox.Link{At: browsers["linux"][0], To: script})
+		text := "#!/bin/sh\nexec '" + strings.ReplaceAll(browser, "'", `'\''`) + "' --no-sandbox --headless --disable-background-networking \"$@\"\n"
+
+		script, err := ln.provide(s.Sandbox, browsers["linux"][0], "google-chrome", text, 0o755)
+		if err != nil {
+			return err
+		}
+
+		if i := slices.Index(s.Args, browser); i >= 0 {
+			s.Args[i] = script
+		}
+
+		s.Env = withPath(s.Env, filepath.Dir(script))
 		browser = script
 	}
 
@@ -92,23 +94,6 @@ func (ln *Launcher) provideBrowser(s *gateway.Server, browser string) error {
 	}
 
 	return nil
-}
-
-func (ln *Launcher) browserScript(browser string) (string, error) {
-	h, err := ln.Home()
-	if err != nil {
-		return "", err
-	}
-
-	text := "#!/bin/sh\nexec '" + strings.ReplaceAll(browser, "'", `'\''`) + "' --no-sandbox --headless --disable-background-networking \"$@\"\n"
-	sum := sha256.Sum256([]byte(text))
-	path := filepath.Join(h.Dir, "cache", "browser", "chrome-"+hex.EncodeToString(sum[:6]))
-
-	if have, err := os.ReadFile(path); err == nil && string(have) == text {
-		return path, nil
-	}
-
-	return path, install.WriteFile(path, []byte(text), 0o755)
 }
 
 // browser returns the path of an installed browser, or "".

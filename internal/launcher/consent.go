@@ -49,7 +49,12 @@ func (sv *Supervisor) permits(d egress.Denial) bool {
 	defer sv.asking.Unlock()
 
 	rule := "net=" + d.Missing
-	if !sv.mayAsk(rule) {
+
+	sv.mu.Lock()
+	raised := sv.lacking[rule] && sv.replacer.Running() // a failed call has brought up this question
+	sv.mu.Unlock()
+
+	if raised || !sv.mayAsk(rule) {
 		return sv.granted(d) // while it waited
 	}
 

@@ -1,6 +1,7 @@
 package launcher
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -163,7 +164,7 @@ func (ln *Launcher) Launch(ctx context.Context, p install.Project, name hub.Name
 		}
 	}
 
-	return out, ln.provideBrowser(out.Server, browser)
+	return out, cmp.Or(ln.provideBrowser(out.Server, browser), ln.provideAuthor(ctx, out.Server))
 }
 
 // over adds the values of the options to stored ones.

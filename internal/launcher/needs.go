@@ -2,6 +2,7 @@ package launcher
 
 import (
 	"net/url"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/report"
+	"github.com/mcphub/mcphub/internal/sandbox/egress"
 )
 
 // Failure is a call of a tool that failed.
@@ -26,7 +28,9 @@ type Failure struct {
 // question for the user.
 var (
 	programRE = lazyregexp.New(`spawn(?:Sync)? (\S+) E(?:ACCES|PERM)|fork/exec (\S+): permission denied|\[Errno (?:2|13)\] [^:]+: '([^']+)'`)
-	quotedRE  = lazyregexp.New(`'(/[^'\n]+)'|"(/[^"\n]+)"|(?:^|\s)(/[^\s'",:;]+)`)
+	refusedRE = lazyregexp.New(`(?i)refused|connect|fetch failed`)
+	localRE   = lazyregexp.New(`(?:localhost|127\.0\.0\.1|::1\]?)(?::|', |"?\)?, port )(\d{2,5})\b`)
+	quotedRE  = lazyregexp.New(`'(/[^'\n]+)'|"(/[^"\\\n]+)\\?"|(?:^|\s)(/[^\s'",:;]+)`)
 	readOnly  = lazyregexp.New(`(?i)\bEROFS\b|read-?only (file system|database)`)
 	ownRule   = lazyregexp.New(`(?i)\b(outside|not (in|within)) (of )?(the )?allowed`)
 	changing  = lazyregexp.New(`(?i)(^|[_-])(write|create|edit|save|move|rename|delete|remove|append|insert|update|patch|commit|export|add)`)
@@ -41,9 +45,12 @@ func (sv *Supervisor) Lacks(f Failure) Need {
 	s, host, hostAt := sv.server, sv.host, sv.hostAt
 	sv.mu.Unlock()
 
-	permission, action := sv.lacksProgram(s, f)
-	if permission == "" {
-		permission, action = sv.lacksPath(s, f)
+	var permission, action string
+
+	for _, lacks := range []func(*gateway.Server, Failure) (string, string){lacksPort, sv.lacksProgram, sv.lacksPath} {
+		if permission, action = lacks(s, f); permission != "" {
+			break
+		}
 	}
 
 	if permission == "" {
@@ -55,7 +62,9 @@ func (sv *Supervisor) Lacks(f Failure) Need {
 	}
 
 	sv.mu.Lock()
-	sv.lacking = true
+	if len(sv.lacking) < maxCandidates {
+		sv.lacking[permission] = true
+	}
 	sv.mu.Unlock()
 
 	n := Need{Permission: permission, Refusal: "did not let the server " + action, Command: sv.in.allowCommand(permission)}
@@ -66,17 +75,34 @@ func (sv *Supervisor) Lacks(f Failure) Need {
 	return n
 }
 
+// lacksPort finds connections to localhost. The sandbox has its own, where they fail before the user can be asked.
+func lacksPort(s *gateway.Server, f Failure) (permission, action string) {
+	rules, err := egress.ParseRules(s.Sandbox.Network)
+	if err != nil || !refusedRE.MatchString(f.Message) {
+		return "", ""
+	}
+
+	for _, port := range groupsOf(localRE, f.Message+" "+strings.Join(f.Arguments, " ")) {
+		at := "localhost:" + port
+		if _, err := egress.ParseRule(at); err == nil && !slices.ContainsFunc(rules, func(r egress.Rule) bool { return r.Matches("localhost", port) }) {
+			return "net=" + at, "connect to " + at
+		}
+	}
+
+	return "", ""
+}
+
 func (sv *Supervisor) lacksProgram(s *gateway.Server, f Failure) (permission, action string) {
 	if s.Sandbox.Subprocess {
 		return "", ""
 	}
 
 	for _, name := range groupsOf(programRE, f.Message) {
-		if slices.Contains(f.Arguments, name) && filepath.IsAbs(name) {
+		if slices.Contains(f.Arguments, name) && filepath.IsAbs(name) && strings.Contains(f.Message, "[Errno 2]") {
 			continue // an executable file that it was asked to read
 		}
 
-		if _, err := sv.ln.LookPath(name); err == nil {
+		if _, err := exec.LookPath(name); err == nil {
 			return "subprocess", "start other programs, such as " + report.Clean(filepath.Base(name))
 		}
 	}

@@ -26,7 +26,7 @@ type Supervisor struct {
 	server  *gateway.Server
 	applied []string        // the grants of its sandbox
 	decided map[string]bool // answers until the server ends, by permission
-	lacking bool            // a file or program was refused, so the user may run mcpm allow
+	lacking map[string]bool // permissions without which calls failed, and that need a new sandbox
 	host    string          // the last permission for a host about which the user could not be asked
 	hostAt  time.Time
 }
@@ -47,7 +47,7 @@ func (ln *Launcher) Supervise(in *Installed, l *Launched) *Supervisor {
 		return nil
 	}
 
-	sv := &Supervisor{ln: ln, in: in, options: l.options, server: s, applied: l.options.Grants, decided: map[string]bool{}}
+	sv := &Supervisor{ln: ln, in: in, options: l.options, server: s, applied: l.options.Grants, decided: map[string]bool{}, lacking: map[string]bool{}}
 	stored := sv.stored()
 	sv.options.Grants = slices.DeleteFunc(slices.Clone(sv.applied), func(g string) bool { return slices.Contains(stored, g) })
 
@@ -102,8 +102,8 @@ func (sv *Supervisor) Outdated() bool {
 	sv.mu.Lock()
 	defer sv.mu.Unlock()
 
-	return sv.lacking && sv.replacer.Running() && slices.ContainsFunc(sv.grants(), func(g string) bool {
-		return !strings.HasPrefix(g, "net=") && !slices.Contains(sv.applied, g)
+	return len(sv.lacking) > 0 && sv.replacer.Running() && slices.ContainsFunc(sv.grants(), func(g string) bool {
+		return (sv.lacking[g] || !strings.HasPrefix(g, "net=")) && !slices.Contains(sv.applied, g)
 	})
 }
 

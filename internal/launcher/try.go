@@ -2,8 +2,6 @@ package launcher
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"os"
@@ -14,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/gateway"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
+	"github.com/mcphub/mcphub/internal/values"
 )
 
 // StartTime is the time that a new server has to start and to list its tools.
@@ -68,7 +67,8 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 	ctx, cancel := context.WithTimeout(ctx, StartTime)
 	defer cancel()
 
-	if _, err := gateway.Inspect(ctx, l.Server, nil, "mcpm", a.Version); err != nil {
+	r, err := gateway.Inspect(ctx, l.Server, nil, "mcpm", a.Version)
+	if err != nil {
 		if e, ok := errors.AsType[*hub.Error](err); ok && e.Kind == hub.Unavailable { // a path in the store means nothing to users
 			e.Message = strings.Replace(e.Message, l.Server.Command, "it", 1)
 		}
@@ -76,7 +76,7 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 		return false, in.StartError(l.Server, err)
 	}
 
-	_ = install.WriteCache(mark, nil) // otherwise it starts again
+	_ = install.WriteCache(mark, []byte(values.TextOf(ToolNames(r.Capabilities)))) // otherwise it starts again
 
 	return true, nil
 }
@@ -84,18 +84,27 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 // answeredMark returns the file that says that these exact files have answered on this machine, so that further projects
 // need not wait for a start.
 func answeredMark(h install.Home, e *install.Locked) string {
-	parts := []string{e.Manifest}
+	return filepath.Join(h.Dir, "cache", "answered", e.Fingerprint())
+}
 
-	for _, art := range e.Artifacts {
-		if parts = append(parts, art.Integrity); art.Tree != nil {
-			parts = append(parts, art.Tree.Integrity)
+// Answered returns the names of the tools that a server listed when it was installed, or nil.
+func Answered(h install.Home, e *install.Locked) (tools []string) {
+	if text, err := os.ReadFile(answeredMark(h, e)); err == nil {
+		_ = json.Unmarshal(text, &tools) // a damaged file says nothing
+	}
+
+	return tools
+}
+
+// ToolNames returns the names of the tools among capabilities.
+func ToolNames(all []hub.Capability) (names []string) {
+	for _, c := range all {
+		if c.Type == hub.Tool {
+			names = append(names, c.Name)
 		}
 	}
 
-	key, _ := json.Marshal(parts) // texts always marshal
-	sum := sha256.Sum256(key)
-
-	return filepath.Join(h.Dir, "cache", "answered", hex.EncodeToString(sum[:16]))
+	return names
 }
 
 // onlyProject reports whether there are no new values that could be wrong.

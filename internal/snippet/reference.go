@@ -263,7 +263,7 @@ func (d *draft) repository(s string) error {
 
 	place, revision, _ := strings.Cut(u.Path, "@")
 
-	for part := range strings.SplitSeq(u.Fragment, "&") {
+	for part := range strings.SplitSeq(strings.Replace(u.Fragment, "::path:", "&subdirectory=", 1), "&") {
 		key, value, ok := strings.Cut(part, "=")
 
 		switch {

@@ -45,7 +45,7 @@ type uses struct {
 // Words in code that starts programs, and in code that starts a browser.
 var (
 	programWords = []string{"child_process", `"execa"`, `'execa'`, "simple-git", "cross-spawn", "import subprocess", "from subprocess", "create_subprocess_", "import pypandoc"}
-	browserWords = []string{"puppeteer.launch(", "chromium.launch", `"playwright-core`, `'playwright-core`, `"playwright"`, `'playwright'`, `"puppeteer-core"`, `'puppeteer-core'`}
+	browserWords = []string{"puppeteer.launch(", "chromium.launch", ".launch(puppeteer", `"playwright-core`, `'playwright-core`, `"playwright"`, `'playwright'`, `"puppeteer-core"`, `'puppeteer-core'`}
 )
 
 func (u *uses) read(code string) {

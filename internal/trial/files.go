@@ -2,10 +2,13 @@ package trial
 
 import (
 	"encoding/json"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
@@ -20,6 +23,21 @@ func withoutProbes(p manifest.Permissions) manifest.Permissions {
 	})
 
 	return p
+}
+
+// ownDirs returns permissions for the new directories with its name that a server created in the home directory. Without
+// them, its data would be lost when it ends.
+func ownDirs(name hub.Name, home string, written []string) (out []manifest.PathPermission) {
+	for _, path := range written {
+		_, err := os.Lstat(path)
+		own := strings.Contains(strings.ReplaceAll(strings.ToLower(filepath.Base(path)), "_", "-"), hub.Nickname(string(name)))
+
+		if f := (manifest.PathPermission{Path: Place{Home: home}.portable(path), Access: "write"}); err != nil && own && sandboxpolicy.DataDir(home, path) && !slices.Contains(out, f) {
+			out = append(out, f)
+		}
+	}
+
+	return out
 }
 
 // places are the words of parameters with a file or directory.

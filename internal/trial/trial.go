@@ -262,6 +262,10 @@ func (t *Trial) once(ctx context.Context, name hub.Name, m *manifest.Manifest, e
 	}
 
 	l, err := ln.Launch(ctx, t.Project, name, m, options)
+	if hub.KindOf(err) == hub.Forbidden { // such as a container that mounts a directory to write
+		return &outcome{failure: err}, nil
+	}
+
 	if err != nil {
 		return nil, err
 	}
@@ -288,6 +292,7 @@ func (t *Trial) once(ctx context.Context, name hub.Name, m *manifest.Manifest, e
 	}
 
 	o.needs = withoutProbes(seen.Learned(place, nil).Permissions)
+	o.needs.Filesystem = append(o.needs.Filesystem, ownDirs(name, place.Home, seen.Written())...)
 
 	return o, nil
 }

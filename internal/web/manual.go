@@ -32,6 +32,7 @@ type manualSection struct{ ID, Title, Text string }
 var manualFiles = []struct{ name, lede string }{
 	{"mcpm.md", "Install, run, update, and configure MCP servers."},
 	{"hosts.md", "Add servers to Claude, Cursor, VS Code, and other AI applications."},
+	{"install.md", "Install from the command or JSON in a README, an archive, or a Git repository."},
 	{"migrate.md", "Import servers that you set up by hand or with other tools."},
 	{"secrets.md", "Set the values and secrets that servers need."},
 	{"versions.md", "Version ranges, conflicts, aliases, and overrides."},

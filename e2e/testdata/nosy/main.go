@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
+	"slices"
 
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
@@ -35,7 +36,7 @@ func main() {
 				if err != nil {
 					text = "stopped: " + err.Error()
 				}
-				return &mcp.CallToolResult{Content: []mcp.Content{&mcp.TextContent{Text: text}}}, nil, nil
+				return &mcp.CallToolResult{IsError: err != nil && slices.Contains(os.Args, "--errors"), Content: []mcp.Content{&mcp.TextContent{Text: text}}}, nil, nil
 			})
 	}
 	if err := server.Run(context.Background(), &mcp.StdioTransport{}); err != nil {

@@ -201,6 +201,15 @@ func (a *App) Trial(p install.Project, lock *install.Lockfile) *trial.Trial {
 	}}
 }
 
+// Startable returns an installed server that is about to start.
+func Startable(ctx context.Context, a *App, name hub.Name, global bool) (*launcher.Installed, error) {
+	if err := a.Installer().Refill(ctx, name, global); err != nil {
+		return nil, err
+	}
+
+	return a.Launcher().Find(name, global)
+}
+
 // Installer returns the installer of this machine.
 func (a *App) Installer() *installer.Installer {
 	return &installer.Installer{Machine: a.Machine(), Packages: a.Packages(), Versions: a.Versions(nil), Report: a.IO}

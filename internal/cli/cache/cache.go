@@ -10,6 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/term"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
+	"github.com/mcphub/mcphub/internal/installer"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/packages"
 	"github.com/spf13/cobra"
@@ -301,7 +302,7 @@ func newCacheClean(a *app.App) *cobra.Command {
 					return app.Usage("confirmation needed").WithHint("mcpm cache clean --yes")
 				}
 
-				answer, err := a.IO.Choose(c.Context(), "  All servers must be downloaded again before they run. Continue? [y/N]", "ny")
+				answer, err := a.IO.Choose(c.Context(), "  Servers are downloaded again when they next start. Continue? [y/N]", "ny")
 				if err != nil {
 					return err
 				}
@@ -325,15 +326,15 @@ func sweep(a *app.App, everything, dry bool) error {
 		return err
 	}
 
+	if everything {
+		if err := errors.Join(installer.BeforeClean(h), os.RemoveAll(packages.Resolved(h)), os.RemoveAll(packages.Documents(h))); err != nil {
+			return err
+		}
+	}
+
 	freed, err := h.GC(install.Platform, everything, dry)
 	if err != nil {
 		return err
-	}
-
-	if everything {
-		if err := os.RemoveAll(packages.Resolved(h)); err != nil {
-			return err
-		}
 	}
 
 	left, err := h.Trees().List()

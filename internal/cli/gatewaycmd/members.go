@@ -60,7 +60,7 @@ func newMembers(ctx context.Context, o *gatewayOptions) (*members, error) {
 			return nil, app.Usage("gateway uses the locked version; omit the version of %s", r.Name)
 		}
 
-		if _, err := o.Launcher().Find(r.Name, o.global); err != nil {
+		if _, err := app.Startable(ctx, o.App, r.Name, o.global); err != nil {
 			return nil, err
 		}
 
@@ -107,7 +107,7 @@ func (m *members) sharedNames() (map[hub.Name]bool, error) {
 				return nil, app.Usage("--shared: %s is not part of this gateway", r.Name)
 			}
 
-			if _, err := m.o.Launcher().Find(r.Name, m.o.global); err != nil {
+			if _, err := app.Startable(m.ctx, m.o.App, r.Name, m.o.global); err != nil {
 				return nil, err
 			}
 
@@ -244,7 +244,7 @@ func (m *members) launch(ctx context.Context, name hub.Name) (*launcher.Installe
 	m.launching.Lock()
 	defer m.launching.Unlock()
 
-	in, err := m.o.Launcher().Find(name, m.o.global)
+	in, err := app.Startable(m.ctx, m.o.App, name, m.o.global)
 	if err != nil {
 		return nil, nil, nil, err
 	}

@@ -132,9 +132,10 @@ func (s supervised) Decide(permission, answer string) bool {
 }
 
 // declared returns the tools in the manifest, with their definitions if there are any. For mirrored servers it only
-// returns names, because a catalog wrote the definitions, not the publisher.
+// returns names, because a catalog wrote the definitions, not the publisher. So it does for packages without a hub, whose
+// definitions come from a start with other values and permissions.
 func declared(in *launcher.Installed, key string, spec manifest.ServerSpec) map[string]pins.Declared {
-	copied := in.Locked != nil && in.Locked.Publisher == install.Copied
+	copied := in.Locked != nil && (in.Locked.Publisher == install.Copied || in.Locked.Of(in.Name).Unlisted())
 	out := map[string]pins.Declared{}
 
 	for _, c := range manifest.CapabilitiesOf(&manifest.Manifest{Servers: map[string]manifest.ServerSpec{key: spec}}) {

@@ -90,9 +90,9 @@ func (o *apply) configure(ctx context.Context, a *app.App, pl *plan, st step) er
 
 // askValue asks until the answer is valid or empty.
 func askValue(ctx context.Context, a *app.App, s launcher.Setting) (v string, err error) {
-	about := s.Description + app.Join(" Example: ", s.Placeholder) + app.Join(" Choices: ", strings.Join(s.Choices, ", ")) + app.Join(" Default: ", s.Default)
+	about := strings.TrimSuffix(s.Description, ".") + app.Join(". Example: ", s.Placeholder) + app.Join(". Choices: ", strings.Join(s.Choices, ", ")) + app.Join(". Default: ", s.Default)
 	if about != "" {
-		a.IO.Notef("  %s\n", a.IO.Dim(a.IO.Wrap(report.Clean(strings.TrimSpace(about)), 2)))
+		a.IO.Notef("  %s\n", a.IO.Dim(a.IO.Wrap(report.Clean(strings.TrimPrefix(about, ". ")), 2)))
 	}
 
 	for {

@@ -58,7 +58,8 @@ func NewInstall(a *app.App) *cobra.Command {
 		Long: "Install adds servers to mcp.json, mcpm-lock.json, and the AI applications on this machine.\n" +
 			"Without names, it installs the servers in mcp.json.\n\n" +
 			"It also accepts packages that are not on a hub, such as npm:NAME or pypi:NAME, and what a README\n" +
-			"shows: a command after --, the JSON for an AI application, or the URL of a remote server.\n\n" +
+			"shows: a command after --, the JSON for an AI application, an MCPB archive, or the URL of a Git\n" +
+			"repository or remote server. It asks for required values, and starts each new server once.\n\n" +
 			"To install two versions of a server, give one an alias: ALIAS@mcpm:NAME@RANGE.",
 		Example: "  mcpm install @acme/postgres\n  mcpm install @acme/postgres@^2.1 io.github.acme/tickets\n" +
 			"  mcpm install npm:@playwright/mcp\n  mcpm install -- npx -y @playwright/mcp@latest --headless\n  mcpm install -g @acme/postgres --yes\n  mcpm install db2@mcpm:@acme/postgres@^1\n  mcpm install",

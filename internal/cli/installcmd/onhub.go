@@ -21,7 +21,7 @@ const lookupTime = 3 * time.Second
 
 // described returns the server on the hub that runs a package with tested permissions, and the values of the package for
 // it. It returns "" if there is none, if the user prefers the package, or if it would start differently.
-func (o *installOptions) described(ctx context.Context, l *onhub.Lookup, s snippet.Server) (hub.Name, map[string]string, error) {
+func (o *installOptions) described(ctx context.Context, l *onhub.Lookup, s snippet.Server) (hub.Name, *trial.Request, error) {
 	if o.direct || o.Offline {
 		return "", nil, nil
 	}
@@ -48,7 +48,7 @@ func (o *installOptions) described(ctx context.Context, l *onhub.Lookup, s snipp
 		return "", nil, nil
 	}
 
-	values := asked.Env
+	given := asked.Env
 
 	if len(s.Args) > 0 || s.Type == snippet.Remote {
 		fit, why := onhub.FitTo(k.Manifest, key, asked)
@@ -56,16 +56,24 @@ func (o *installOptions) described(ctx context.Context, l *onhub.Lookup, s snipp
 			return "", nil, nil
 		}
 
-		values = fit.Values
+		given = fit.Values
 	}
 
-	if !o.placeValues(k.Manifest, key, values) {
+	if !o.placeValues(k.Manifest, key, given) {
 		return "", nil, nil
+	}
+
+	r := &trial.Request{Given: given}
+
+	for _, in := range values.InputsOf(k.Manifest, k.Manifest.Servers[key]) {
+		if in.Secret && !in.FromEnv && s.Type != snippet.Remote && (in.Required || given[in.Name] != "") { // as in the user's command
+			r.InArgs = append(r.InArgs, in.Name)
+		}
 	}
 
 	if o.yes || !o.IO.Interactive() {
 		o.IO.Notef("%s\n", o.IO.Wrap("The hub has this package as "+k.Name.String()+", with tested permissions. To install the package itself, add --direct.", 0))
-		return k.Name, values, nil
+		return k.Name, r, nil
 	}
 
 	answer, err := o.IO.Choose(context.WithoutCancel(ctx), "The hub has this package as "+k.Name.String()+", with tested permissions. Use that? [Y/n]", "yn")
@@ -73,7 +81,7 @@ func (o *installOptions) described(ctx context.Context, l *onhub.Lookup, s snipp
 		return "", nil, err
 	}
 
-	return k.Name, values, nil
+	return k.Name, r, nil
 }
 
 // placeValues makes paths absolute, and removes placeholders, for which the user is asked. It returns false if the entry

@@ -116,7 +116,7 @@ func (o *installOptions) refOf(ctx context.Context, l *onhub.Lookup, s snippet.S
 
 		if name != "" {
 			ref, err := app.ParseAsked(name.String())
-			return ref, &trial.Request{Given: given}, err
+			return ref, given, err
 		}
 	}
 

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"runtime"
+	"slices"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/launcher"
+	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/report"
 	"golang.org/x/sync/errgroup"
 )
@@ -60,11 +62,13 @@ func (o *apply) setUp(ctx context.Context, a *app.App, pl *plan) error {
 // databases run, so for them it is a warning.
 func (o *apply) judgeStart(ctx context.Context, a *app.App, pl *plan, st step) error {
 	if st.failure == nil {
-		return nil
+		return tellNewTools(a, pl, st)
 	}
 
 	e := hub.Errorf(hub.Unavailable, "%s does not start: %s", st.ID(), st.failure).WithCause(st.failure)
-	if cause, ok := errors.AsType[*hub.Error](st.failure); ok {
+
+	cause, ok := errors.AsType[*hub.Error](st.failure)
+	if ok {
 		e.Issues = cause.Issues
 	}
 
@@ -76,6 +80,10 @@ func (o *apply) judgeStart(ctx context.Context, a *app.App, pl *plan, st step) e
 
 	for _, issue := range e.Issues[:min(len(e.Issues), 3)] {
 		a.IO.Notef("  %s\n", report.Clean(issue.Message))
+	}
+
+	if cause != nil && cause.Kind != hub.Unavailable && cause.Hint != "" { // those for mcpm test do not help here
+		a.IO.Notef("hint: %s\n", report.Clean(cause.Hint))
 	}
 
 	if !o.asks(a) {
@@ -90,6 +98,29 @@ func (o *apply) judgeStart(ctx context.Context, a *app.App, pl *plan, st step) e
 
 		return err
 	})
+}
+
+// tellNewTools names the tools that an update brings without declaring them. Otherwise, they would just be missing in the
+// AI application, because the guard holds them back.
+func tellNewTools(a *app.App, pl *plan, st step) error {
+	h, err := a.Store()
+	if err != nil || !st.started || st.previous == nil {
+		return err
+	}
+
+	known := append(launcher.Answered(h, st.previous), launcher.ToolNames(manifest.CapabilitiesOf(st.new.Manifest))...)
+	slices.Sort(known)
+
+	added := slices.DeleteFunc(launcher.Answered(h, pl.next.Servers[st.ID()]), func(name string) bool {
+		_, found := slices.BinarySearch(known, name)
+		return found
+	})
+	if len(known) > 0 && len(added) > 0 {
+		a.IO.Warnf("%s %s has %s that it does not declare: %.300s. After its first run, review them: mcpm accept%s %[1]s",
+			st.ID(), st.Version, hub.Plural(len(added), "new tool"), report.Clean(hub.List(added)), pl.flag())
+	}
+
+	return nil
 }
 
 // failing returns the servers that did not start.

@@ -130,6 +130,10 @@ func (o *initOptions) run(ctx context.Context) error {
 		return err
 	}
 
+	if err := o.useLatest(ctx, m.Servers["default"].Package); err != nil {
+		return err
+	}
+
 	if o.probe {
 		if err := o.ask(ctx, p, m); err != nil && (!o.wished || ctx.Err() != nil) {
 			return err

@@ -2,9 +2,13 @@ package publish
 
 import (
 	"cmp"
+	"context"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/install"
+	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/snippet"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -43,4 +47,33 @@ func packageOf(kind, value, transport string) (*model.Package, error) {
 	}
 
 	return p, nil
+}
+
+// useLatest gives an npm or PyPI package without a version the latest one. p may be nil.
+func (o *initOptions) useLatest(ctx context.Context, p *model.Package) error {
+	if p == nil || o.npm+o.pypi == "" || p.Version != "" && p.Version != "latest" {
+		return nil
+	}
+
+	offer, err := o.Packages().Offer(ctx, hub.Name(p.RegistryType+":"+p.Identifier))
+	if err == nil {
+		p.Version = offer.DistTags["latest"]
+	}
+
+	return err
+}
+
+// fetch installs the npm or PyPI package of a new manifest, so that it starts without npx or uvx. It returns nil for other
+// servers.
+func (o *initOptions) fetch(ctx context.Context, m *manifest.Manifest) (*install.Locked, error) {
+	if o.npm+o.pypi == "" {
+		return nil, nil
+	}
+
+	e := &install.Locked{Version: m.Version}
+	if err := o.Packages().Lock(ctx, m, e, nil); err != nil {
+		return nil, err
+	}
+
+	return e, o.Packages().Fetch(ctx, e)
 }

@@ -40,7 +40,12 @@ func (o *initOptions) ask(ctx context.Context, p install.Project, m *manifest.Ma
 
 // inspect starts the server, and returns the entry that was started and its capabilities.
 func (o *initOptions) inspect(ctx context.Context, p install.Project, name hub.Name, m *manifest.Manifest) (key string, r *gateway.Report, err error) {
-	l, err := o.Launcher().Launch(ctx, p, name, m, launcher.Options{Bundle: p.Dir})
+	locked, err := o.fetch(ctx, m)
+	if err != nil {
+		return "", nil, err
+	}
+
+	l, err := o.Launcher().Launch(ctx, p, name, m, launcher.Options{Bundle: p.Dir, Locked: locked})
 	if err != nil {
 		return "", nil, err
 	}

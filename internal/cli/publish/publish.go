@@ -65,6 +65,7 @@ func NewPublish(a *app.App) *cobra.Command {
 	c.Flags().StringVar(&o.fromImage, "from-image", "", "publish an existing `IMAGE`")
 	c.MarkFlagsMutuallyExclusive("from-image", "base")
 	c.MarkFlagsMutuallyExclusive("from-image", "assemble")
+	c.Flags().BoolP("yes", "y", false, "accepted for scripts; publish asks no questions")
 	c.Flags().DurationVar(&o.timeout, "timeout", 10*time.Minute, "time limit for the checks of the hub")
 
 	return c

@@ -95,7 +95,7 @@ func (o *runOptions) run(ctx context.Context) error {
 		return app.Usage("run uses the locked version; omit the version of %s", o.name).WithHint("mcpm install %s@%s, then mcpm run %s", r.Name, r.Rng, r.Name)
 	}
 
-	in, err := o.Launcher().Find(r.Name, o.global)
+	in, err := app.Startable(ctx, o.App, r.Name, o.global)
 	if err != nil {
 		return err
 	}

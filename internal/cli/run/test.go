@@ -114,7 +114,7 @@ func (o *testOptions) run(ctx context.Context) error {
 }
 
 func (o *testOptions) one(ctx context.Context) error {
-	in, err := o.target()
+	in, err := o.target(ctx)
 	if err != nil {
 		return err
 	}
@@ -224,7 +224,7 @@ func (o *testOptions) show(ans testAnswer) {
 func undeclared(ans testAnswer) bool { return ans.declared == 0 && len(ans.Server.Capabilities) > 0 }
 
 // target returns the server to test: an installed one, or the one in this directory.
-func (o *testOptions) target() (*launcher.Installed, error) {
+func (o *testOptions) target(ctx context.Context) (*launcher.Installed, error) {
 	if o.name != "" {
 		r, err := serverref.Installed(o.App, o.name, o.global)
 		if err != nil {
@@ -235,7 +235,7 @@ func (o *testOptions) target() (*launcher.Installed, error) {
 			return nil, app.Usage("test uses the locked version; omit the version").WithHint("mcpm test %s", r.Name)
 		}
 
-		return o.Launcher().Find(r.Name, o.global)
+		return app.Startable(ctx, o.App, r.Name, o.global)
 	}
 
 	p := install.FindProject(o.Dir)

@@ -216,6 +216,8 @@ func (o *infoOptions) show(s *wire.ServerDetail, registry string) {
 		about, _, _ = manifest.Parse(s.LatestVersion.Manifest)
 	}
 
+	o.IO.Fact("package", "%s", strings.Join(packagesOf(about), ", "))
+
 	if about != nil {
 		o.IO.Fact("runs on", "%s", strings.Join(manifest.Systems(about), ", "))
 	}
@@ -280,4 +282,21 @@ func (o *infoOptions) capabilities(list []hub.Capability) {
 			t.Print(o.IO)
 		}
 	}
+}
+
+// packagesOf returns the packages of a server as mcpm install takes them. m may be nil.
+func packagesOf(m *manifest.Manifest) (names []string) {
+	if m == nil {
+		return nil
+	}
+
+	for _, spec := range m.Servers {
+		if p, ok := m.PackageOf(spec); ok {
+			names = append(names, p.RegistryType+":"+p.Identifier)
+		}
+	}
+
+	slices.Sort(names)
+
+	return slices.Compact(names)
 }

@@ -17,6 +17,7 @@ import (
 
 type searchOptions struct {
 	*app.App
+	page  int
 	query wire.SearchQuery
 }
 
@@ -40,6 +41,7 @@ func NewSearch(a *app.App) *cobra.Command {
 	f := c.Flags()
 	f.IntVar(&o.query.Limit, "limit", 20, "number of results, up to 100")
 	f.StringVar(&o.query.Sort, "sort", "", "sort by installs, updated, score, or name instead of relevance")
+	f.IntVar(&o.page, "page", 1, "show page `N` of the results")
 	f.StringVar(&o.query.Cursor, "cursor", "", "continue after the previous page")
 	f.StringVar(&o.query.Package, "package", "", "only packages of this `TYPE`: npm, pypi, oci, mcpb, nuget, cargo, bundle, remote")
 	f.StringVar(&o.query.Transport, "transport", "", "only servers with this transport: stdio, streamable-http, sse")
@@ -64,12 +66,7 @@ func (o *searchOptions) run(ctx context.Context) error {
 		return app.Usage("unknown sort order %s", report.Clean(o.query.Sort)).WithHint("use one of %s", strings.Join(orders, ", "))
 	}
 
-	c, err := o.Client()
-	if err != nil {
-		return err
-	}
-
-	res, err := c.Search(ctx, o.query)
+	res, err := o.find(ctx)
 	if err != nil {
 		return err
 	}
@@ -124,14 +121,14 @@ func (o *searchOptions) run(ctx context.Context) error {
 // maxLimit is the maximum number of results in one response.
 const maxLimit = 100
 
-// more returns the command that shows more results, with a higher limit if possible, otherwise for the next page.
+// more returns the command that shows the next page.
 func (o *searchOptions) more(res *wire.SearchResult) string {
 	words := report.Clean(o.query.Text)
 	if words == "" {
 		words = `""`
 	}
 
-	if o.query.Cursor != "" || o.query.Limit >= maxLimit {
+	if o.query.Cursor != "" || o.page >= maxPage {
 		return "mcpm search --cursor " + report.Clean(res.NextCursor) + " " + words // the cursor includes the filters
 	}
 
@@ -144,7 +141,7 @@ func (o *searchOptions) more(res *wire.SearchResult) string {
 		}
 	}
 
-	return fmt.Sprintf("mcpm search --limit %d%s %s", min(max(int(res.Total), q.Limit+1), maxLimit), flags, words)
+	return fmt.Sprintf("mcpm search --page %d --limit %d%s %s", o.page+1, q.Limit, flags, words)
 }
 
 // describe returns the description of a server on one line, shortened for a terminal.
@@ -197,4 +194,29 @@ func installs(n int64) string {
 	}
 
 	return fmt.Sprintf("%.1fM installs", float64(n)/1e6)
+}
+
+const maxPage = 100
+
+// find returns the requested page. The hub has cursors, so it reads the pages before it, too.
+func (o *searchOptions) find(ctx context.Context) (*wire.SearchResult, error) {
+	if o.page < 1 || o.page > maxPage {
+		return nil, app.Usage("--page is %d; it must be 1 to %d", o.page, maxPage)
+	}
+
+	c, err := o.Client()
+	if err != nil {
+		return nil, err
+	}
+
+	for page, query := 1, o.query; ; page++ {
+		res, err := c.Search(ctx, query)
+		if err != nil || page == o.page {
+			return res, err
+		}
+
+		if query.Cursor = res.NextCursor; query.Cursor == "" {
+			return nil, app.Usage("--page is %d, but the results have %s", o.page, hub.Plural(page, "page"))
+		}
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/sandbox/mask"
+	"github.com/mcphub/mcphub/internal/sandbox/trace"
 )
 
 // Grant returns the path to propose to the user for a file that a server cannot use, or "" if there is none. That is the
@@ -30,4 +31,18 @@ func (at Place) Grant(path string, write bool) string {
 	}
 
 	return real
+}
+
+// Written returns the paths that the server tried to write or create.
+func (r *Recorder) Written() (paths []string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	for _, a := range r.seen {
+		if a.Kind == trace.Write && nameable(a.Path) {
+			paths = append(paths, a.Path)
+		}
+	}
+
+	return paths
 }

@@ -326,6 +326,10 @@ func (at Machine) mount(f manifest.PathPermission, grants Grants) (sandbox.Mount
 		return sandbox.Mount{}, hub.Errorf(hub.Invalid, "the path %s contains an unknown variable", f.Path)
 	}
 
+	if own := f.Access + "=" + f.Path; strings.HasPrefix(own, "write=${HOME}/") && !slices.Contains(grants, own) && DataDir(at.Home, path) {
+		_ = os.MkdirAll(path, 0o700) // as the server would without a sandbox; reported below
+	}
+
 	if _, err := os.Stat(path); err != nil {
 		e := hub.Errorf(hub.Invalid, "the server has the permission to %s %s, which does not exist", f.Access, path)
 		if own := f.Access + "=" + f.Path; slices.Contains(grants, own) {

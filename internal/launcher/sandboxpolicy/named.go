@@ -1,6 +1,12 @@
 package sandboxpolicy
 
-import "strings"
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/sandbox/mask"
+)
 
 // HostsIn returns network rules for the hosts in a URL, such as that of a database. Other texts have none.
 func HostsIn(text string) []string {
@@ -14,4 +20,13 @@ func HostsIn(text string) []string {
 	}
 
 	return rules
+}
+
+// DataDir reports whether a path looks like the directory of one program in the home directory: ~/.notes, or
+// ~/.local/share/notes.
+func DataDir(home, path string) bool {
+	parent, err := filepath.Rel(home, filepath.Dir(path))
+
+	return err == nil && slices.Contains([]string{".", ".config", ".local/share", ".local/state"}, filepath.ToSlash(parent)) &&
+		!strings.Contains(filepath.Base(path)[1:], ".") && !mask.Private(home, path)
 }

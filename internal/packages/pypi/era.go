@@ -3,6 +3,7 @@ package pypi
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -16,7 +17,7 @@ type era struct {
 	own   string               // the package itself
 	until time.Time            // its release; zero if the index has no dates
 	later []pep508.Requirement // without dates: what its next releases need, which have the bounds that were added since
-	needs []pep508.Requirement // without dates: what it needs itself
+	needs []pep508.Requirement // what it needs itself
 }
 
 // calendar is the lowest first number of versions that are dates, such as 2025.1 or 24.2. They do not tell what is
@@ -37,20 +38,27 @@ func (x *indexes) eraOf(ctx context.Context, t *target, own pep508.Requirement) 
 		return nil
 	}
 
-	if at, err := time.Parse(time.RFC3339, p.releases[i].first().uploaded); err == nil {
-		return &era{own: own.Name, until: at}
+	e, r := &era{own: own.Name}, p.releases[i]
+
+	if len(r.wheels) > 0 { // otherwise, reading its needs would take a build
+		if m, err := x.needs(ctx, p, r, t.likely(p, r, r.first())); err == nil { // the search reports the error
+			e.needs = m.Requires
+		}
 	}
 
-	e, r := &era{own: own.Name, later: x.needsSince(ctx, t, p, i)}, p.releases[i]
-	if len(r.wheels) == 0 { // reading its needs would take a build
-		return e
-	}
-
-	if m, err := x.needs(ctx, p, r, t.likely(p, r, r.first())); err == nil { // the search reports the error
-		e.needs = m.Requires
+	if e.until, err = time.Parse(time.RFC3339, r.first().uploaded); err != nil {
+		e.later = x.needsSince(ctx, t, p, i)
 	}
 
 	return e
+}
+
+// frozen reports whether the package needs one exact version of the SDK. That gets no fixes for what changes around it,
+// also in minor versions, so everything should be as it was then.
+func (e *era) frozen() bool {
+	return !e.until.IsZero() && slices.ContainsFunc(e.needs, func(need pep508.Requirement) bool {
+		return need.Name == "mcp" && strings.HasPrefix(need.Range.String(), "==") && !strings.Contains(need.Range.String(), "*")
+	})
 }
 
 // maxLater is how many later releases of a package are read.
@@ -92,8 +100,10 @@ func (e *era) order(p *project) []*release {
 
 	var first, rest []*release
 
+	frozen := e.frozen()
+
 	for _, r := range p.releases {
-		if slices.Compare(r.version.Series(), last.version.Series()) > 0 {
+		if slices.Compare(r.version.Series(), last.version.Series()) > 0 || frozen && !published(r.first().uploaded, e.until) {
 			rest = append(rest, r)
 		} else {
 			first = append(first, r)

@@ -14,6 +14,11 @@ func TestEra(t *testing.T) {
 			tzdata 2026.1 2026-08-01
 			new 1.0 2025-01-01
 			new 2.0 2026-08-01`, "mcp 1.9, new 2.0, server 1.0, tzdata 2026.1"},
+		{"an exact SDK", `
+			server 1.0 2025-03-01 | mcp==1.6
+			mcp 1.6 2025-02-01 | pydantic>=2
+			pydantic 2.10 2025-01-01
+			pydantic 2.14 2026-08-01`, "mcp 1.6, pydantic 2.10, server 1.0"},
 		{"no dates, but a bound since", `
 			server 1.0 | mcp & other
 			server 1.1 | mcp & other
