@@ -24,13 +24,14 @@ type bench struct {
 }
 
 func (b *bench) expand(text string) string {
-	return strings.NewReplacer("$DIR", b.dir, "$WEB", b.web, "$PORT", b.port).Replace(text)
+	return strings.NewReplacer("$DIR", b.dir, "$WEB", b.web, "$PORT", b.port, "$IMAGE", strings.TrimPrefix(b.web, "http://")+"/real/example").Replace(text)
 }
 
 func (b *bench) command(ctx context.Context, words ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, words[0], words[1:]...)
 	cmd.Dir = b.dir
-	cmd.Env = append(os.Environ(), "HOME="+b.home, "MCPM_HOME="+filepath.Join(b.home, ".mcpm"), "MCPM_SECRETS=file", "DIR="+b.dir, "WEB="+b.web, "PORT="+b.port)
+	cmd.Env = append(os.Environ(), "HOME="+b.home, "MCPM_HOME="+filepath.Join(b.home, ".mcpm"), "MCPM_SECRETS=file", "MCPM_PRIVATE_DOWNLOADS=1",
+		"DIR="+b.dir, "WEB="+b.web, "PORT="+b.port)
 
 	if words[0] == b.mcpm {
 		cmd.Env = append(cmd.Env, "HTTPS_PROXY="+b.web, "HTTP_PROXY="+b.web, "NO_PROXY=127.0.0.1")
@@ -50,7 +51,7 @@ func (b *bench) do(words ...string) ([]byte, error) {
 
 	out, err := cmd.Output()
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w: %s%s", words[1], err, out, &errs)
+		return nil, fmt.Errorf("%s: %w: %s", words[1], err, &errs)
 	}
 
 	return out, nil
@@ -72,6 +73,12 @@ func (b *bench) run(t try) (err error) {
 		return err
 	}
 	defer stop()
+
+	if t.image != "" {
+		if _, err := b.do("sh", "-c", imageScript, "image", t.image, b.expand("$IMAGE")); err != nil {
+			return err
+		}
+	}
 
 	for _, line := range t.setup {
 		if _, err := b.do("sh", "-c", line); err != nil {

@@ -22,11 +22,15 @@ import (
 //go:embed servers.txt
 var servers string
 
+//go:embed image.sh
+var imageScript string
+
 // try is a server with its main job.
 type try struct {
 	command string   // as in its README
 	setup   []string // shell commands before the installation
 	service string   // see services
+	image   string   // npm package in $IMAGE
 	calls   []string // TOOL JSON
 	want    string   // part of the last result
 	check   string   // shell command that succeeds if the job was done
@@ -107,6 +111,8 @@ func parse(text string) []try {
 			now.calls = append(now.calls, rest)
 		case word == "service":
 			now.service = rest
+		case word == "image":
+			now.image = rest
 		case word == "check":
 			now.check = rest
 		case word == "want":

@@ -4,12 +4,16 @@ import (
 	"archive/zip"
 	"context"
 	"fmt"
+	"io"
+	"log"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/google/go-containerregistry/pkg/registry"
 )
 
 // services are the commands of databases that listen on $PORT. PostgreSQL and OpenSearch come from make services.
@@ -64,9 +68,16 @@ var pages = map[string]string{
 	"/a.xlsx": workbook(),
 }
 
-// localSite serves the pages. As a proxy, it refuses everything.
+// localSite serves the pages and container images. As a proxy, it refuses everything.
 func localSite() *httptest.Server {
+	images := registry.New(registry.Logger(log.New(io.Discard, "", 0)))
+
 	return httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasPrefix(r.URL.Path, "/v2/") {
+			images.ServeHTTP(w, r)
+			return
+		}
+
 		if r.URL.Host != "" || pages[r.URL.Path] == "" {
 			http.NotFound(w, r)
 			return

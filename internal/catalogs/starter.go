@@ -14,7 +14,7 @@ import (
 
 // starter.json is a list of mcp.json manifests of well-known servers, with our own descriptions. Each has
 // the package version that was current when it was added. The tools are those that this version
-// lists with mcpm init --probe, with its authors' descriptions; see name, repository and license for the authors.
+// lists (make catalog updates both), with its authors' descriptions; see name, repository and license for the authors.
 // Only tool names are included if the license does not allow redistribution or a description contains machine-specific
 // data, and no tools if a server lists them only after sign-in. The programs contain it compressed, since only a new
 // hub reads it.
@@ -25,7 +25,7 @@ var starter []byte
 
 // starterDate is when a server was last added to the catalog or updated in it. Users with a minimum release age can
 // install them from new hubs, too.
-var starterDate = time.Date(2026, time.December, 21, 0, 0, 0, 0, time.UTC)
+var starterDate = time.Date(2026, time.December, 24, 0, 0, 0, 0, time.UTC)
 
 // Starter returns the built-in catalog of a new hub. It only fails if the built-in data is invalid.
 func Starter() ([]Entry, error) {

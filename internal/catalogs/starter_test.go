@@ -71,7 +71,7 @@ func TestStarter(t *testing.T) {
 		t.Errorf("%s is missing", name)
 	}
 
-	if len(entries) < 30 {
+	if len(entries) < 100 {
 		t.Errorf("only %d entries", len(entries))
 	}
 }

@@ -57,6 +57,8 @@ func run(ctx context.Context, file string, write, keep bool, words []string) err
 	a := app.NewApp(env)
 	defer a.Close()
 
+	a.Packages().Builds.Allow = true // they run in the sandbox
+
 	for i, raw := range entries {
 		m, _, err := manifest.Parse(raw)
 		if err != nil {
