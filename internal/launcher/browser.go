@@ -75,7 +75,7 @@ func (ln *Launcher) provideBrowser(s *gateway.Server, browser string) error {
 
 		text := "#!/bin/sh\nexec '" + strings.ReplaceAll(browser, "'", `'\''`) + "' --no-sandbox --headless --disable-background-networking \"$@\"\n"
 
-		script, err := ln.provide(s.Sandbox, browsers["linux"][0], "google-chrome", text, 0o755)
+		script, err := ln.provide(s.Sandbox, browsers["linux"][0], "google-chrome-stable", text, 0o755)
 		if err != nil {
 			return err
 		}
