@@ -343,13 +343,13 @@ func (x *tab) scripts() {
 		time.Sleep(50 * time.Millisecond)
 	}
 
-	if got := x.eval(`document.querySelectorAll('#hits > li').length + ' ' + location.search + ' ' + document.activeElement.closest('li')?.id`); got != "38 ?shown=2 r21" {
-		x.Errorf("loading more of 38 servers shows %s", got)
+	if got := x.eval(`document.querySelectorAll('#hits > li:not(.more)').length + ' ' + location.search + ' ' + document.activeElement.closest('li')?.id`); got != "40 ?shown=2 r21" {
+		x.Errorf("loading 20 more servers shows %s", got)
 	}
 
 	x.open("/servers?shown=2")
 
-	if got := x.eval(`'' + document.querySelectorAll('#hits > li').length`); got != "38" {
+	if got := x.eval(`'' + document.querySelectorAll('#hits > li:not(.more)').length`); got != "40" {
 		x.Errorf("the longer page has %s servers", got)
 	}
 

@@ -189,7 +189,7 @@ func (w *world) tidy(s string) string {
 var spinRE = regexp.MustCompile(`(?:\x1b\[1A\x1b\[J)|(?m:^ *[|/\\-]? *(?:resolving|starting|building|downloading) .*\n)|(?: [|/\\-]? *(?:resolving|starting|building|downloading) [^\n]*\n)`)
 
 // answeredRE matches a question and the rest of a spinner.
-var answeredRE = regexp.MustCompile(`(for details\]|\[y/N\]) +`)
+var answeredRE = regexp.MustCompile(`(for details\]|to customize\]|\[y/N\]|\(hidden\):|Extra arguments:) +`)
 
 // notStartedRE matches the reason why a server did not start, which depends on installed programs.
 var notStartedRE = regexp.MustCompile(`(did not start on this machine: )(?:python3|node|docker) .*`)
