@@ -69,6 +69,8 @@ func containerConfig(st *setup, info engine.Info, img engine.Image, d *rendezvou
 	}
 
 	conf.User = containerUser(st, info, img)
+	st.Remapped = st.AsRoot && len(st.Mounts) > 0
+
 	if info.Rootless && info.Podman {
 		// The user keeps its ID inside. Podman reports control groups even if none is delegated to the user.
 		h.UsernsMode, st.OwnUserNamespace = "keep-id", true
@@ -198,7 +200,7 @@ func addMounts(st *setup, d *rendezvous, h *engine.HostConfig) error {
 				return fmt.Errorf("cannot read the granted path %s: %w", m.Path, err)
 			}
 
-			c.Path, c.Write = target, m.Write
+			c.Path, c.Write, c.source = target, m.Write, m.Path
 			st.Checks = append(st.Checks, c)
 
 			h.Mounts = append(h.Mounts, bind(m.Path, target, !m.Write))

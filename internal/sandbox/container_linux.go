@@ -41,6 +41,7 @@ type pathCheck struct {
 	Dev, Ino uint64
 	Hidden   bool // the path must not be this file
 	Write    bool
+	source   string // the granted path on this machine
 }
 
 // container is a running container.
@@ -74,8 +75,6 @@ func (c *container) remove() error {
 }
 
 func startContainer(st *setup, rules []egress.Rule, in, out, errs *os.File) (*Process, error) {
-	st.reportUnusable(st.Mounts)
-
 	client, err := engine.New(st.Container.Engine)
 	if err != nil {
 		return nil, fmt.Errorf("a container is %w: %w", ErrUnsupported, err)
@@ -145,6 +144,8 @@ func startContainer(st *setup, rules []egress.Rule, in, out, errs *os.File) (*Pr
 	}
 
 	if c.control, err = door.accept(ctx, client, id); err == nil {
+		remapMounts(st, c.control)
+
 		err = sendFiles(c.control, setupFile, in, out, errs)
 	}
 

@@ -266,6 +266,11 @@ func TestContainerRefused(t *testing.T) {
 	eachEngine(t, func(t *testing.T, e *tested) {
 		p := newPlace(t)
 
+		locked := filepath.Join(p.home, "locked")
+		if err := os.Mkdir(locked, 0o555); err != nil {
+			t.Fatal(err)
+		}
+
 		for want, change := range map[string]func(*sandbox.Spec){
 			"not pinned by digest":     func(s *sandbox.Spec) { s.Container.Image = "acme/tool:1.0" },
 			"the engine does not have": func(s *sandbox.Spec) { s.Container.Image = "sha256:" + strings.Repeat("0", 64) },
@@ -273,14 +278,8 @@ func TestContainerRefused(t *testing.T) {
 			"not at a local socket":    func(s *sandbox.Spec) { s.Container.Engine = "tcp://127.0.0.1:2375" },
 			"something else is":        func(s *sandbox.Spec) { s.Mounts[0].At = "/mcpm-sandbox-step" },
 			"cannot be mounted":        func(s *sandbox.Spec) { s.Mounts[0].At = "/proc/x" },
-			"cannot write": func(s *sandbox.Spec) {
-				s.Mounts = append(s.Mounts, sandbox.Mount{Path: filepath.Join(p.home, "other"), Write: true})
-			},
+			"cannot write":             func(s *sandbox.Spec) { s.Mounts = append(s.Mounts, sandbox.Mount{Path: locked, Write: true}) },
 		} {
-			if want == "cannot write" && os.Getuid() != 0 {
-				continue // the user owns all files of the test
-			}
-
 			s := p.contained(e, "hello", "")
 			change(s)
 

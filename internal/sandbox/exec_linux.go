@@ -78,7 +78,7 @@ func confine(st *setup) error {
 		}
 	}
 
-	if err := seccomp.Filter(len(st.MappedMounts) > 0); err != nil {
+	if err := seccomp.Filter(len(st.MappedMounts) > 0 || st.Remapped); err != nil {
 		return fmt.Errorf("seccomp filters are %w: %w", ErrUnsupported, err)
 	}
 

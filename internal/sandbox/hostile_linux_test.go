@@ -50,6 +50,9 @@ var attempts = map[string]func(arg string) (string, error){
 		return "tried", err
 	},
 	"write": func(path string) (string, error) { return "wrote " + path, os.WriteFile(path, []byte("x"), 0o600) },
+	"setuid": func(path string) (string, error) {
+		return "changed " + path, os.Chmod(path, 0o755|os.ModeSetuid)
+	},
 	"link": func(arg string) (string, error) {
 		at, to, _ := strings.Cut(arg, " ")
 		if err := os.Symlink(to, at); err != nil {

@@ -40,6 +40,8 @@ func Init() {
 		runGroupKeeper()
 	case idmap.HelperName:
 		idmap.RunHelper()
+	case idmap.RemapName:
+		idmap.RunRemap()
 	case containerInitPath:
 		if len(os.Args) == 1 {
 			containerInit()

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/sandbox/idmap"
+	"golang.org/x/sys/unix"
 )
 
 // openMappedMounts opens the granted paths as mounts in which the process owns the files, if mcpm runs as root. Only
@@ -38,9 +39,36 @@ func openMappedMounts(st *setup) (files []*os.File) {
 	return files
 }
 
+// remapMounts does the same for a container whose init process waits at the other end of control. That process checks
+// all mounts afterwards.
+func remapMounts(st *setup, control *os.File) {
+	if !st.Remapped {
+		return
+	}
+
+	peer, err := unix.GetsockoptUcred(int(control.Fd()), unix.SOL_SOCKET, unix.SO_PEERCRED)
+	if err != nil || peer.Pid == 0 { // 0 if mcpm is in a container itself
+		st.reportUnusable(st.Mounts)
+		return
+	}
+
+	l := idmap.Mapper{To: Nobody}
+	defer l.Close()
+
+	var left []Mount
+
+	for _, c := range st.Checks {
+		if !c.Hidden && l.Remap(int(peer.Pid), c.source, c.Path) != nil {
+			left = append(left, Mount{Path: c.source, Write: c.Write})
+		}
+	}
+
+	st.reportUnusable(slices.Compact(left))
+}
+
 // reportUnusable reports which of these mounts the process cannot use because of their owner.
 func (st *setup) reportUnusable(list []Mount) {
-	if !st.AsRoot || st.Closed == nil || st.Container != nil && st.Container.Open {
+	if !st.AsRoot || st.Closed == nil {
 		return
 	}
 

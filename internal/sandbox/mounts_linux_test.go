@@ -73,6 +73,46 @@ func TestLent(t *testing.T) {
 	}
 }
 
+// TestContainerLent: the same holds in a container.
+func TestContainerLent(t *testing.T) {
+	asRoot(t)
+
+	eachEngine(t, func(t *testing.T, e *tested) {
+		p := newPlace(t)
+
+		for _, owner := range []int{0, 1234} {
+			dir := filepath.Join(t.TempDir(), "closed")
+			closedTo(t, dir, owner)
+
+			for _, c := range []struct {
+				attempt, path string
+				works         bool
+			}{
+				{"read", "mine", true}, {"read", "in/it", true}, {"write", "new", true},
+				{"read", ".env", false}, {"write", "in/it", false}, {"setuid", "mine", false},
+			} {
+				s := p.contained(e, c.attempt, filepath.Join(dir, c.path))
+				s.Mounts = []sandbox.Mount{{Path: dir, Write: true}, {Path: filepath.Join(dir, "in")}}
+				s.Hidden = []string{filepath.Join(dir, ".env")}
+				s.Closed = func(list []sandbox.Mount) { t.Errorf("%d: closed: %v", owner, list) }
+
+				if out, _, err := run(t, s); err != nil || strings.HasPrefix(out, "ESCAPED: ") != c.works {
+					t.Errorf("owner %d, %s %s: %v: %s", owner, c.attempt, c.path, err, out)
+				}
+			}
+
+			var got unix.Stat_t
+			if err := unix.Stat(filepath.Join(dir, "new"), &got); err != nil || int(got.Uid) != owner {
+				t.Errorf("the new file belongs to %d, not %d (%v)", got.Uid, owner, err)
+			}
+
+			if mounts, err := os.ReadFile("/proc/self/mountinfo"); err != nil || strings.Contains(string(mounts), dir) {
+				t.Errorf("a mount of %s is left on the machine (%v)", dir, err)
+			}
+		}
+	})
+}
+
 // TestClosed: permitted files that the process cannot use are reported, if mcpm is not root and the file system cannot
 // map owners.
 func TestClosed(t *testing.T) {

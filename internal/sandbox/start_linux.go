@@ -44,6 +44,7 @@ type setup struct {
 	Bwrap            bool           // bubblewrap creates the sandbox
 	OwnUserNamespace bool           // the container has its own user namespace, which counts its processes
 	MappedMounts     map[string]int // file numbers of granted paths that are open mounts, see openMappedMounts
+	Remapped         bool           // the parent maps the owners of granted paths in the container, see remapMounts
 	Volumes          []string       // in-memory directories for the volumes of an image
 }
 
