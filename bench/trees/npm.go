@@ -1,134 +1,39 @@
-// Command trees compares the dependency trees that mcpm chooses with those of npm, for the packages of the starter
-// catalog or those named. Both ask the same registry.
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
-	"flag"
 	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/catalogs"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
-	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages/fetch"
 	"github.com/mcphub/mcphub/internal/packages/npm"
-	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
-func main() {
-	registry := flag.String("npm", os.Getenv("npm_config_registry"), "`URL` of an npm registry, such as that of bench/mirror")
-	verbose := flag.Bool("v", false, "print all differences")
+// npmRegistry is the URL of an npm registry.
+type npmRegistry string
 
-	flag.Parse()
+func (r npmRegistry) compare(name, version string) (comparison, error) {
+	version = cmp.Or(version, "latest")
 
-	if err := run(*registry, *verbose, flag.Args()); err != nil {
-		fmt.Fprintln(os.Stderr, "trees:", err)
-		os.Exit(1)
-	}
-}
-
-func run(registry string, verbose bool, names []string) error {
-	if registry == "" {
-		return errors.New("start a registry with go run ./bench/mirror, and name it with -npm")
-	}
-
-	if len(names) == 0 {
-		var err error
-		if names, err = starter(); err != nil {
-			return err
-		}
-	}
-
-	equal, total, same := 0, 0, 0
-
-	for _, name := range names {
-		theirs, err := byNPM(registry, name)
-		if err != nil {
-			fmt.Printf("%-60s npm: %v\n", name, err)
-			continue
-		}
-
-		ours, err := byMCPM(registry, name)
-		if err != nil {
-			fmt.Printf("%-60s mcpm: %v\n", name, err)
-			continue
-		}
-
-		var lines []string
-
-		for _, at := range union(ours, theirs) {
-			total++
-
-			if ours[at] == theirs[at] {
-				same++
-				continue
-			}
-
-			lines = append(lines, fmt.Sprintf("    %s: npm %q, mcpm %q", at, theirs[at], ours[at]))
-		}
-
-		fmt.Printf("%-60s %d packages, %d different\n", name, len(theirs), len(lines))
-
-		if !verbose {
-			lines = lines[:min(len(lines), 5)]
-		}
-
-		for _, line := range lines {
-			fmt.Println(line)
-		}
-
-		if len(lines) == 0 {
-			equal++
-		}
-	}
-
-	fmt.Printf("%d of %d trees and %d of %d packages are equal\n", equal, len(names), same, total)
-
-	return nil
-}
-
-// starter returns the npm packages of the starter catalog: NAME@VERSION.
-func starter() ([]string, error) {
-	entries, err := catalogs.Starter()
+	theirs, err := byNPM(string(r), name, version)
 	if err != nil {
-		return nil, err
+		return comparison{}, fmt.Errorf("npm: %w", err)
 	}
 
-	var out []string
-
-	for _, e := range entries {
-		m, _, err := manifest.Parse(e.Version.Manifest)
-		if err != nil {
-			return nil, err
-		}
-
-		for _, spec := range m.Servers {
-			if p := spec.Package; p != nil && p.RegistryType == model.RegistryTypeNPM {
-				out = append(out, p.Identifier+"@"+p.Version)
-			}
-		}
+	ours, err := byMCPM(string(r), name, version)
+	if err != nil {
+		return comparison{}, fmt.Errorf("mcpm: %w", err)
 	}
 
-	slices.Sort(out)
-
-	return slices.Compact(out), nil
-}
-
-func split(name string) (string, string) {
-	if i := strings.LastIndexByte(name, '@'); i > 0 {
-		return name[:i], name[i+1:]
-	}
-
-	return name, "latest"
+	return compareMaps(ours, theirs, "npm"), nil
 }
 
 // described returns the version of each package by path, with its digest and whether it is optional or a peer.
@@ -153,14 +58,12 @@ func described(packages map[string]json.RawMessage) map[string]string {
 	return out
 }
 
-func byNPM(registry, name string) (map[string]string, error) {
+func byNPM(registry, id, version string) (map[string]string, error) {
 	dir, err := os.MkdirTemp("", "trees-*")
 	if err != nil {
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-
-	id, version := split(name)
 
 	raw, err := json.Marshal(map[string]any{"name": "mcpm", "version": "0.0.0", "private": true, "dependencies": map[string]string{id: version}})
 	if err != nil {
@@ -192,7 +95,7 @@ func byNPM(registry, name string) (map[string]string, error) {
 	return described(lock.Packages), nil
 }
 
-func byMCPM(registry, name string) (map[string]string, error) {
+func byMCPM(registry, id, version string) (map[string]string, error) {
 	dir, err := os.MkdirTemp("", "trees-*")
 	if err != nil {
 		return nil, err
@@ -204,7 +107,6 @@ func byMCPM(registry, name string) (map[string]string, error) {
 		return nil, err
 	}
 
-	id, version := split(name)
 	cpu := map[string]string{"amd64": "x64"}[runtime.GOARCH]
 
 	e := &npm.Engine{
@@ -215,21 +117,4 @@ func byMCPM(registry, name string) (map[string]string, error) {
 	packages, err := e.Resolve(context.Background(), id, version)
 
 	return described(packages), err
-}
-
-func union(a, b map[string]string) []string {
-	var out []string
-	for at := range a {
-		out = append(out, at)
-	}
-
-	for at := range b {
-		if _, ok := a[at]; !ok {
-			out = append(out, at)
-		}
-	}
-
-	slices.Sort(out)
-
-	return out
 }

@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/mcphub/mcphub/internal/packages/pypi"
 )
@@ -21,6 +20,7 @@ func uv(stdin string, args ...string) (string, error) {
 	cmd := exec.Command("uv", append(args, "--no-config", "--no-cache", "--quiet")...)
 	cmd.Stdin = strings.NewReader(stdin)
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(kv string) bool { return strings.HasPrefix(kv, "UV_") })
+	cmd.Env = append(cmd.Env, "UV_HTTP_TIMEOUT=600") // the mirror downloads what it lacks
 
 	out, err := cmd.Output()
 
@@ -32,78 +32,56 @@ func uv(stdin string, args ...string) (string, error) {
 	return string(out), err
 }
 
-// byUV returns the packages that uv chooses.
-func byUV(index, python, name, version string) (map[string]chosen, error) {
-	if version != "" {
-		name += "==" + version
-	}
-
-	text, err := uv(name, "pip", "compile", "-", "--python", python, "--default-index", index, "--generate-hashes", "--no-build", "--no-header", "--no-annotate")
+// byUV returns the packages that uv chooses for requirements.
+func (x index) byUV(requirements string) (map[string]chosen, error) {
+	text, err := uv(requirements, "pip", "compile", "-", "--python", x.python, "--default-index", x.url, "--generate-hashes", "--no-build", "--no-header", "--no-annotate")
 	if err != nil {
 		return nil, err
 	}
 
-	out, last := map[string]chosen{}, ""
+	out := map[string]chosen{}
 
-	for line := range strings.Lines(text) {
-		line = strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(line), `\`))
-
-		c := out[last]
-		if hash, ok := strings.CutPrefix(line, "--hash="); ok {
-			c.hashes = append(c.hashes, hash)
-			slices.Sort(c.hashes)
-			out[last] = c
-
+	for line := range strings.Lines(strings.ReplaceAll(text, "\\\n", "")) {
+		words := strings.Fields(strings.ReplaceAll(line, "--hash=", ""))
+		if len(words) == 0 {
 			continue
 		}
 
-		last, c.version, _ = strings.Cut(line, "==")
-		out[last] = chosen{version: c.version}
+		name, version, _ := strings.Cut(words[0], "==")
+		out[name] = chosen{version, strings.Join(slices.Sorted(slices.Values(words[1:])), " ")}
 	}
 
 	return out, nil
 }
 
-// compareFiles installs the packages both ways and returns how many files differ.
-func compareFiles(e *pypi.Engine, name string, lock *pypi.Lock, packages map[string]chosen, index, python, dir string) (int, error) {
-	begun := time.Now()
-
+// compareFiles installs the packages both ways, and returns the files that differ.
+func (x index) compareFiles(e *pypi.Engine, name string, lock *pypi.Lock, packages map[string]chosen, dir string) ([]string, error) {
 	b, err := e.Store.NewBuilder()
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 
 	if err := e.Install(context.Background(), name, lock.Packages, b); err != nil {
-		return 0, errors.Join(err, b.Discard())
+		return nil, errors.Join(err, b.Discard())
 	}
 
 	if _, err := b.Finish("tree", ""); err != nil {
-		return 0, err
+		return nil, err
 	}
 
-	took := time.Since(begun)
-	begun = time.Now()
-
 	old := filepath.Join(dir, "old")
-	if err := installed(old, packages, index, python, dir); err != nil {
-		return 0, err
+	if err := installed(old, packages, x.url, x.python, dir); err != nil {
+		return nil, err
 	}
 
 	ours, err := read(e.Store.Path("tree"))
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 
 	theirs, err := read(old)
-	if err != nil {
-		return 0, err
-	}
 
-	different := differences(ours, theirs, func(a, b string) bool { return a == b })
-	fmt.Printf("    %d files in %.1f s (uv %.1f s), %d different\n", len(theirs), took.Seconds(), time.Since(begun).Seconds(), len(different))
-	show(different)
-
-	return len(different), nil
+	return compareMaps(ours, theirs, "uv").different, err
 }
 
 // installed installs packages like mcpm 5065b58: with uv, and without the files that depend on this machine.
@@ -111,7 +89,7 @@ func installed(to string, packages map[string]chosen, index, python, dir string)
 	var list strings.Builder
 
 	for name, p := range packages {
-		fmt.Fprintf(&list, "%s==%s --hash=%s\n", name, p.version, strings.Join(p.hashes, " --hash="))
+		fmt.Fprintf(&list, "%s==%s --hash=%s\n", name, p.version, strings.ReplaceAll(p.hashes, " ", " --hash="))
 	}
 
 	file := filepath.Join(dir, "requirements.txt")
