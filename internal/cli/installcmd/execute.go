@@ -282,7 +282,12 @@ func counts(a *app.App, st step) string {
 		return ""
 	}
 
-	return "   " + a.IO.Dim(strings.Join(parts, ", "))
+	text := strings.Join(parts, ", ")
+	if a.IO.OutTTY && a.IO.Width > 0 && len("+ "+st.spelled()+"   "+text) > a.IO.Width { // the terminal would break the line inside a word
+		return "\n  " + a.IO.Dim(text)
+	}
+
+	return "   " + a.IO.Dim(text)
 }
 
 func summary(a *app.App, pl *plan, changes []install.Change, dryRun bool, seconds float64, verb string) {
