@@ -247,6 +247,10 @@ func (s *Service) rank(ctx context.Context, q Query, p *Page, text string, hinte
 
 	addQuality(best, standings)
 
+	if err := s.preferTopic(ctx, text, best); err != nil {
+		return nil, err
+	}
+
 	return fused, s.demoteMismatches(ctx, hinted, best)
 }
 
