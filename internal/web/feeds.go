@@ -287,7 +287,11 @@ func (s *site) serverCard(w http.ResponseWriter, r *http.Request) error {
 		drawn.Title = ""
 	}
 
-	c := svg.Card{Title: ui.DisplayTitle(&drawn), Name: srv.Name.String(), Text: hub.Plain(srv.Description), Initials: ui.Letter(&drawn), Hue: ui.Hue(srv.Name)}
+	if !svg.Drawable(srv.Description) {
+		drawn.Description = ""
+	}
+
+	c := svg.Card{Title: ui.DisplayTitle(&drawn), Name: srv.Name.String(), Text: hub.Plain(drawn.Description), Initials: ui.Letter(&drawn), Hue: ui.Hue(srv.Name)}
 	if label := ui.VersionLabel(srv.Latest.Version); label == srv.Latest.Version {
 		c.Facts = append(c.Facts, "version "+label)
 	}

@@ -1,5 +1,5 @@
 // Package svg makes pictures: cards shown where a page is shared, as PNG, badges for readmes, as SVG, and what
-// depends on what. Letters are those of the Go fonts, which are in the program.
+// depends on what. All fonts are in the program.
 package svg
 
 import (
@@ -8,18 +8,11 @@ import (
 	"html"
 	"image"
 	"image/color"
+	"image/draw"
 	"image/png"
 	"strings"
-	"sync"
-	"unicode"
 
-	"golang.org/x/image/draw"
-	"golang.org/x/image/font"
-	"golang.org/x/image/font/gofont/gobold"
-	"golang.org/x/image/font/gofont/gomono"
-	"golang.org/x/image/font/gofont/goregular"
-	"golang.org/x/image/font/opentype"
-	"golang.org/x/image/math/fixed"
+	"github.com/go-text/typesetting/di"
 )
 
 // The size of a card, as social networks want it.
@@ -49,34 +42,10 @@ var (
 	line   = color.RGBA{0xe2, 0xe2, 0xe8, 255}
 )
 
-type faces struct {
-	mu                                      sync.Mutex // a face is for one user at a time
-	title, initials, plain, mono, mark, tip font.Face
-}
-
-var letters = sync.OnceValue(func() *faces {
-	face := func(ttf []byte, size float64) font.Face {
-		f, err := opentype.Parse(ttf)
-		if err != nil {
-			panic("draw: " + err.Error()) // the fonts are in the program
-		}
-
-		out, err := opentype.NewFace(f, &opentype.FaceOptions{Size: size, DPI: 72, Hinting: font.HintingFull})
-		if err != nil {
-			panic("draw: " + err.Error())
-		}
-
-		return out
-	}
-
-	return &faces{title: face(gobold.TTF, 64), initials: face(gobold.TTF, 48), plain: face(goregular.TTF, 34), mono: face(gomono.TTF, 28), mark: face(gobold.TTF, 34), tip: face(goregular.TTF, 28)}
-})
-
 // PNG draws a card.
 func PNG(c Card) ([]byte, error) {
-	f := letters()
-	f.mu.Lock()
-	defer f.mu.Unlock()
+	drawing.Lock()
+	defer drawing.Unlock()
 
 	palette := color.Palette{ground, text, quiet, line, hues[c.Hue%len(hues)]}
 	palette = append(palette, between(ground, text, 7)...)
@@ -93,13 +62,14 @@ func PNG(c Card) ([]byte, error) {
 	if c.Initials != "" {
 		fill(img, image.Rect(80, 92, 192, 204), hue)
 
-		w := font.MeasureString(f.initials, c.Initials).Round()
-		write(img, f.initials, ground, 80+(112-w)/2, 165, c.Initials)
+		for _, l := range (style{bold, 48}).wrap(c.Initials, 112, 1) {
+			l.draw(img, ground, 80+(112-l.width())/2, 165)
+		}
 
 		x = 224
 	}
 
-	title := wrap(f.title, c.Title, CardWidth-80-x, 2)
+	title := style{bold, 64}.wrap(c.Title, CardWidth-80-x, 2)
 
 	y := 150
 	if len(title) == 1 && c.Name != "" {
@@ -107,30 +77,34 @@ func PNG(c Card) ([]byte, error) {
 	}
 
 	for i, l := range title {
-		write(img, f.title, text, x, y+i*72, l)
+		l.draw(img, text, x, y+i*72)
 	}
 
 	y += (len(title) - 1) * 72
 
 	if c.Name != "" {
-		for _, l := range wrap(f.mono, c.Name, CardWidth-80-x, 1) {
-			write(img, f.mono, quiet, x, y+52, l)
+		for _, l := range (style{mono, 28}).wrap(c.Name, CardWidth-80-x, 1) {
+			l.draw(img, quiet, x, y+52)
 		}
 
 		y += 52
 	}
 
 	y = max(y+84, 290)
-	for i, l := range wrap(f.plain, c.Text, CardWidth-160, 3) {
-		write(img, f.plain, text, 80, y+i*48, l)
+	for i, l := range (style{regular, 34}).wrap(c.Text, CardWidth-160, 3) {
+		x = 80
+		if directionOf([]rune(c.Text)) == di.DirectionRTL {
+			x = CardWidth - 80 - l.width()
+		}
+
+		l.draw(img, text, x, y+i*48)
 	}
 
 	fill(img, image.Rect(80, 528, CardWidth-80, 530), line)
-	write(img, f.mark, hue, 80, 582, "mcphub")
+	style{bold, 34}.wrap("mcphub", CardWidth, 1)[0].draw(img, hue, 80, 582)
 
-	for _, l := range wrap(f.tip, strings.Join(c.Facts, "   ·   "), 840, 1) {
-		w := font.MeasureString(f.tip, l).Round()
-		write(img, f.tip, quiet, CardWidth-80-w, 581, l)
+	for _, l := range (style{regular, 28}).wrap(strings.Join(c.Facts, " · "), 840, 1) {
+		l.draw(img, quiet, CardWidth-80-l.width(), 581)
 	}
 
 	var b bytes.Buffer
@@ -154,80 +128,6 @@ func between(a, b color.RGBA, n int) []color.Color {
 
 func fill(img draw.Image, r image.Rectangle, c color.Color) {
 	draw.Draw(img, r, image.NewUniform(c), image.Point{}, draw.Src)
-}
-
-func write(img draw.Image, face font.Face, c color.Color, x, y int, s string) {
-	d := font.Drawer{Dst: img, Src: image.NewUniform(c), Face: face, Dot: fixed.P(x, y)}
-	d.DrawString(s)
-}
-
-// wrap parts a text into at most lines lines of width pixels; what is left over ends in an ellipsis.
-func wrap(face font.Face, s string, width, lines int) []string {
-	var out []string
-
-	words := strings.Fields(printable(s))
-	for len(words) > 0 && len(out) < lines {
-		n := 1
-		for n < len(words) && font.MeasureString(face, strings.Join(words[:n+1], " ")).Round() <= width {
-			n++
-		}
-
-		l := strings.Join(words[:n], " ")
-
-		words = words[n:]
-		if len(out) == lines-1 && len(words) > 0 {
-			l += "…"
-		}
-
-		out = append(out, fit(face, l, width))
-	}
-
-	return out
-}
-
-// fit cuts a line to the width.
-func fit(face font.Face, s string, width int) string {
-	r := []rune(s)
-	for len(r) > 1 && font.MeasureString(face, string(r)).Round() > width {
-		r = append(r[:len(r)-2], '…')
-	}
-
-	return string(r)
-}
-
-var regular = sync.OnceValue(func() *opentype.Font {
-	f, err := opentype.Parse(goregular.TTF)
-	if err != nil {
-		panic("draw: " + err.Error()) // the font is in the program
-	}
-
-	return f
-})
-
-// Drawable reports whether the fonts have all letters of a text. They have none of Arabic or Chinese.
-func Drawable(s string) bool {
-	return !strings.ContainsFunc(s, func(r rune) bool { return (unicode.IsLetter(r) || unicode.IsNumber(r)) && !hasGlyph(r) })
-}
-
-func hasGlyph(r rune) bool {
-	i, err := regular().GlyphIndex(nil, r)
-	return err == nil && i != 0
-}
-
-// printable keeps what the fonts have letters for.
-func printable(s string) string {
-	return strings.Map(func(r rune) rune {
-		switch {
-		case r == '\n' || r == '\t':
-			return ' '
-		case r >= 0x80 && !hasGlyph(r):
-			return -1
-		case r < 32 || (r >= 0x7f && r < 0xa0) || r > 0x24ff || (r >= 0x2028 && r <= 0x202e) || (r >= 0x200b && r <= 0x200f):
-			return -1
-		}
-
-		return r
-	}, s)
 }
 
 // Badge draws a badge: a label and a value. kind is "", "green", "amber" or "red".

@@ -33,6 +33,22 @@ func TestPNG(t *testing.T) {
 	}
 }
 
+// TestScripts: cards show their texts, so those with other texts differ.
+func TestScripts(t *testing.T) {
+	seen := map[string]string{}
+
+	for _, text := range []string{"", "خادم", "دفتر", "天气查询", "会议记录", "てんき", "מזג", "שרת", "อากาศ", "मौसम", "Погода"} {
+		for _, c := range []svg.Card{{Title: text, Name: "a"}, {Text: text, Name: "b"}} {
+			b, err := svg.PNG(c)
+			if other, found := seen[string(b)]; err != nil || found {
+				t.Errorf("%+v: %v; the same picture as for %q", c, err, other)
+			}
+
+			seen[string(b)] = text
+		}
+	}
+}
+
 func TestBadge(t *testing.T) {
 	for _, value := range []string{"1.2.3", "", `"><script>alert(1)</script>`, strings.Repeat("9", 255)} {
 		b := svg.Badge("mcphub", value, "green")
@@ -56,7 +72,7 @@ func TestDependencies(t *testing.T) {
 }
 
 func TestDrawable(t *testing.T) {
-	for text, want := range map[string]bool{"Postgres 17 – für alle": true, "Ελληνικά": true, "Погода": true, "الطقس": false, "天气 Weather": false, "Weather 🌦": true, "": true} {
+	for text, want := range map[string]bool{"Postgres 17 – für alle": true, "Ελληνικά": true, "Погода": true, "الطقس": true, "天气 Weather": true, "날씨 Weather": false, "Weather 🌦": true, "": true} {
 		if got := svg.Drawable(text); got != want {
 			t.Errorf("%q: %v", text, got)
 		}
