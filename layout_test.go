@@ -83,7 +83,7 @@ var mayImport = map[string][]string{
 	"tools/dist":     {"download"},                                                                      // builds releases
 	"docs":           {},                                                                                // the manual, embedded
 	"docs/reference": {"cli", "manifest", "docs"},                                                       // makes parts of it
-	"bench": {"hub", "manifest", "wire", "registry", "digest", "search", "embed", "limiter", "packages", "catalogs", "install", // measures; nothing imports it
+	"bench": {"hub", "manifest", "wire", "registry", "digest", "search", "embed", "limiter", "packages", "catalogs", "install", "sandbox", // measures; nothing imports it
 		"backend/sqlstore", "backend/bleveindex", "backend/localvec", "backend/opensearch", "backend/weaviate"},
 	"e2e": {"hub", "wire", "packages"}, // drives the built programs
 }

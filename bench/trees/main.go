@@ -18,6 +18,7 @@ import (
 	"github.com/mcphub/mcphub/internal/catalogs"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
+	"github.com/mcphub/mcphub/internal/sandbox"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 	"golang.org/x/sync/errgroup"
 )
@@ -33,6 +34,8 @@ type comparison struct {
 type sum struct{ trees, equal, explained, failed, packages, different int }
 
 func main() {
+	sandbox.Init() // for source distributions
+
 	mirror := flag.String("mirror", "http://127.0.0.1:18200", "`URL` of bench/mirror")
 	python := flag.String("python", "python3", "`program` for which PyPI packages are chosen")
 	files := flag.Bool("files", false, "also install PyPI packages, and compare their files")

@@ -11,11 +11,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
+	"github.com/mcphub/mcphub/internal/packages/build"
 	"github.com/mcphub/mcphub/internal/packages/fetch"
 	"github.com/mcphub/mcphub/internal/packages/pypi"
 	"github.com/mcphub/mcphub/internal/packages/pypi/pep508"
 	"github.com/mcphub/mcphub/internal/packages/pypi/wheel"
+	"github.com/mcphub/mcphub/internal/report"
 )
 
 // index is a Python package index.
@@ -32,12 +35,14 @@ func (c chosen) String() string {
 }
 
 func (x index) compare(name, version string) (comparison, error) {
-	out, err := exec.Command(x.python, "-I", "-S", "-c", wheel.Script).Output()
+	out, err := exec.Command(x.python, "-I", "-S", "-c", wheel.Script+"\nprint(sys.executable)\n").Output()
 	if err != nil {
 		return comparison{}, err
 	}
 
-	python, err := wheel.ParsePython(out)
+	about, interpreter, _ := strings.Cut(string(out), "\n")
+
+	python, err := wheel.ParsePython([]byte(about))
 	if err != nil {
 		return comparison{}, err
 	}
@@ -48,11 +53,13 @@ func (x index) compare(name, version string) (comparison, error) {
 	}
 	defer os.RemoveAll(dir)
 
-	e := &pypi.Engine{Fetch: &fetch.Client{HTTP: http.DefaultClient}, Indexes: []pypi.Index{{URL: x.url}}, Python: python}
-	if x.files {
-		e.Store = contentstore.Store{Dir: dir + "/store"}
-	}
+	consent := &build.Consent{Allow: true, Home: func() (install.Home, error) { return install.Home{Dir: dir}, nil }}
 
+	e := &pypi.Engine{
+		Fetch: &fetch.Client{HTTP: http.DefaultClient}, Indexes: []pypi.Index{{URL: x.url}}, Store: contentstore.Store{Dir: dir + "/store"},
+		Python: python, Interpreter: strings.TrimSpace(interpreter),
+		Build: &build.Builder{Consent: consent, Environ: os.Environ(), Home: dir + "/home", Temp: dir + "/builds", Report: report.Silent},
+	}
 	defer e.Close()
 
 	want := name

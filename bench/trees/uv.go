@@ -34,7 +34,7 @@ func uv(stdin string, args ...string) (string, error) {
 
 // byUV returns the packages that uv chooses for requirements.
 func (x index) byUV(requirements string) (map[string]chosen, error) {
-	text, err := uv(requirements, "pip", "compile", "-", "--python", x.python, "--default-index", x.url, "--generate-hashes", "--no-build", "--no-header", "--no-annotate")
+	text, err := uv(requirements, "pip", "compile", "-", "--python", x.python, "--default-index", x.url, "--generate-hashes", "--no-header", "--no-annotate")
 	if err != nil {
 		return nil, err
 	}
@@ -48,7 +48,7 @@ func (x index) byUV(requirements string) (map[string]chosen, error) {
 		}
 
 		name, version, _ := strings.Cut(words[0], "==")
-		out[name] = chosen{version, strings.Join(slices.Sorted(slices.Values(words[1:])), " ")}
+		out[name] = chosen{version, strings.Join(slices.Compact(slices.Sorted(slices.Values(words[1:]))), " ")}
 	}
 
 	return out, nil
