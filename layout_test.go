@@ -66,6 +66,7 @@ var mayImport = map[string][]string{
 	"internal/launcher":  {"hub", "manifest", "install", "packages", "values", "gateway", "sandbox"},
 	"internal/installer": {"hub", "manifest", "digest", "install", "packages", "versions", "launcher"},
 	"internal/trial":     {"hub", "manifest", "resolve", "install", "packages", "values", "launcher", "gateway", "snippet", "migrate", "bundle"},
+	"internal/project":   {"hub", "manifest", "install", "packages", "bundle"},
 	// services of a hub
 	"internal/registry":   {"hub", "manifest", "resolve", "digest", "catalogs", "bundle"},
 	"internal/search":     {"hub", "analysis", "manifest", "vec", "limiter"},
@@ -74,7 +75,7 @@ var mayImport = map[string][]string{
 	"internal/api": {"hub", "download", "auth", "registry", "search", "wire", "manifest", "digest", "hosts"},
 	"internal/oci": {"hub", "auth", "registry"},
 	"internal/web": {"hub", "auth", "registry", "search", "playground", "hosts", "manifest", "bundle", "docs", "limiter"},
-	"internal/cli": {"hub", "download", "manifest", "resolve", "digest", "hosts", "wire", "install", "secret", "safehttp", "packages", "values", "versions", "launcher", "installer", "trial", "snippet", "bundle", "gateway", "guard", "migrate"},
+	"internal/cli": {"hub", "download", "manifest", "resolve", "digest", "hosts", "wire", "install", "secret", "safehttp", "packages", "values", "versions", "launcher", "installer", "trial", "project", "snippet", "bundle", "gateway", "guard", "migrate"},
 	// wiring
 	"cmd/mcphub": {"hub", "download", "manifest", "resolve", "digest", "hosts", "wire", "catalogs", "safehttp", "bundle", "gateway", "auth", "registry", "search", "playground", "sandbox", "embed", "api", "oci", "web", "limiter",
 		"backend/sqlstore", "backend/blobstore", "backend/bleveindex", "backend/opensearch", "backend/localvec", "backend/weaviate", "backend/memcache"},

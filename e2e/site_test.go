@@ -368,7 +368,7 @@ func (x *tab) scripts() {
 // sitePages are pages of all kinds.
 var sitePages = []string{"/", "/search?q=database", "/search?q=zzzqqq", "/servers", "/servers?sort=name&package=npm", "/categories", "/capabilities", "/publishers/@acme",
 	"/servers/@acme/db", "/servers/@acme/db?host=cursor", "/servers/@acme/db/capabilities", "/servers/@acme/db/documentation", "/servers/@acme/db/security", "/servers/@acme/db/versions",
-	"/servers/@acme/db/dependencies", "/servers/@acme/db/compare", "/servers/@acme/db/v/1.0.0", "/servers/io.github.modelcontextprotocol/server-everything/capabilities",
+	"/servers/@acme/db/dependencies", "/servers/@acme/db/report", "/servers/@acme/db/compare", "/servers/@acme/db/v/1.0.0", "/servers/io.github.modelcontextprotocol/server-everything/capabilities",
 	"/servers/" + longName, "/servers/io.github.acme/arabic", "/search?q=" + url.QueryEscape("天气"), "/servers/@acme/db?host=vscode", "/categories/data", "/docs/api", "/docs/api/get-api-v1-search",
 	"/docs", "/docs?q=lockfile", "/docs/cli", "/docs/mcp-json", "/docs/hub", "/start", "/start/vscode", "/security", "/login", "/servers/@acme/nothing"}
 

@@ -134,6 +134,7 @@ func (s *server) routes(engine *gin.Engine) {
 	api := humagin.New(engine, s.humaConfig())
 	s.serverRoutes(api)
 	s.publishRoutes(api)
+	s.feedbackRoutes(api)
 	s.configRoutes(api)
 	s.mcpmRoutes(api)
 	s.accountRoutes(api)

@@ -165,12 +165,17 @@ func (s *server) listVersions(ctx context.Context, in *ServerRef) (*jsonOut[wire
 type versionIn struct {
 	VersionRef
 	Command string `header:"Mcpm-Command" doc:"The mcpm command that sends the request. install is counted as an install." maxLength:"20"`
+	Agent   string `header:"User-Agent" hidden:"true"`
 }
 
 func (s *server) getVersion(ctx context.Context, in *versionIn) (*jsonOut[wire.VersionDetail], error) {
 	v, err := s.Registry.Version(ctx, in.ID, in.Version)
 	if err != nil {
 		return nil, err
+	}
+
+	if isMcpm(in.Agent) {
+		s.Registry.CountDownload(v.ServerID)
 	}
 
 	if in.Command == "install" {

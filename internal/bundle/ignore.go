@@ -52,11 +52,11 @@ func alwaysOut(name string) bool {
 	return strings.HasPrefix(strings.ToLower(name), ".env")
 }
 
-// ignored reports whether the last matching rule excludes name.
-func ignored(sets []ruleSet, name string, dir bool) bool {
+// ignored reports whether the last matching rule excludes name. With started, .gitignore does not count.
+func ignored(sets []ruleSet, name string, dir, started bool) bool {
 	out := false
 
-	installed := inPackages(name)
+	installed := inPackages(name) || started && !strings.Contains(name, "node_modules")
 	for _, set := range sets {
 		rel := norm.NFC.String(strings.TrimPrefix(name, set.base))
 		for _, r := range set.rules {

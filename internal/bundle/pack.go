@@ -9,7 +9,9 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"slices"
 	"sort"
+	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/digest"
@@ -28,6 +30,8 @@ type File struct {
 // Options are the options of Pack. The zero value uses the default limits.
 type Options struct {
 	Limits Limits
+	Start  []string // files that the server starts; .gitignore excludes neither them nor the directories above them
+	Only   []string // if not nil, all other files are left out
 }
 
 // Pack lists the files for a bundle of the directory root, sorted by path. It excludes files ignored by .gitignore and
@@ -43,7 +47,7 @@ func Pack(root string, opts Options) ([]File, error) {
 
 	limits := opts.Limits.orDefault()
 
-	p := &packer{root: r, fsys: r.FS(), limits: limits, tree: newTree(limits.Files)}
+	p := &packer{root: r, fsys: r.FS(), limits: limits, start: opts.Start, only: opts.Only, tree: newTree(limits.Files)}
 	if err := p.dir(".", nil); err != nil {
 		return nil, err
 	}
@@ -57,6 +61,8 @@ type packer struct {
 	root   *os.Root
 	fsys   fs.FS
 	limits Limits
+	start  []string
+	only   []string
 	tree   *tree
 	files  []File
 	size   int64
@@ -79,7 +85,11 @@ func (p *packer) dir(dir string, sets []ruleSet) error {
 
 	for _, e := range entries {
 		name := path.Join(dir, e.Name())
-		if alwaysOut(e.Name()) || ignored(sets, name, e.IsDir()) {
+		if p.only != nil && !leadsTo(name, p.only) {
+			continue
+		}
+
+		if alwaysOut(e.Name()) || ignored(sets, name, e.IsDir(), leadsTo(name, p.start)) || e.IsDir() && p.pythonOwns(name) {
 			continue
 		}
 
@@ -95,6 +105,24 @@ func (p *packer) dir(dir string, sets []ruleSet) error {
 	}
 
 	return nil
+}
+
+// leadsTo reports whether a path is one of the files, or a directory above one.
+func leadsTo(name string, files []string) bool {
+	return slices.ContainsFunc(files, func(file string) bool { return file == name || strings.HasPrefix(file, name+"/") })
+}
+
+// Ignores reports whether the ignore files of root exclude a directory in it.
+func Ignores(root, dir string) (bool, error) {
+	set, err := readRules(os.DirFS(root), ".")
+
+	return ignored([]ruleSet{set}, dir, true, false), err
+}
+
+// pythonOwns reports whether a directory is a virtual environment or a cache of Python, which only work on this machine.
+func (p *packer) pythonOwns(dir string) bool {
+	_, err := p.root.Lstat(path.Join(dir, "pyvenv.cfg"))
+	return err == nil || path.Base(dir) == "__pycache__"
 }
 
 func (p *packer) file(name string, e fs.DirEntry) error {

@@ -46,7 +46,7 @@ const suggestTime = 700 * time.Millisecond
 
 // Commands that complete names of servers on the hub, and those that complete installed ones.
 var (
-	anyServer    = strings.Fields("install info open deprecate yank unpublish")
+	anyServer    = strings.Fields("install info open report stats deprecate yank unpublish")
 	lockedServer = strings.Fields("uninstall update run allow accept test config why outdated export unlink")
 )
 

@@ -19,6 +19,7 @@ type loginOptions struct {
 	passwordStdin bool
 	tokenStdin    bool
 	token         string
+	flagged       bool // --registry was used
 }
 
 func newLogin(a *app.App) *cobra.Command {
@@ -30,7 +31,10 @@ func newLogin(a *app.App) *cobra.Command {
 			"which only you can read. MCPM_TOKEN takes precedence over it.",
 		Example: "  mcpm login\n  mcpm login --user acme --password-stdin < password.txt\n  mcpm login --token-stdin < key.txt",
 		Args:    app.Args(0, 0, "no argument"),
-		RunE:    func(c *cobra.Command, _ []string) error { return o.run(c.Context()) },
+		RunE: func(c *cobra.Command, _ []string) error {
+			o.flagged = c.Flags().Changed("registry")
+			return o.run(c.Context())
+		},
 	}
 	f := c.Flags()
 	f.StringVarP(&o.user, "user", "u", "", "account name or email address")
@@ -76,6 +80,29 @@ func (o *loginOptions) run(ctx context.Context) error {
 	if o.Getenv("MCPM_TOKEN") != "" {
 		o.IO.Warnf("MCPM_TOKEN is set and takes precedence over this sign-in")
 	}
+
+	return o.remember(ctx, s.Registry)
+}
+
+// remember offers to keep the hub of --registry, which the next command would not know.
+func (o *loginOptions) remember(ctx context.Context, registry string) error {
+	usual, err := install.LoadSettings(o.Env.UserHome, "", o.Getenv)
+	if err != nil || usual.Registry == registry || !o.flagged {
+		return err
+	}
+
+	if o.IO.Interactive() && o.Getenv("MCPM_REGISTRY") == "" {
+		answer, err := o.IO.Choose(ctx, "Use this hub for all commands? [Y/n]", "yn")
+		if err != nil {
+			return err
+		}
+
+		if answer == 'y' {
+			return install.SetRegistry(o.Env.UserHome, registry)
+		}
+	}
+
+	o.IO.Notef("Other commands use %s unless you add --registry. To change that: export MCPM_REGISTRY=%s\n", usual.Registry, report.Quote(registry))
 
 	return nil
 }

@@ -29,9 +29,11 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/mcpcmd"
 	"github.com/mcphub/mcphub/internal/cli/migratecmd"
 	"github.com/mcphub/mcphub/internal/cli/publish"
+	"github.com/mcphub/mcphub/internal/cli/reportcmd"
 	"github.com/mcphub/mcphub/internal/cli/rollback"
 	"github.com/mcphub/mcphub/internal/cli/run"
 	"github.com/mcphub/mcphub/internal/cli/searchcmd"
+	"github.com/mcphub/mcphub/internal/cli/stats"
 	"github.com/mcphub/mcphub/internal/cli/updatecheck"
 	"github.com/mcphub/mcphub/internal/cli/upgrade"
 	"github.com/mcphub/mcphub/internal/hub"
@@ -184,6 +186,7 @@ func addCommands(root *cobra.Command, a *app.App) {
 		installcmd.NewUninstall(a),
 		update,
 		rollback.NewRollback(a),
+		reportcmd.NewReport(a),
 		list.NewList(a),
 		list.NewOutdated(a),
 		list.NewWhy(a),
@@ -208,7 +211,7 @@ func addCommands(root *cobra.Command, a *app.App) {
 	add(groupPublish,
 		publish.NewInit(a),
 		publish.NewPublish(a),
-		publish.NewDeprecate(a),
+		stats.NewStats(a), publish.NewDeprecate(a),
 		publish.NewYank(a),
 		publish.NewUnpublish(a),
 	)

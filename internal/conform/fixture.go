@@ -19,6 +19,7 @@ import (
 type Backend interface {
 	hub.Servers
 	hub.Statistics
+	hub.Feedback
 	hub.Versions
 	hub.Removals
 	hub.Bundles

@@ -229,6 +229,7 @@ func serverCounts(t *testing.T, open func(t *testing.T) Backend) {
 		equal(f, "events", len(f.all()), n)
 		f.ok(f.AddInstalls(f.ctx, nil))
 	})
+	feedback(t, open)
 	each(t, open, "InstallsByDay and Trending count what AddInstalls added today", func(f *fixture) {
 		one, two, hidden := server("acme/one"), server("acme/two"), server("acme/hidden")
 		f.publish(one, "1.0.0")

@@ -1,9 +1,10 @@
 # Installs mcpm, the package manager for MCP servers, for the current user. MCPM_INSTALL_DIR sets the directory.
 # It downloads one archive, compares it with its SHA-256 digest, and adds the directory to your PATH.
-$ErrorActionPreference = 'Stop'
-$ProgressPreference = 'SilentlyContinue'
-
 & {
+  # Inside the block, since iex would keep them in the user's session.
+  $ErrorActionPreference = 'Stop'
+  $ProgressPreference = 'SilentlyContinue'
+
   $base = '@BASE@'
   $settings = '@SETTINGS@'
   $dir = if ($env:MCPM_INSTALL_DIR) { $env:MCPM_INSTALL_DIR } else { Join-Path $env:LOCALAPPDATA 'Programs\mcpm' }

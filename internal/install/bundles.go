@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/bundle"
@@ -192,6 +193,20 @@ func (h Home) OpenBundle(a Artifact) (dir string, added []string, err error) {
 	})
 
 	return dir, added, diskError(err)
+}
+
+// BundleFile returns a verified file of a bundle, or nil if the store has no such file.
+func (h Home) BundleFile(a Artifact, name string, limit int64) ([]byte, error) {
+	dir, err := h.bundlePath(a.Integrity)
+	if err != nil || !isFile(filepath.Join(dir, name)) {
+		return nil, err
+	}
+
+	if _, added, err := h.OpenBundle(a); err != nil || slices.Contains(added, name) {
+		return nil, err
+	}
+
+	return ReadFile(filepath.Join(dir, name), limit)
 }
 
 // compareTree compares the archive with the unpacked files.

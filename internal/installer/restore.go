@@ -124,7 +124,7 @@ func (in *Installer) compareHub(ctx context.Context, h install.Home, name hub.Na
 	}
 
 	bundle := ""
-	if f.Detail.Bundle != nil {
+	if f.Detail.Bundle != nil && (f.Manifest.HasCommand() || e.Bundle() != nil) {
 		bundle = f.Detail.Bundle.Integrity
 	}
 

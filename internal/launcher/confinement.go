@@ -220,7 +220,7 @@ func (ln *Launcher) Confinement(in *Installed, asked Asked) (Confinement, error)
 		c.On = true
 	case kept.Everything:
 		c.On, c.Container = false, false
-	case s.From("sandbox") == "" && in.Locked != nil && ln.OS == "linux":
+	case s.From("sandbox") == "" && (in.Locked != nil || in.Packed != nil) && ln.OS == "linux":
 		c.On = true
 	}
 

@@ -23,6 +23,8 @@ type Installed struct {
 
 	Published *manifest.Manifest // as on the hub; nil for a linked working copy
 
+	Packed *install.Locked // for a project that is not published: its files, as its users would get them
+
 	Client Client // set before it starts, if there is one to ask
 }
 

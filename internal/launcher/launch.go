@@ -36,6 +36,7 @@ type Launcher struct {
 type Options struct {
 	Bundle    string          // directory of its unpacked bundle
 	Locked    *install.Locked // its entry in the lockfile; nil if it is not installed
+	Packed    *install.Locked // instead of Locked: the files of a project, as its users would get them
 	Entry     string          // Key of Servers; "" takes the preferred one
 	Args      []string        // added after the server's own
 	workspace string
@@ -49,6 +50,9 @@ type Options struct {
 	Values map[string]string // replace stored ones
 	InArgs []string          // further secrets that may be in arguments
 }
+
+// files returns the locked files that the server starts from, or nil.
+func (o Options) files() *install.Locked { return cmp.Or(o.Locked, o.Packed) }
 
 // Launched is a server that is ready to start, or the values that it lacks.
 type Launched struct {
@@ -75,7 +79,7 @@ func (ln *Launcher) Launch(ctx context.Context, p install.Project, name hub.Name
 		return nil, err
 	}
 
-	if err := packages.Startable(spec, o.Locked); err != nil {
+	if err := packages.Startable(spec, o.files()); err != nil {
 		if e := (*hub.Error)(nil); errors.As(err, &e) && e.Kind == install.RefusedKind {
 			return nil, install.Refused("%s: %s", name, e.Message).WithHint("%s", e.Hint)
 		}
@@ -97,33 +101,14 @@ func (ln *Launcher) Launch(ctx context.Context, p install.Project, name hub.Name
 		return nil, &valuesError{err}
 	}
 
-	away := remote(spec)
-
-	workspace := o.workspace
-	if workspace == "" {
-		workspace = ln.Dir
-		if !p.Global {
-			workspace = p.Dir
-		}
+	tree, err := ln.openDependencies(&o)
+	if err != nil {
+		return nil, err
 	}
 
+	workspace := ln.workspaceOf(p, o)
 	browser := ln.chooseBrowser(inputs, vars, o.Confined)
-
-	if o.Bundle == "" {
-		placeDefaults(inputs, vars, workspace)
-	}
-
-	if !away {
-		maps.Copy(vars, map[string]string{"workspace": workspace, "HOME": ln.UserHome, "bundle": o.Bundle})
-
-		for _, k := range []string{"USER", "TMPDIR", "PATH"} {
-			vars[k] = ln.Getenv(k)
-		}
-	}
-
-	if o.Bundle == "" {
-		delete(vars, "bundle")
-	}
+	ln.addPlaces(vars, inputs, spec, workspace, o.Bundle)
 
 	l, missing, err := manifest.Launch(m, spec, vars)
 	if err != nil {
@@ -143,7 +128,7 @@ func (ln *Launcher) Launch(ctx context.Context, p install.Project, name hub.Name
 		Command: l.Command, Args: slices.Concat(l.Args, values.List(stored, values.Arguments), o.Args), Dir: l.Dir, Env: ln.serverEnv(l.Env, o.Bundle != ""),
 		Transport: l.Transport, URL: l.URL, Headers: l.Headers, AllowHTTP: o.AllowHTTP,
 	}
-	if err := ln.useLocked(spec, out.Server, o); err != nil {
+	if err := cmp.Or(ln.useLocked(spec, out.Server, o), ln.useDependencies(tree, out.Server, o)); err != nil {
 		return nil, err
 	}
 
@@ -155,7 +140,7 @@ func (ln *Launcher) Launch(ctx context.Context, p install.Project, name hub.Name
 		out.Server.Command = s.DockerRuntime
 	}
 
-	if sandboxpolicy.IsContainer(out.Server) || o.Confined && (!away || out.Server.Command != "") {
+	if sandboxpolicy.IsContainer(out.Server) || o.Confined && (!remote(spec) || out.Server.Command != "") {
 		at := sandboxpolicy.Machine{Home: ln.UserHome, Getenv: ln.Getenv, Runtime: s.DockerRuntime, Workspace: workspace, Bundle: o.Bundle, LookPath: exec.LookPath, Values: vars,
 			Config: "mcpm config" + p.Flag() + " " + name.String(), Allow: "mcpm allow" + p.Flag() + " " + name.String()}
 
@@ -165,6 +150,33 @@ func (ln *Launcher) Launch(ctx context.Context, p install.Project, name hub.Name
 	}
 
 	return out, cmp.Or(ln.provideBrowser(out.Server, browser), ln.provideAuthor(ctx, out.Server))
+}
+
+func (ln *Launcher) workspaceOf(p install.Project, o Options) string {
+	if p.Global {
+		return cmp.Or(o.workspace, ln.Dir)
+	}
+
+	return cmp.Or(o.workspace, p.Dir)
+}
+
+// addPlaces adds the variables that mcpm sets. Remote servers get none.
+func (ln *Launcher) addPlaces(vars map[string]string, inputs []values.Input, spec manifest.ServerSpec, workspace, bundle string) {
+	if bundle == "" {
+		placeDefaults(inputs, vars, workspace)
+	}
+
+	if !remote(spec) {
+		maps.Copy(vars, map[string]string{"workspace": workspace, "HOME": ln.UserHome, "bundle": bundle})
+
+		for _, k := range []string{"USER", "TMPDIR", "PATH"} {
+			vars[k] = ln.Getenv(k)
+		}
+	}
+
+	if bundle == "" {
+		delete(vars, "bundle")
+	}
 }
 
 // over adds the values of the options to stored ones.
@@ -181,15 +193,15 @@ func (o Options) over(stored map[string]install.Value) map[string]install.Value 
 
 // useLocked makes an installed server start from its locked files.
 func (ln *Launcher) useLocked(spec manifest.ServerSpec, s *gateway.Server, o Options) error {
-	if o.Locked == nil {
+	if o.files() == nil {
 		return nil
 	}
 
 	if p := spec.Package; p != nil && p.RegistryType == model.RegistryTypeMCPB {
-		return ln.startArchive(o.Locked, p, s, o.Confined)
+		return ln.startArchive(o.files(), p, s, o.Confined)
 	}
 
-	return ln.startPinned(o.Locked, s, o.Confined)
+	return ln.startPinned(o.files(), s, o.Confined)
 }
 
 // placeDefaults makes paths in the defaults of a package relative to the project. It would look for them among its own files.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest/serverjson"
 	apiv0 "github.com/modelcontextprotocol/registry/pkg/api/v0"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -240,7 +241,17 @@ func ServerFacts(m *Manifest) hub.Server {
 			s.Icon = icon.Src
 			break
 		}
+
+		if IconFile(icon.Src) {
+			s.Icon = "/servers/" + m.Name + "/icon" // the hub serves it
+			break
+		}
 	}
 
 	return s
 }
+
+var iconFileRE = lazyregexp.New(`(?i)^(\./)?([\w-][\w. -]{0,99}/){0,8}[\w-][\w. -]{0,99}\.(png|jpe?g|gif|webp)$`)
+
+// IconFile reports whether the source of an icon is a picture in the bundle.
+func IconFile(src string) bool { return iconFileRE.MatchString(src) }

@@ -21,7 +21,7 @@ var runtimes = map[string]string{
 // sets VersionID and State.
 func Facts(m *Manifest, hasBundle bool) hub.LatestFacts {
 	types, transports := map[string]bool{}, map[string]bool{}
-	if hasBundle {
+	if hasBundle && m.HasCommand() {
 		types["bundle"] = true
 	}
 

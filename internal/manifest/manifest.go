@@ -66,6 +66,8 @@ type ServerSpec struct {
 	Args      []string          `json:"args,omitempty"`
 	Env       map[string]string `json:"env,omitempty"`
 
+	Platforms map[string]PlatformCommand `json:"platforms,omitempty"` // by "windows", or "linux/arm64" for one architecture
+
 	URL     string            `json:"url,omitempty"`
 	Headers map[string]string `json:"headers,omitempty"`
 

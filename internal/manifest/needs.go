@@ -2,6 +2,21 @@ package manifest
 
 import "strings"
 
+// PackagesFile is the file of a bundle that locks the npm or PyPI packages that its other files need.
+const PackagesFile = "mcp-packages.json"
+
+// HasCommand reports whether any entry has a command. Packages and remote servers use no bundle, which then only has
+// the readme and the pictures for the server's page.
+func (m *Manifest) HasCommand() bool {
+	for _, s := range m.Servers {
+		if s.Command != "" {
+			return true
+		}
+	}
+
+	return false
+}
+
 // NeedsBundle reports whether any entry uses files of the bundle: a command with a relative path, or ${bundle}.
 func (m *Manifest) NeedsBundle() bool {
 	for _, s := range m.Servers {

@@ -237,10 +237,15 @@ func (v *validator) links() {
 
 	for i, icon := range m.Icons {
 		path := jsonc.Index("icons", i) + ".src"
-		if v.url(path, icon.Src); icon.Src == "" {
+
+		switch {
+		case icon.Src == "":
 			v.fail(CodeRequired, path, "an icon needs a src")
-		} else if !strings.HasPrefix(icon.Src, "https://") {
-			v.fail(CodeURL, path, "an icon's URL must start with https://")
+		case IconFile(icon.Src):
+		case strings.HasPrefix(icon.Src, "https://"):
+			v.url(path, icon.Src)
+		default:
+			v.fail(CodeURL, path, "an icon's URL must start with https://; a file in the project must be PNG, JPEG, GIF, or WebP, such as icon.png")
 		}
 	}
 }

@@ -46,6 +46,7 @@ func (v *validator) entry(key string, s ServerSpec) {
 
 	v.transport(at, s)
 	v.command(at, s)
+	v.platformCommands(at, s)
 	v.environment(at, s)
 
 	if s.URL != "" {

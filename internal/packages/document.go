@@ -1,6 +1,6 @@
 // Package packages locks npm and PyPI packages with all their dependencies, and installs the locked packages. It uses
-// the package managers' own programs, so that the user's registries, proxies, certificates and credentials apply. It
-// only runs code of a package to build it, see package build.
+// the user's settings of npm, uv, and pip for registries, proxies, certificates and credentials. It only runs code of a
+// package to build it, see package build.
 package packages
 
 import (
@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/digest"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
+	"github.com/mcphub/mcphub/internal/report"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
@@ -26,6 +27,8 @@ type Package struct {
 	With     []string // PyPI only: additional requirements
 	Python   string   // PyPI only: the requested interpreter, such as "3.12"
 	Registry string   // registry URL; "" for the configured one
+
+	SupportedPython string // for a bundle, which has no Name: a range such as ">=3.10"
 }
 
 // Document is a package with all its dependencies, each with version and digest. Lockfiles store its canonical form.
@@ -38,6 +41,11 @@ type Document struct {
 	Python   string                     `json:"python,omitempty"`
 	Registry string                     `json:"registry,omitempty"`
 	Packages map[string]json.RawMessage `json:"packages"` // npm: by path in node_modules, as in package-lock.json; PyPI: by name
+
+	// Only for the dependencies of a bundle, whose server is Name.
+	Needs           []string `json:"needs,omitempty"`  // names of the direct ones
+	Bundle          string   `json:"bundle,omitempty"` // npm only: the digest of the bundle
+	SupportedPython string   `json:"supportedPython,omitempty"`
 
 	refused bool   // has older versions, because the user did not allow a build
 	text    []byte // canonical form of a new document, which does not change any more
@@ -114,6 +122,9 @@ func (d *Document) check() error {
 		return hub.Errorf(hub.Invalid, "%.80q is not a valid package version", d.Version)
 	case !pythonRE.MatchString(d.Python):
 		return hub.Errorf(hub.Invalid, "%.40q is not a valid Python version", d.Python)
+	case !markerRE.MatchString(d.SupportedPython) || len(d.Needs) > MaxPackages || d.Bundle != "" && !integrityRE.MatchString(d.Bundle),
+		d.OfBundle() && report.Clean(d.Name) != d.Name:
+		return hub.Errorf(hub.Invalid, "the locked dependencies of %.80q are invalid", d.Name)
 	case !extrasRE.MatchString(d.Extras) || !registryRE.MatchString(d.Registry):
 		return hub.Errorf(hub.Invalid, "the extras or the registry of the package %.80q are invalid", d.Name)
 	case len(d.Packages) == 0 || len(d.Packages) > MaxPackages:
@@ -127,7 +138,7 @@ func (d *Document) check() error {
 
 // Is reports whether a document locks the requested package.
 func (d *Document) Is(p Package) bool {
-	same := d.Type == p.Type && d.Extras == p.Extras && d.Python == p.Python && d.Registry == p.Registry && slices.Equal(d.With, p.With)
+	same := !d.OfBundle() && d.Type == p.Type && d.Extras == p.Extras && d.Python == p.Python && d.Registry == p.Registry && slices.Equal(d.With, p.With)
 	if d.Type == model.RegistryTypePyPI {
 		same = same && SameProject(d.Name, p.Name)
 	} else {

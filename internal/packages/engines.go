@@ -103,7 +103,7 @@ func (e *Engines) versionOf(ctx context.Context, command string) string {
 func (pm *Manager) Entry(m *manifest.Manifest, named string) (string, manifest.ServerSpec, error) {
 	if named != "" {
 		spec, err := m.EntryNamed(named)
-		return named, spec, err
+		return named, spec.For(runtime.GOOS, runtime.GOARCH), err
 	}
 
 	s, err := pm.Settings()
@@ -111,5 +111,7 @@ func (pm *Manager) Entry(m *manifest.Manifest, named string) (string, manifest.S
 		return "", manifest.ServerSpec{}, err
 	}
 
-	return archives.Preferred(m, runtime.GOOS).Entry(s.DefaultTransport)
+	key, spec, err := archives.Preferred(m, runtime.GOOS).Entry(s.DefaultTransport)
+
+	return key, spec.For(runtime.GOOS, runtime.GOARCH), err
 }

@@ -2,14 +2,9 @@ package packages
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"net/http"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,8 +15,6 @@ import (
 	"github.com/mcphub/mcphub/internal/digest"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
-	"github.com/mcphub/mcphub/internal/install/contentstore"
-	"github.com/mcphub/mcphub/internal/install/projectlock"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages/archives"
 	"github.com/mcphub/mcphub/internal/packages/build"
@@ -98,6 +91,10 @@ func PackageOf(r manifest.Runner) Package {
 func (pm *Manager) Lock(ctx context.Context, m *manifest.Manifest, e, old *install.Locked) error {
 	keeper, err := pm.Archives(ctx)
 	if err != nil {
+		return err
+	}
+
+	if err := pm.lockBundled(m, e, old); err != nil {
 		return err
 	}
 
@@ -335,123 +332,6 @@ func (pm *Manager) Fetch(ctx context.Context, e *install.Locked) error {
 	return nil
 }
 
-func (pm *Manager) fetchTree(ctx context.Context, h install.Home, art *install.Artifact, doc *Document) error {
-	id, trees := art.Tree.ID(install.Platform), h.Trees()
-
-	unlock, err := projectlock.Wait(ctx, pm.Report, "fetches "+art.Identifier+" "+art.Version, func() (func(), error) { return h.LockTree(id) })
-	if err != nil {
-		return err
-	}
-	defer unlock()
-
-	have, err := trees.Note(id)
-	if hub.KindOf(err) == hub.Integrity {
-		return err
-	}
-
-	if err == nil && usable(have) { // files are verified when they are used, and never replaced silently
-		return recordFiles(art, trees, id, have)
-	}
-
-	defer pm.progress("downloading " + art.Identifier + " " + art.Version)()
-
-	b, err := trees.NewBuilder()
-	if err != nil {
-		return err
-	}
-
-	note, digest, err := pm.fill(ctx, b, id, art, doc)
-	if err != nil {
-		return errors.Join(err, b.Discard())
-	}
-
-	setFiles(art, note.Platform, digest)
-
-	return nil
-}
-
-// recordFiles adds the digest of a tree that is here already, from another project, to the lockfile entry of this one.
-func recordFiles(art *install.Artifact, trees contentstore.Store, id, note string) error {
-	platform := TreeNoteOf(note).Platform
-	if art.Tree.Files[platform] != "" {
-		return nil
-	}
-
-	digest, err := trees.Digest(id)
-	if err == nil {
-		setFiles(art, platform, digest)
-	}
-
-	return err
-}
-
-func setFiles(art *install.Artifact, platform, digest string) {
-	if art.Tree.Files == nil {
-		art.Tree.Files = map[string]string{}
-	}
-
-	art.Tree.Files[platform] = digest
-}
-
-// fill completes the tree of a package.
-func (pm *Manager) fill(ctx context.Context, b *contentstore.Builder, id string, art *install.Artifact, doc *Document) (TreeNote, string, error) {
-	note := TreeNote{art.Type, art.Identifier, art.Version, install.Platform, ""}
-
-	if err := pm.unpack(ctx, b, &note, doc); err != nil {
-		return note, "", err
-	}
-
-	// The digest in the lockfile is that of the machine that created it. Others may use other files of the same packages,
-	// for example on another Linux distribution. All of them were compared with the lockfile.
-	if want := art.Tree.Files[note.Platform]; want != "" && want != b.Digest() {
-		note.Platform += "-" + variant(b.Digest())
-	}
-
-	about, err := json.Marshal(note)
-	if err != nil {
-		return note, "", err
-	}
-
-	digest, err := b.Finish(id, string(about))
-
-	return note, digest, err
-}
-
-// variant returns a short name for the files of a package on a machine.
-func variant(digest string) string {
-	sum := sha256.Sum256([]byte(digest))
-	return hex.EncodeToString(sum[:4])
-}
-
-func (pm *Manager) unpack(ctx context.Context, b *contentstore.Builder, note *TreeNote, doc *Document) error {
-	if doc.Type == model.RegistryTypePyPI {
-		engine, python, err := pm.engineFor(ctx, Package{Name: doc.Name, Version: doc.Version, Registry: doc.Registry, Python: doc.Python})
-		if err != nil {
-			return err
-		}
-
-		note.Platform, note.Python = note.Platform+"-"+python.Tag(), python.Path
-
-		return engine.Install(ctx, doc.Name, doc.Packages, b)
-	}
-
-	engine, err := pm.npmEngine(ctx, doc.Registry)
-	if err != nil {
-		return err
-	}
-
-	if err := engine.Install(ctx, doc.Name, doc.Packages, b); err != nil {
-		return err
-	}
-
-	skipped, err := engine.RunScripts(ctx, doc.Packages, b)
-	if len(skipped) > 0 {
-		pm.Report.Notef("%s: skipped the install scripts of %s.\n", doc.Name, hub.List(skipped[:min(len(skipped), 5)]))
-	}
-
-	return err
-}
-
 // Verify reads all files of a server's packages and compares them with the lockfile.
 func (pm *Manager) Verify(e *install.Locked) error { return pm.lookAtTrees(e, true) }
 
@@ -479,38 +359,6 @@ func (pm *Manager) lookAtTrees(e *install.Locked, whole bool) error {
 	}
 
 	return nil
-}
-
-// TreeNoteOf returns the note of a tree, or an empty one if it is damaged.
-func TreeNoteOf(note string) TreeNote {
-	var n TreeNote
-
-	_ = json.Unmarshal([]byte(note), &n) // see above
-
-	return n
-}
-
-// TreeNote is stored with a tree.
-type TreeNote struct {
-	Type     string `json:"type"`
-	Name     string `json:"name"`
-	Version  string `json:"version"`
-	Platform string `json:"platform"`
-	Python   string `json:"python,omitempty"` // the interpreter for which it was installed
-}
-
-// usable reports whether a tree can still start, according to its note.
-func usable(note string) bool {
-	var n TreeNote
-	return json.Unmarshal([]byte(note), &n) == nil && n.PythonInstalled()
-}
-
-// PythonInstalled reports whether the interpreter for which the packages were installed, if any, still exists.
-func (n TreeNote) PythonInstalled() bool { return n.Python == "" || isRegular(n.Python) }
-
-func isRegular(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && info.Mode().IsRegular()
 }
 
 // Interpreter returns the real program of a command such as python, see Tools.Interpreter.

@@ -116,7 +116,7 @@ func (t Tools) resolveNPM(ctx context.Context, d *Document) error {
 
 // checkNPM rejects packages that are not a registry tarball with a digest, in their own directory.
 func (d *Document) checkNPM() error {
-	if !npmName.MatchString(d.Name) {
+	if !d.OfBundle() && !npmName.MatchString(d.Name) {
 		return hub.Errorf(hub.Invalid, "%.80q is not a valid package name", d.Name)
 	}
 
@@ -139,7 +139,7 @@ func (d *Document) checkNPM() error {
 		}
 	}
 
-	if _, ok := d.Packages["node_modules/"+d.Name]; !ok {
+	if _, ok := d.Packages["node_modules/"+d.Name]; !ok && !d.OfBundle() {
 		return hub.Errorf(hub.Invalid, "%s is not in its locked packages", d.Name)
 	}
 

@@ -41,8 +41,14 @@ func (d *Document) Parts() []Part {
 	return out
 }
 
-// Root reports whether a part is the package for which the document was created.
+// Root reports whether a part is the package for which the document was created, or a direct dependency of a bundle.
 func (d *Document) Root(p Part) bool {
+	if d.OfBundle() {
+		return slices.ContainsFunc(d.Needs, func(name string) bool {
+			return p.Key == "node_modules/"+name || d.Type == model.RegistryTypePyPI && SameProject(p.Name, name)
+		})
+	}
+
 	if d.Type == model.RegistryTypeNPM {
 		return p.Key == "node_modules/"+d.Name
 	}

@@ -46,7 +46,7 @@ func (d *Document) checkPyPI() error {
 		found = found || SameProject(name, d.Name) && p.Version == d.Version
 	}
 
-	if !found || !pypiName.MatchString(d.Name) {
+	if !d.OfBundle() && (!found || !pypiName.MatchString(d.Name)) {
 		return hub.Errorf(hub.Invalid, "%.80q %s is not in its locked packages", d.Name, d.Version)
 	}
 

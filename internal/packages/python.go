@@ -75,7 +75,9 @@ func (pm *Manager) engineFor(ctx context.Context, p Package) (*pypi.Engine, Pyth
 	e, python, err := pm.pypiEngine(ctx, p.Registry, p.Python)
 
 	needs := "==" + p.Python + ".*"
-	if p.Python == "" && err == nil {
+	if p.Name == "" {
+		needs = p.SupportedPython
+	} else if p.Python == "" && err == nil {
 		needs = e.RequiresPython(ctx, p.Name, p.Version)
 	}
 

@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"time"
 
@@ -84,7 +85,7 @@ func WayOf(m *manifest.Manifest, v *hub.Version) (Way, error) {
 
 	for _, local := range []bool{true, false} {
 		for _, key := range entries(m) {
-			spec := m.Servers[key]
+			spec := m.Servers[key].For(runtime.GOOS, runtime.GOARCH)
 			if local != (spec.Command != "" && spec.NeedsBundle() && v.Bundle != nil) {
 				continue
 			}

@@ -58,6 +58,10 @@ func (s *Service) unpacked(ctx context.Context, way Way, m *manifest.Manifest, v
 		return nil, err
 	}
 
+	if _, err := os.Stat(filepath.Join(dir, manifest.PackagesFile)); err == nil {
+		return nil, hub.Errorf(hub.Invalid, "this server needs packages from npm or PyPI, which the hub does not install").WithHint("mcpm install %s", m.Name)
+	}
+
 	l, _, err := manifest.Launch(m, way.spec, map[string]string{"bundle": dir, "workspace": home, "HOME": home})
 	if err != nil {
 		return nil, err

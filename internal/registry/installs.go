@@ -9,12 +9,44 @@ import (
 	"github.com/mcphub/mcphub/internal/hub"
 )
 
-// installCounts collects installs in memory, to avoid one write per install.
-type installCounts struct {
+// counter collects counts by server ID in memory, to avoid one write for each.
+type counter struct {
 	mu     sync.Mutex
 	counts map[string]int64
-	any    atomic.Bool  // the store has installs
-	none   atomic.Int64 // when the store had none, in Unix seconds
+}
+
+// maxCounted limits the memory between two flushes.
+const maxCounted = 10000
+
+func (c *counter) add(serverID string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	if c.counts == nil {
+		c.counts = map[string]int64{}
+	}
+
+	if _, ok := c.counts[serverID]; ok || len(c.counts) < maxCounted {
+		c.counts[serverID]++
+	}
+}
+
+func (c *counter) take() map[string]int64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	counts := c.counts
+	c.counts = nil
+
+	return counts
+}
+
+// installCounts has the installs and downloads that are not stored yet.
+type installCounts struct {
+	installs, downloads counter
+
+	any  atomic.Bool  // the store has installs
+	none atomic.Int64 // when the store had none, in Unix seconds
 }
 
 // noneFor is how many seconds the absence of installs is cached, since checking all servers is slow.
@@ -46,22 +78,11 @@ func (s *Service) Installed(ctx context.Context) (bool, error) {
 	return true, nil
 }
 
-// maxCounted limits the memory between two flushes.
-const maxCounted = 10000
+// CountInstall counts an install of the server with this ID by a user who enabled analytics.
+func (s *Service) CountInstall(serverID string) { s.installs.installs.add(serverID) }
 
-// CountInstall counts an install of the server with this ID by mcpm.
-func (s *Service) CountInstall(serverID string) {
-	s.installs.mu.Lock()
-	defer s.installs.mu.Unlock()
-
-	if s.installs.counts == nil {
-		s.installs.counts = map[string]int64{}
-	}
-
-	if _, ok := s.installs.counts[serverID]; ok || len(s.installs.counts) < maxCounted {
-		s.installs.counts[serverID]++
-	}
-}
+// CountDownload counts that mcpm fetched a version of the server with this ID.
+func (s *Service) CountDownload(serverID string) { s.installs.downloads.add(serverID) }
 
 // flushInstalls writes the counts every few seconds and before it returns.
 func (s *Service) flushInstalls(ctx context.Context) {
@@ -84,16 +105,15 @@ func (s *Service) flushInstalls(ctx context.Context) {
 }
 
 func (s *Service) writeInstalls(ctx context.Context) {
-	s.installs.mu.Lock()
-	counts := s.installs.counts
-	s.installs.counts = nil
-	s.installs.mu.Unlock()
-
-	if len(counts) == 0 {
-		return
+	if counts := s.installs.installs.take(); len(counts) > 0 {
+		if err := s.store.AddInstalls(ctx, counts); err != nil {
+			s.log.Error("could not save install counts", "servers", len(counts), "error", err)
+		}
 	}
 
-	if err := s.store.AddInstalls(ctx, counts); err != nil {
-		s.log.Error("could not save install counts", "servers", len(counts), "error", err)
+	if counts := s.installs.downloads.take(); len(counts) > 0 {
+		if err := s.store.AddDownloads(ctx, counts); err != nil {
+			s.log.Error("could not save download counts", "servers", len(counts), "error", err)
+		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 type Store interface {
 	hub.Servers
 	hub.Statistics
+	hub.Feedback
 	hub.Versions
 	hub.Removals
 	hub.Bundles

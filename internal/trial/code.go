@@ -44,7 +44,7 @@ type uses struct {
 
 // Words in code that starts programs, and in code that starts a browser.
 var (
-	programWords = []string{"child_process", `"execa"`, `'execa'`, "simple-git", "cross-spawn", "import subprocess", "from subprocess", "create_subprocess_", "import pypandoc"}
+	programWords = []string{"child_process", `"execa"`, `'execa'`, "simple-git", "cross-spawn", "import subprocess", "from subprocess", "create_subprocess_", "import pypandoc", `"os/exec"`}
 	browserWords = []string{"puppeteer.launch(", "chromium.launch", ".launch(puppeteer", `"playwright-core`, `'playwright-core`, `"playwright"`, `'playwright'`, `"puppeteer-core"`, `'puppeteer-core'`}
 )
 

@@ -34,7 +34,7 @@ func (f *Fetched) Entry() *install.Locked {
 		e.Described = f.Canonical // no hub has it
 	}
 
-	if b := f.Detail.Bundle; b != nil {
+	if b := f.Detail.Bundle; b != nil && f.Manifest.HasCommand() {
 		e.Artifacts = append(e.Artifacts, install.Artifact{Type: "bundle", Integrity: b.Integrity, Size: b.Size})
 	}
 

@@ -13,7 +13,7 @@ import (
 )
 
 // maxForm bounds the body of a form, in bytes.
-const maxForm = 16 << 10
+const maxForm = 32 << 10
 
 // form reads the fields of a form.
 func (s *site) form(w http.ResponseWriter, r *http.Request) (url.Values, error) {
@@ -140,19 +140,20 @@ func (s *site) logout(w http.ResponseWriter, r *http.Request) error {
 
 type accountView struct {
 	*ui.Frame
-	Who     *hub.Account
-	Scopes  []string // namespaces
-	Admin   bool
-	Tab     string
-	Keys    []*hub.Token
-	Secret  string // of a new key, shown once
-	Problem string
-	Errors  fieldErrors
-	Grants  []choice // scopes that can be given to a key; URL is the value
-	Name    string   // of the key that was not made
-	Servers []*hub.Server
-	Names   string // featured, one a line
-	Saved   bool
+	Who      *hub.Account
+	Scopes   []string // namespaces
+	Admin    bool
+	Tab      string
+	Keys     []*hub.Token
+	Secret   string // of a new key, shown once
+	Problem  string
+	Errors   fieldErrors
+	Grants   []choice // scopes that can be given to a key; URL is the value
+	Name     string   // of the key that was not made
+	Servers  []*hub.Server
+	Feedback []registry.Feedback // for each of them
+	Names    string              // featured, one a line
+	Saved    bool
 }
 
 // mineView starts a page about the account of who is signed in; who is not is asked to.
@@ -310,6 +311,14 @@ func (s *site) mine(w http.ResponseWriter, r *http.Request) error {
 
 	if v.Servers, err = s.Registry.Mine(r.Context(), actor); err != nil {
 		return err
+	}
+
+	v.Feedback = make([]registry.Feedback, len(v.Servers))
+
+	for i, srv := range v.Servers {
+		if v.Feedback[i], err = s.Registry.Feedback(r.Context(), actor, srv); err != nil {
+			return err
+		}
 	}
 
 	return s.show(w, r, http.StatusOK, accountPage(v))

@@ -38,11 +38,9 @@ func (s *site) icon(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	if srv.Icon != "" && s.Pictures.Remote() {
-		if p, err := s.Pictures.Icon(ctx, srv.Icon); err == nil {
-			sendPicture(w, p)
-			return
-		}
+	if p, err := s.iconOf(ctx, srv); err == nil {
+		sendPicture(w, p)
+		return
 	}
 
 	h := w.Header()
@@ -51,6 +49,39 @@ func (s *site) icon(w http.ResponseWriter, r *http.Request) {
 	h.Set("Cache-Control", "public, max-age=60")
 
 	_, _ = w.Write(ui.LetterSVG(srv)) // the browser is gone when this fails
+}
+
+// iconOf returns the icon of a server from its bundle, or from the host that it names.
+func (s *site) iconOf(ctx context.Context, srv *hub.Server) (*pictures.Picture, error) {
+	none := hub.Errorf(hub.NotFound, "the server has no icon")
+
+	if !strings.HasPrefix(srv.Icon, "/") || s.Pictures == nil {
+		if srv.Icon == "" || !s.Pictures.Remote() {
+			return nil, none
+		}
+
+		return s.Pictures.Icon(ctx, srv.Icon)
+	}
+
+	version, err := s.Registry.VersionOf(ctx, srv, srv.Latest.Version)
+	if err != nil {
+		return nil, err
+	}
+
+	m, _, err := manifest.Parse(version.Manifest)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, icon := range m.Icons {
+		if name := path.Clean(icon.Src); manifest.IconFile(icon.Src) && version.Bundle != nil {
+			return s.Pictures.LocalIcon(ctx, version.Bundle.Digest+" "+name, func(limit int64) ([]byte, error) {
+				return s.fileInBundle(ctx, &serverView{Server: srv, Version: version}, name, limit)
+			})
+		}
+	}
+
+	return nil, none
 }
 
 func sendPicture(w http.ResponseWriter, p *pictures.Picture) {

@@ -46,6 +46,7 @@ var manualFiles = []struct{ name, lede string }{
 	{"export.md", "Bills of materials, container images, and other formats."},
 	{"settings.md", "Settings files, environment variables, exit codes, and privacy."},
 	{"search.md", "Search words, filters, ranking, metadata, and quality."},
+	{"first-server.md", "From an empty folder to a published server in five minutes."},
 	{"publishing.md", "From mcp.json to a published version."},
 	{"images.md", "Push and pull container images."},
 	{"workspaces.md", "Several servers in one repository."},

@@ -130,6 +130,8 @@ func (s *site) serverRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("POST /servers/{scope}/{name}/v/{version}/try/{tool}", s.page(s.try))
 	mux.HandleFunc("GET /servers/{scope}/{name}/v/{version}/pictures/{picture}", s.picture)
 	mux.HandleFunc("GET /servers/{scope}/{name}/icon", s.icon)
+	mux.HandleFunc("GET /servers/{scope}/{name}/report", s.page(s.reportForm))
+	mux.HandleFunc("POST /servers/{scope}/{name}/report", s.page(s.report))
 	mux.HandleFunc("GET /servers/{scope}/{name}/compare", s.kept(s.compare))
 	mux.HandleFunc("GET /servers/{scope}/{name}/card.png", s.kept(s.serverCard))
 	mux.HandleFunc("GET /servers/{scope}/{name}/versions.atom", s.kept(s.versionsFeed))

@@ -52,7 +52,11 @@ func (s *Store) AddInstalls(ctx context.Context, counts map[string]int64) error 
 
 // InstallsByDay implements hub.Statistics.
 func (s *Store) InstallsByDay(ctx context.Context, serverID string, since time.Time) ([]hub.DayCount, error) {
-	rows, err := s.db.Query(ctx, "SELECT day, installs FROM installs_by_day WHERE server_id = ? AND day >= ? ORDER BY day", serverID, dayOf(since))
+	return s.byDay(ctx, "SELECT day, installs FROM installs_by_day WHERE server_id = ? AND day >= ? ORDER BY day", serverID, since)
+}
+
+func (s *Store) byDay(ctx context.Context, query, serverID string, since time.Time) ([]hub.DayCount, error) {
+	rows, err := s.db.Query(ctx, query, serverID, dayOf(since))
 	if err != nil {
 		return nil, err
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages"
 	"github.com/mcphub/mcphub/internal/packages/build"
+	"github.com/mcphub/mcphub/internal/project"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/trial"
 	"github.com/mcphub/mcphub/internal/values"
@@ -213,6 +214,14 @@ func Startable(ctx context.Context, a *App, name hub.Name, global bool) (*launch
 // Installer returns the installer of this machine.
 func (a *App) Installer() *installer.Installer {
 	return &installer.Installer{Machine: a.Machine(), Packages: a.Packages(), Versions: a.Versions(nil), Report: a.IO}
+}
+
+// Packer returns what packs the project in a directory.
+func (a *App) Packer(dir string) *project.Packer {
+	k := &project.Packer{Machine: a.Machine(), Packages: a.Packages(), Report: a.IO}
+	k.Dir = dir
+
+	return k
 }
 
 // transport sends requests to container registries with the same proxies and certificates as those to hubs.

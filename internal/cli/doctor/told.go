@@ -20,7 +20,7 @@ func (o *doctorOptions) told(context.Context) []finding {
 	newest := finding{Name: "newest mcpm", Status: fine, Text: updatecheck.State(o.App, app.Version)}
 	from := cmp.Or(s.From("analytics"), "the default")
 
-	what := "the header " + wire.CommandHeader + ": install when you install a server, so that the hub can count installs"
+	what := "the header " + wire.CommandHeader + ": install when you install a server, so that the hub can count installs; and the version and platform if it does not start"
 	if !s.Analytics {
 		return append(out, finding{Name: "analytics", Status: fine,
 			Text: "off (" + from + "): mcpm sends no usage data. If you set MCPM_ANALYTICS=true, or \"analytics\": true in ~/.mcpmrc, it sends " + what}, newest)

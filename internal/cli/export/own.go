@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
+	"github.com/mcphub/mcphub/internal/packages"
 	"github.com/mcphub/mcphub/internal/packages/images"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/values"
@@ -28,6 +29,11 @@ func (o *exportOptions) ownFiles(in *launcher.Installed) (spec manifest.ServerSp
 		spec := in.Manifest.Servers[key]
 		if in.Bundle == "" || !spec.NeedsBundle() {
 			continue
+		}
+
+		if art, err := packages.Bundled(in.Locked); err != nil || art != nil {
+			return spec, r, cmp.Or(err, error(hub.Errorf(hub.Invalid, "%s needs packages that are not in its bundle, so this format cannot hold it", in.Name).
+				WithHint("install it with mcpm where it should run")))
 		}
 
 		h, err := o.Store()

@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/report"
+	"github.com/mcphub/mcphub/internal/wire"
 	"golang.org/x/sync/errgroup"
 )
 
@@ -86,6 +87,8 @@ func (o *apply) judgeStart(ctx context.Context, a *app.App, pl *plan, st step) e
 		a.IO.Notef("hint: %s\n", report.Clean(cause.Hint))
 	}
 
+	reportFailure(ctx, a, st)
+
 	if !o.asks(a) {
 		return nil
 	}
@@ -98,6 +101,24 @@ func (o *apply) judgeStart(ctx context.Context, a *app.App, pl *plan, st step) e
 
 		return err
 	})
+}
+
+// reportFailure says how to tell the publisher about a server that does not start. With analytics, it also counts the
+// failure, without the server's output.
+func reportFailure(ctx context.Context, a *app.App, st step) {
+	if st.Name.Unlisted() || st.new.Detail.Mirrored {
+		return
+	}
+
+	a.IO.Notef("hint: to tell its publisher: mcpm report %s@%s \"MESSAGE\"\n", st.Name, st.Version)
+
+	if s, err := a.Settings(); err != nil || !s.Analytics || a.Offline {
+		return
+	}
+
+	if c, err := a.ClientFor(st.Name); err == nil { // older hubs take no reports, and the installation does not depend on it
+		_ = c.Report(ctx, string(st.Name), wire.NewReport{Kind: string(hub.ReportFailure), Version: st.Version, Platform: runtime.GOOS + "/" + runtime.GOARCH})
+	}
 }
 
 // tellNewTools names the tools that an update brings without declaring them. Otherwise, they would just be missing in the

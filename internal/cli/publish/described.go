@@ -45,15 +45,6 @@ func (o *initOptions) describe(ctx context.Context) error {
 	return nil
 }
 
-// guess returns the defaults from the image or the directory.
-func (o *initOptions) guess() guessed {
-	if o.described == nil {
-		return guess(o.Dir)
-	}
-
-	return guessed{Name: o.described.Name, Version: o.described.Version, Description: o.described.Description, License: o.described.License}
-}
-
 // image returns the manifest of an image, with the answers and flags.
 func (o *initOptions) image(said *manifest.Manifest) *manifest.Manifest {
 	m := *o.described

@@ -1,31 +1,110 @@
 package publish
 
 import (
+	"context"
 	"fmt"
 	"os"
+	"path"
+	"path/filepath"
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/bundle"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest/missing"
+	"github.com/mcphub/mcphub/internal/project"
 )
+
+// pack creates the bundle if the server needs files of the project.
+func (o *publishOptions) pack(ctx context.Context, p *parcel) (err error) {
+	if !p.manifest.NeedsBundle() {
+		if err := missing.Check(p.manifest, missing.NewFiles()); err != nil {
+			return err
+		}
+
+		o.leftBehind(p)
+
+		return nil
+	}
+
+	if p.files, err = o.choose(p); err != nil {
+		return err
+	}
+
+	if p.files, p.packages, err = p.packer.Complete(ctx, p.manifest, p.files); err != nil {
+		return err
+	}
+
+	for i, f := range p.files {
+		if f.Path == install.ManifestFile && p.replaced != nil {
+			p.files[i] = project.Generated(f.Path, p.replaced)
+		}
+	}
+
+	return p.write()
+}
+
+// packPage creates a bundle with only the readme and pictures, for a package or a remote server. mcpm does not install it.
+func (o *publishOptions) packPage(p *parcel) error {
+	if p.manifest.HasCommand() || p.image != nil {
+		return nil
+	}
+
+	files, err := p.packer.Page(p.manifest, p.installed)
+	if err != nil {
+		return err
+	}
+
+	files = slices.DeleteFunc(files, func(f bundle.File) bool {
+		secret := bundle.FindSecret(string(f.Content)) != "" && !o.secretAllowed(f.Path)
+		if secret {
+			o.IO.Warnf("%s is not published, because it seems to contain a secret; if it does not, add --allow-secret %[1]s", f.Path)
+		}
+
+		return secret
+	})
+	if len(files) == 0 {
+		return nil
+	}
+
+	p.files = append(files, project.Generated(install.ManifestFile, p.canonical))
+
+	return p.write()
+}
+
+// write creates the archive of the files.
+func (p *parcel) write() (err error) {
+	if p.archive, err = os.CreateTemp("", "mcpm-bundle-*.tgz"); err != nil {
+		return err
+	}
+
+	_ = os.Remove(p.archive.Name()) // the open file stays usable, and is gone when mcpm ends
+	p.bundle, err = bundle.Write(p.archive, p.project.Dir, p.files, bundle.Options{})
+
+	return err
+}
 
 // choose returns the files of the project for the bundle or image.
 func (o *publishOptions) choose(p *parcel) ([]bundle.File, error) {
-	files, err := bundle.Pack(p.project.Dir, bundle.Options{})
+	files, err := p.packer.Files(p.manifest)
 	if err != nil {
 		return nil, err
 	}
 
-	files = slices.DeleteFunc(files, func(f bundle.File) bool { return f.Path == install.LockFile })
-
 	secrets, err := bundle.FindSecrets(p.project.Dir, files)
-	if err == nil && len(secrets) > 0 && !o.allowSecrets {
+	if secrets = slices.DeleteFunc(secrets, func(s bundle.Secret) bool { return o.secretAllowed(s.File) }); err == nil && len(secrets) > 0 {
 		err = haveSecrets(secrets)
 	}
 
 	return files, err
+}
+
+// secretAllowed reports whether a file may be published although it looks like a secret.
+func (o *publishOptions) secretAllowed(file string) bool {
+	return o.allowSecrets || slices.ContainsFunc(o.allowSecret, func(pattern string) bool {
+		matches, _ := path.Match(path.Clean(filepath.ToSlash(pattern)), file) // an invalid pattern allows nothing
+		return matches
+	})
 }
 
 // haveSecrets refuses files that look like secrets.
@@ -40,7 +119,7 @@ func haveSecrets(secrets []bundle.Secret) error {
 		e.Issues = append(e.Issues, hub.Issue{Message: fmt.Sprintf("%s: %s %s", at, s.Rule, s.Redacted)})
 	}
 
-	return e.WithHint("add the files to .mcpmignore; if they are not secrets, use mcpm publish --allow-secrets")
+	return e.WithHint("add the files to .mcpmignore; for a file that has no secret: mcpm publish --allow-secret FILE")
 }
 
 // leftBehind warns about servers that need a file of the project that is not in the bundle.
@@ -56,30 +135,4 @@ func (o *publishOptions) leftBehind(p *parcel) {
 			}
 		}
 	}
-}
-
-// complete refuses a server that its users could not start. The hub makes the same checks on the bundle.
-func (o *publishOptions) complete(p *parcel) error {
-	root, err := os.OpenRoot(p.project.Dir)
-	if err != nil {
-		return hub.Errorf(hub.NotFound, "cannot open the directory %s", p.project.Dir).WithCause(err)
-	}
-	defer root.Close()
-
-	files := missing.NewFiles()
-	for _, f := range p.files {
-		src, err := root.Open(f.Path)
-		if err != nil {
-			return hub.Errorf(hub.Invalid, "cannot read %s", f.Path).WithCause(err)
-		}
-
-		err = files.Add(f.Path, f.Size, src)
-		_ = src.Close() // opened for reading only
-
-		if err != nil {
-			return hub.Errorf(hub.Invalid, "cannot read %s", f.Path).WithCause(err)
-		}
-	}
-
-	return missing.Check(p.manifest, files)
 }

@@ -2,7 +2,6 @@
 package publish
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -17,9 +16,8 @@ import (
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher"
-	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
-	"github.com/mcphub/mcphub/internal/manifest/spdx"
+	"github.com/mcphub/mcphub/internal/project"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 	"github.com/spf13/cobra"
@@ -35,8 +33,11 @@ type initOptions struct {
 	license, command, url, transport  string
 	npm, pypi, oci, fromImage         string
 	described                         *manifest.Manifest // from the labels of fromImage
+	found                             project.Project
 	probe                             bool
-	wished                            bool // probe was answered, not set by its flag: the file is written also when the server does not start
+	noBuild                           bool
+	installed                         *project.Installed // for the probe, or nil
+	wished                            bool               // probe was answered, not set by its flag: the file is written also when the server does not start
 	timeout                           time.Duration
 	env                               []string
 	dir                               string // -w
@@ -78,6 +79,7 @@ func NewInit(a *app.App) *cobra.Command {
 	f.StringVar(&o.transport, "transport", "", "transport: stdio, streamable-http, or sse")
 	f.StringArrayVar(&o.env, "env", nil, "environment variable `NAME` that the server reads; repeatable")
 	f.BoolVar(&o.probe, "probe", false, "start the server and add its tools, resources, and prompts")
+	f.BoolVar(&o.noBuild, "no-build", false, "do not run npm run build or go build for --probe")
 	f.DurationVar(&o.timeout, "timeout", time.Minute, "time limit for --probe")
 	f.StringVarP(&o.dir, "workspace", "w", "", "create a workspace member in `DIR`, such as servers/new")
 	c.MarkFlagsMutuallyExclusive("command", "npm", "pypi", "oci", "url", "from-image")
@@ -134,12 +136,20 @@ func (o *initOptions) run(ctx context.Context) error {
 		return err
 	}
 
+	if err := o.ignorePackages(m); err != nil {
+		return err
+	}
+
 	if o.probe {
 		if err := o.ask(ctx, p, m); err != nil && (!o.wished || ctx.Err() != nil) {
 			return err
 		} else if err != nil {
 			o.IO.Warnf("its tools were not added, because the server did not start: %s", reason(err))
 		}
+	}
+
+	if err := o.propose(m); err != nil {
+		return err
 	}
 
 	return o.write(p, old, m)
@@ -198,63 +208,6 @@ func (o *initOptions) write(p install.Project, old []byte, m *manifest.Manifest)
 	o.told(p, m)
 
 	return nil
-}
-
-var notInName = lazyregexp.New(`[^a-z0-9._-]+`)
-
-// defaults fills in missing values with guesses from the directory.
-func (o *initOptions) defaults() {
-	g := o.guess()
-
-	o.version, o.description = cmp.Or(o.version, g.Version, "0.1.0"), cmp.Or(o.description, g.Description)
-	if unknown, err := spdx.Check(g.License); o.license == "" && err == nil && len(unknown) == 0 {
-		o.license = g.License
-	}
-
-	base := path.Base(cmp.Or(g.Name, filepath.Base(o.Dir))) // an npm scope is no scope of the hub
-
-	base = strings.Trim(notInName.ReplaceAllString(strings.ToLower(base), "-"), "-._")
-	if len(base) < 2 {
-		base = "server"
-	}
-
-	if o.name == "" {
-		scope := "my-scope"
-
-		if h, err := o.Store(); err == nil {
-			if s, err := o.Settings(); err == nil {
-				if c, err := h.Credential(s.Registry); err == nil && c.Account != "" {
-					scope = c.Account
-				}
-			}
-		}
-
-		o.name = "@" + scope + "/" + base
-	}
-
-	if o.command != "" || o.npm != "" || o.pypi != "" || o.oci != "" || o.url != "" || o.described != nil {
-		return
-	}
-
-	if o.command = g.Main; o.command != "" {
-		return
-	}
-
-	for _, guess := range []struct{ file, command string }{
-		{"dist/index.js", "node ${bundle}/dist/index.js"}, {"index.js", "node ${bundle}/index.js"}, {"server.py", "python3 ${bundle}/server.py"}, {"main.py", "python3 ${bundle}/main.py"},
-	} {
-		if _, err := os.Stat(filepath.Join(o.Dir, guess.file)); err == nil {
-			o.command = guess.command
-			return
-		}
-	}
-
-	for _, dir := range []string{"bin/" + base, base} {
-		if info, err := os.Stat(filepath.Join(o.Dir, dir)); err == nil && info.Mode().IsRegular() && info.Mode()&0o111 != 0 {
-			o.command = "./" + dir
-			return
-		}
-	}
 }
 
 func (o *initOptions) build() (*manifest.Manifest, error) {
@@ -324,6 +277,7 @@ func (o *initOptions) build() (*manifest.Manifest, error) {
 	}
 
 	m.Servers = map[string]manifest.ServerSpec{"default": spec}
+	o.takeOver(m)
 
 	return m, nil
 }

@@ -7,8 +7,6 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/install"
-	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/snippet"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -61,19 +59,4 @@ func (o *initOptions) useLatest(ctx context.Context, p *model.Package) error {
 	}
 
 	return err
-}
-
-// fetch installs the npm or PyPI package of a new manifest, so that it starts without npx or uvx. It returns nil for other
-// servers.
-func (o *initOptions) fetch(ctx context.Context, m *manifest.Manifest) (*install.Locked, error) {
-	if o.npm+o.pypi == "" {
-		return nil, nil
-	}
-
-	e := &install.Locked{Version: m.Version}
-	if err := o.Packages().Lock(ctx, m, e, nil); err != nil {
-		return nil, err
-	}
-
-	return e, o.Packages().Fetch(ctx, e)
 }

@@ -12,6 +12,8 @@ import (
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
+	"github.com/mcphub/mcphub/internal/project"
+	"github.com/mcphub/mcphub/internal/trial"
 	"github.com/mcphub/mcphub/internal/values"
 )
 
@@ -40,12 +42,12 @@ func (o *initOptions) ask(ctx context.Context, p install.Project, m *manifest.Ma
 
 // inspect starts the server, and returns the entry that was started and its capabilities.
 func (o *initOptions) inspect(ctx context.Context, p install.Project, name hub.Name, m *manifest.Manifest) (key string, r *gateway.Report, err error) {
-	locked, err := o.fetch(ctx, m)
+	options, err := o.prepare(ctx, p, m)
 	if err != nil {
 		return "", nil, err
 	}
 
-	l, err := o.Launcher().Launch(ctx, p, name, m, launcher.Options{Bundle: p.Dir, Locked: locked})
+	l, err := o.Launcher().Launch(ctx, p, name, m, options)
 	if err != nil {
 		return "", nil, err
 	}
@@ -71,6 +73,43 @@ func (o *initOptions) inspect(ctx context.Context, p install.Project, name hub.N
 	r, err = gateway.Inspect(ctx, l.Server, o.HTTP, "mcpm", app.Version)
 
 	return l.Key, r, (&launcher.Installed{Bundle: p.Dir}).StartError(l.Server, err)
+}
+
+// prepare builds the server. Packages, and Python servers, which need their dependencies, are also installed.
+func (o *initOptions) prepare(ctx context.Context, p install.Project, m *manifest.Manifest) (launcher.Options, error) {
+	packer, options := o.Packer(p.Dir), launcher.Options{Bundle: p.Dir}
+
+	if !o.noBuild {
+		if _, err := packer.Build(ctx, project.Here(m)); err != nil {
+			return options, err
+		}
+	}
+
+	_, spec, err := m.Entry("")
+	if err != nil || !project.Installable(m) || spec.Package == nil && !strings.HasPrefix(spec.Command, "python") {
+		return options, err
+	}
+
+	if o.installed, err = packer.Try(ctx, m); err != nil {
+		return options, err
+	}
+
+	return launcher.Options{Bundle: o.installed.Bundle, Packed: o.installed.Locked}, nil
+}
+
+// propose adds the permissions that the code of a new server seems to need. Without them, it would start in the sandbox of
+// its users, and fail at the first call.
+func (o *initOptions) propose(m *manifest.Manifest) error {
+	if m.Servers["default"].Package != nil && o.installed != nil {
+		return o.Trial(install.Project{Dir: o.Dir}, nil).ProposeForPackage(m, o.installed.Locked)
+	}
+
+	if m.NeedsBundle() {
+		files, _ := o.Packer(o.Dir).Files(m) // mcpm publish reports errors
+		trial.ProposeForSource(m, o.Dir, files)
+	}
+
+	return nil
 }
 
 // fromEnvironment reports whether all values with these names are environment variables. Values of arguments are not.
@@ -111,6 +150,10 @@ func (o *initOptions) told(p install.Project, m *manifest.Manifest) {
 		}
 
 		o.IO.Notef("Users must set %s. To add descriptions, or change which values are required or secret, edit %s in the file.\n", hub.List(values), where)
+	}
+
+	if m.Permissions != nil && o.described == nil {
+		o.IO.Notef("Its code seems to need the \"permissions\" in the file. Check them: users get no others.\n")
 	}
 
 	o.IO.Notef("To test the server, run mcpm test. To preview the release, run mcpm publish --dry-run.\n")

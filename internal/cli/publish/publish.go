@@ -2,12 +2,8 @@ package publish
 
 import (
 	"bytes"
-	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
-	"io"
 	"os"
 	"strings"
 	"time"
@@ -19,10 +15,9 @@ import (
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
-	"github.com/mcphub/mcphub/internal/manifest/missing"
 	"github.com/mcphub/mcphub/internal/packages/images"
+	"github.com/mcphub/mcphub/internal/project"
 	"github.com/mcphub/mcphub/internal/report"
-	"github.com/mcphub/mcphub/internal/wire"
 	"github.com/spf13/cobra"
 )
 
@@ -30,7 +25,10 @@ type publishOptions struct {
 	*app.App
 	dryRun       bool
 	allowSecrets bool
+	allowSecret  []string
 	noTest       bool
+	noBuild      bool
+	tag          string
 	timeout      time.Duration
 	base         string
 	fromImage    string
@@ -44,9 +42,9 @@ func NewPublish(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "publish",
 		Short: "Publish a server",
-		Long: "Checks mcp.json, starts the server to compare its tools with it, uploads the files, and waits for the\n" +
-			"checks of the hub. It skips files in .gitignore and .mcpmignore, and stops if a file looks like a secret.\n" +
-			"If the connection fails, run it again.\n\n" +
+		Long: "Checks mcp.json, builds the server, locks its dependencies, tests the result in the sandbox, uploads it, and\n" +
+			"waits for the checks of the hub. It skips files in .gitignore and .mcpmignore, and stops if a file looks like\n" +
+			"a secret. If the connection fails, run it again.\n\n" +
 			"With -w and --filter, it publishes members of a workspace in order of dependency, and replaces\n" +
 			"\"workspace:^\" with the published range.\n\n" +
 			"With \"runtime\": \"docker\", it publishes a container image: a static Linux program (and NAME-linux-arm64\n" +
@@ -58,7 +56,10 @@ func NewPublish(a *app.App) *cobra.Command {
 	}
 	o.members.Flags(c)
 	c.Flags().BoolVar(&o.dryRun, "dry-run", false, "show what would be published")
-	c.Flags().BoolVar(&o.allowSecrets, "allow-secrets", false, "publish files that look like secrets")
+	c.Flags().BoolVar(&o.allowSecrets, "allow-secrets", false, "publish all files that look like secrets")
+	c.Flags().StringArrayVar(&o.allowSecret, "allow-secret", nil, "publish a `FILE` that looks like a secret; repeatable")
+	c.Flags().BoolVar(&o.noBuild, "no-build", false, "do not run npm run build or go build")
+	c.Flags().StringVar(&o.tag, "tag", "", "give the version a `TAG`, such as next")
 	c.Flags().BoolVar(&o.noTest, "no-test", false, "do not start the server to check its tools")
 	c.Flags().StringVar(&o.base, "base", "", "the base `IMAGE`, with its digest, for \"runtime\": \"docker\"")
 	c.Flags().BoolVar(&o.assemble, "assemble", false, "build the image without a container engine or Dockerfile")
@@ -81,6 +82,9 @@ type parcel struct {
 	files     []bundle.File
 	archive   *os.File // the bundle, or nil
 	bundle    hub.Bundle
+	packer    *project.Packer
+	packages  int                // locked dependencies
+	installed *project.Installed // for the test, or nil
 	warnings  []hub.Issue
 	there     bool // the hub already has this version
 
@@ -144,16 +148,7 @@ func (o *publishOptions) one(ctx context.Context) error {
 		o.IO.Notef("%s\n", o.IO.Bold(p.name.String()+" "+p.manifest.Version))
 	}
 
-	working := p.manifest // starts the local files, even if an image replaces them
-	if err := o.image(ctx, p); err != nil {
-		return err
-	}
-
-	if o.fromImage != "" {
-		working = p.manifest
-	}
-
-	if err := o.pack(p); err != nil {
+	if err := o.prepare(ctx, p); err != nil {
 		return err
 	}
 
@@ -162,24 +157,10 @@ func (o *publishOptions) one(ctx context.Context) error {
 		return err
 	}
 
-	o.step("mcp.json", "valid%s", countWarnings(p.warnings))
-
-	if p.archive != nil {
-		o.step("bundle", "%s, %s, %s", hub.Plural(len(p.files), "file"), size(p.bundle.Size), p.bundle.Integrity[:20]+"...")
-	}
-
-	if p.image != nil {
-		o.step("image", "%s, %s, %s", hub.Plural(len(p.files), "file"), strings.Join(p.image.Platforms, " and "), p.image.Digest[:19]+"...")
-	} else if p.reference != "" {
-		o.step("image", "%s", p.reference)
-	}
-
-	if err := o.tools(ctx, p, working); err != nil {
-		return err
-	}
-
 	if c != nil {
-		o.since(ctx, c, p)
+		if err := o.checkWithHub(ctx, c, p); err != nil {
+			return err
+		}
 	}
 
 	if o.dryRun {
@@ -195,7 +176,72 @@ func (o *publishOptions) one(ctx context.Context) error {
 		return err
 	}
 
-	return o.follow(ctx, c, p, pub)
+	if err := o.follow(ctx, c, p, pub); err != nil {
+		return err
+	}
+
+	return o.setTag(ctx, c, p)
+}
+
+// prepare builds, packs, and tests a version.
+func (o *publishOptions) prepare(ctx context.Context, p *parcel) (err error) {
+	built := ""
+	if !o.noBuild && o.fromImage == "" {
+		if built, err = p.packer.Build(ctx, p.manifest); err != nil {
+			return err
+		}
+	}
+
+	working := p.manifest // starts the local files, even if an image replaces them
+	if err := o.image(ctx, p); err != nil {
+		return err
+	}
+
+	if o.fromImage != "" {
+		working = p.manifest
+	}
+
+	if err := o.pack(ctx, p); err != nil {
+		return err
+	}
+
+	o.step("mcp.json", "valid%s", countWarnings(p.warnings))
+
+	if built != "" {
+		o.step("build", "%s", built)
+	}
+
+	if p.packages > 0 {
+		o.step("dependencies", "%s, locked", hub.Plural(p.packages, "package"))
+	}
+
+	if p.archive != nil {
+		o.step("bundle", "%s, %s, %s", hub.Plural(len(p.files), "file"), size(p.bundle.Size), p.bundle.Integrity[:20]+"...")
+	}
+
+	if p.image != nil {
+		o.step("image", "%s, %s, %s", hub.Plural(len(p.files), "file"), strings.Join(p.image.Platforms, " and "), p.image.Digest[:19]+"...")
+	} else if p.reference != "" {
+		o.step("image", "%s", p.reference)
+	}
+
+	if err := o.tools(ctx, p, working); err != nil {
+		return err
+	}
+
+	if err := o.packPage(p); err != nil {
+		return err
+	}
+
+	if p.archive == nil {
+		return project.CheckIcons(p.manifest, nil)
+	}
+
+	if !p.manifest.HasCommand() {
+		o.step("page", "%s, %s", hub.Plural(len(p.files), "file"), size(p.bundle.Size))
+	}
+
+	return project.CheckIcons(p.manifest, p.files)
 }
 
 // step prints a line of progress with a label.
@@ -208,6 +254,7 @@ func (o *publishOptions) step(label, format string, args ...any) {
 // read parses and checks the manifest.
 func (o *publishOptions) read() (*parcel, error) {
 	p := &parcel{project: install.FindProject(o.Dir)}
+	p.packer = o.Packer(p.project.Dir)
 
 	text, err := install.ReadFile(p.project.Manifest(), 4<<20)
 	if err != nil {
@@ -261,47 +308,9 @@ func (o *publishOptions) read() (*parcel, error) {
 	}
 
 	p.manifest, p.canonical = m, m.Canonical()
+	o.compareVersions(p)
 
-	return p, nil
-}
-
-// pack creates the bundle if the server needs files of the project.
-func (o *publishOptions) pack(p *parcel) error {
-	root := p.project.Dir
-	if !p.manifest.NeedsBundle() {
-		if err := missing.Check(p.manifest, missing.NewFiles()); err != nil {
-			return err
-		}
-
-		o.leftBehind(p)
-
-		return nil
-	}
-
-	files, err := o.choose(p)
-	if err != nil {
-		return err
-	}
-
-	p.files = files
-	for i := range p.files {
-		if p.files[i].Path == install.ManifestFile && p.replaced != nil {
-			p.files[i].Content, p.files[i].Size = p.replaced, int64(len(p.replaced))
-		}
-	}
-
-	if err := o.complete(p); err != nil {
-		return err
-	}
-
-	if p.archive, err = os.CreateTemp("", "mcpm-bundle-*.tgz"); err != nil {
-		return err
-	}
-
-	_ = os.Remove(p.archive.Name()) // the open file stays usable, and is gone when mcpm ends
-	p.bundle, err = bundle.Write(p.archive, root, p.files, bundle.Options{})
-
-	return err
+	return p, o.checkTag(p)
 }
 
 func countWarnings(w []hub.Issue) string {
@@ -349,102 +358,6 @@ func (o *publishOptions) preview(p *parcel) error {
 	}
 
 	o.IO.Notef("Nothing was published (--dry-run).\n")
-
-	return nil
-}
-
-// upload sends the version. Its idempotency key depends on the content, so sending it twice publishes it once, even
-// from different processes.
-func (o *publishOptions) upload(ctx context.Context, c *wire.Client, p *parcel) (*wire.Publication, error) {
-	sum := sha256.Sum256([]byte(p.name + "\n" + hub.Name(p.manifest.Version) + "\n" + hub.Name(digest.SHA256(p.canonical)) + "\n" + hub.Name(p.bundle.Digest)))
-
-	u := wire.Upload{Name: string(p.name), Manifest: p.canonical, Key: hex.EncodeToString(sum[:16])}
-	if p.archive != nil {
-		u.Size = p.bundle.Size
-		u.SHA256, _ = hex.DecodeString(strings.TrimPrefix(p.bundle.Digest, "sha256:"))
-		u.Bundle = func() (io.ReadCloser, error) {
-			return io.NopCloser(io.NewSectionReader(p.archive, 0, p.bundle.Size)), nil
-		}
-
-		bar := o.IO.Progress("uploading", p.bundle.Size)
-		defer bar.Done()
-
-		u.Progress = bar.Set
-	}
-
-	pub, err := c.Publish(ctx, u)
-	if hub.KindOf(err) == hub.Unauthenticated {
-		return nil, hub.Errorf(hub.Unauthenticated, "sign in to %s to publish", c.Base()).WithHint("mcpm login").WithCause(err)
-	}
-
-	return pub, err
-}
-
-// stageWords are the labels of the stages.
-var stageWords = map[hub.State]string{
-	hub.Submitted: "uploading", hub.Validating: "validating", hub.Scanning: "scanning", hub.InReview: "review",
-}
-
-// follow prints each stage when it ends, until the version is published or rejected.
-func (o *publishOptions) follow(ctx context.Context, c *wire.Client, p *parcel, pub *wire.Publication) error {
-	shown := 0
-	deadline := time.Now().Add(o.timeout)
-
-	for wait := 100 * time.Millisecond; ; wait = min(wait*3/2, 2*time.Second) {
-		for ; shown < len(pub.Stages); shown++ {
-			st := pub.Stages[shown]
-			if p.there && !pub.State.Pending() {
-				continue // already printed
-			}
-
-			if word := stageWords[st.State]; word != "" && (shown+1 < len(pub.Stages) || !pub.State.Pending()) {
-				o.step(word, "%s", cmp.Or(st.Reason, "done"))
-			} else if word != "" {
-				break // still running
-			}
-		}
-
-		if !pub.State.Pending() {
-			break
-		}
-
-		if time.Now().After(deadline) {
-			return hub.Errorf(hub.Unavailable, "%s %s is still %s after %s", p.name, p.manifest.Version, app.StateWord(pub.State), o.timeout).
-				WithHint("the hub continues the checks; to follow them, run mcpm publish again")
-		}
-
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(wait):
-		}
-
-		next, err := c.Publication(ctx, string(p.name), p.manifest.Version)
-		if err != nil {
-			return err
-		}
-
-		pub = next
-	}
-
-	if o.JSON {
-		o.published = append(o.published, pub)
-	}
-
-	if pub.State == hub.Rejected {
-		return app.No(hub.Errorf(hub.Invalid, "%s %s was rejected: %s", p.name, p.manifest.Version, cmp.Or(pub.Message, "no reason given")).
-			WithHint("correct the problem and publish a new version; version numbers cannot be reused"))
-	}
-
-	if !o.JSON {
-		mark := o.IO.Green("+")
-		if p.there {
-			mark = o.IO.Dim("=")
-			o.step("published", "already, with the same content")
-		}
-
-		o.IO.Printf("%s %s   %s\n", mark, o.IO.Accent(p.name.String()+" "+p.manifest.Version), c.Base()+"/servers/"+p.name.String())
-	}
 
 	return nil
 }

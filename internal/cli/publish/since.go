@@ -6,10 +6,47 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/permissions"
+	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
+	"github.com/mcphub/mcphub/internal/project"
+	"github.com/mcphub/mcphub/internal/report"
+	"github.com/mcphub/mcphub/internal/resolve"
 	"github.com/mcphub/mcphub/internal/wire"
 )
+
+// compareVersions warns if the project's own version is another one, as after npm version.
+func (o *publishOptions) compareVersions(p *parcel) {
+	own := project.Read(p.project.Dir)
+	if own.About.Version == "" || own.About.Version == p.manifest.Version || !p.manifest.NeedsBundle() {
+		return
+	}
+
+	o.IO.Warnf("%s has the version %s, but mcp.json has %s, which is published", own.File, report.Clean(own.About.Version), p.manifest.Version)
+}
+
+// checkWithHub refuses a version that needs servers that its users could not install, and shows what changed.
+func (o *publishOptions) checkWithHub(ctx context.Context, c *wire.Client, p *parcel) error {
+	specs, _ := hub.ParseSpecs(p.manifest.Dependencies) // validated with the manifest
+
+	for _, spec := range specs {
+		rng, err := resolve.ParseRange(spec.Range)
+		if err != nil || spec.Name.Unlisted() || o.members.Any() && o.dryRun { // other members would be published first
+			continue
+		}
+
+		offer, err := o.Versions(nil).Offer(ctx, spec.Name)
+		if hub.KindOf(err) == hub.NotFound || err == nil && len(resolve.Matching(offer, rng)) == 0 {
+			return app.No(hub.Errorf(hub.Invalid, "%s needs %s %s, which the hub does not have", p.name, spec.Name, spec.Range).
+				WithHint("publish it first, or correct \"dependencies\" in mcp.json"))
+		}
+	}
+
+	o.since(ctx, c, p)
+
+	return nil
+}
 
 // since shows what changed since the latest published version, and suggests a version number.
 func (o *publishOptions) since(ctx context.Context, c *wire.Client, p *parcel) {
@@ -27,7 +64,15 @@ func (o *publishOptions) since(ctx context.Context, c *wire.Client, p *parcel) {
 		return
 	}
 
-	var parts []string
+	var parts, removed []string
+
+	kept := manifest.CapabilitiesOf(p.manifest)
+
+	for _, c := range manifest.CapabilitiesOf(old) {
+		if len(removed) < 5 && !slices.ContainsFunc(kept, func(now hub.Capability) bool { return now.Type == c.Type && now.Name == c.Name }) {
+			removed = append(removed, "the "+string(c.Type)+" "+c.Name)
+		}
+	}
 
 	fits := "patch"
 
@@ -52,4 +97,8 @@ func (o *publishOptions) since(ctx context.Context, c *wire.Client, p *parcel) {
 
 	was := s.LatestVersion.Version.Version
 	o.step("since "+was, "%s (suggested: %s version)", strings.Join(parts, ", "), fits)
+
+	if rng, err := resolve.ParseRange("^" + was); err == nil && removed != nil && rng.Fits(p.manifest.Version, nil) {
+		o.IO.Warnf("%s removes %s, but projects with ^%s get it as a compatible update; consider a new major version", p.manifest.Version, report.Clean(hub.List(removed)), was)
+	}
 }

@@ -3,9 +3,9 @@ package publish
 import (
 	"context"
 	"errors"
+	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/permissions"
@@ -13,50 +13,105 @@ import (
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
+	"github.com/mcphub/mcphub/internal/project"
 	"github.com/mcphub/mcphub/internal/report"
 )
 
-// toolsTime is the time limit for listing the tools before publishing.
-const toolsTime = 30 * time.Second
-
-// tools starts the server and refuses to publish it if its tools differ from mcp.json, because the guard of all users
-// would block them. If the server cannot start on this machine, it is published with a warning. It skips remote servers
-// that declare no tools, because there is nothing to start or compare.
+// tools starts the server as its users will, and refuses to publish it if it only works without the sandbox, or if its
+// tools differ from mcp.json, because the guard of all users would block them. If the server cannot start on this machine
+// at all, it is published with a warning. It skips remote servers that declare no tools, because there is nothing to start
+// or compare.
 func (o *publishOptions) tools(ctx context.Context, p *parcel, m *manifest.Manifest) error {
 	declared := slices.ContainsFunc(manifest.CapabilitiesOf(m), func(c hub.Capability) bool { return c.Type == hub.Tool })
 	if o.noTest || !declared && len(permissions.Remote(m)) > 0 {
 		return nil
 	}
 
-	wrong, err := o.compare(ctx, p, m)
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
+	r, err := o.test(ctx, p, m)
 
 	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case r.refused != nil:
+		return app.No(hub.Errorf(hub.Invalid, "the server starts with your rights, but not in the sandbox of its users").
+			WithIssues([]hub.Issue{{Message: report.Clean(reason(r.refused))}}).
+			WithHint("add what it needs to \"permissions\" in mcp.json; to find out what: mcpm link . && mcpm run --learn %s", p.name))
 	case err != nil && declared:
 		o.IO.Warnf("the tools were not compared with mcp.json, because the server did not start: %s", reason(err))
-		return nil
 	case err != nil:
 		o.IO.Warnf("the server did not start on this machine: %s", reason(err))
-		return nil
 	case !declared:
-		o.step("server", "starts")
-		return nil
+		o.step("server", "starts%s", r.where)
+	case len(r.wrong) == 0:
+		o.step("tools", "match mcp.json%s", r.where)
+	default:
+		in := ""
+		if o.DirFlag != "" || o.members.Any() || p.project.Dir != o.Dir {
+			in = " -C " + report.Quote(p.project.Dir)
+		}
+
+		return app.No(hub.Errorf(hub.Invalid, "the tools of the server do not match mcp.json; the guard would block them").
+			WithIssues(r.wrong).WithHint("to update mcp.json: mcpm init --probe%s; to skip this check: mcpm publish --no-test", in))
 	}
 
-	if len(wrong) == 0 {
-		o.step("tools", "match mcp.json")
-		return nil
+	return nil
+}
+
+// tested is the result of a start.
+type tested struct {
+	wrong   []hub.Issue // differences between its tools and mcp.json
+	where   string      // " in the sandbox", or ""
+	refused error       // of the start in the sandbox, if only that failed
+}
+
+// test installs the packed server and starts it.
+func (o *publishOptions) test(ctx context.Context, p *parcel, m *manifest.Manifest) (r tested, err error) {
+	s, err := o.Settings()
+	if err != nil {
+		return r, err
 	}
 
-	in := ""
-	if o.DirFlag != "" || o.members.Any() || p.project.Dir != o.Dir {
-		in = " -C " + report.Quote(p.project.Dir)
+	options := launcher.Options{Bundle: p.project.Dir, Confined: s.Sandbox, Contained: s.Contained}
+
+	if p.reference == "" && project.Installable(m) {
+		var archive io.ReaderAt
+		if p.archive != nil {
+			archive = p.archive
+		}
+
+		if p.installed, err = p.packer.Install(ctx, m, archive, p.bundle); err != nil {
+			return r, err
+		}
+
+		options.Bundle, options.Packed = p.installed.Bundle, p.installed.Locked
+
+		if options.Confined, err = o.Launcher().SandboxedByDefault(); err != nil {
+			return r, err
+		}
 	}
 
-	return app.No(hub.Errorf(hub.Invalid, "the tools of the server do not match mcp.json; the guard would block them").
-		WithIssues(wrong).WithHint("to update mcp.json: mcpm init --probe%s; to skip this check: mcpm publish --no-test", in))
+	if r.wrong, err = o.compare(ctx, p, m, options); err == nil && options.Confined && len(permissions.Remote(m)) == 0 {
+		r.where = " in the sandbox"
+	}
+
+	if err == nil || !options.Confined || s.Sandbox { // an author who asks for the sandbox gets no start outside of it
+		return r, err
+	}
+
+	confined := err
+	options.Confined = false
+
+	if r.wrong, err = o.compare(ctx, p, m, options); err != nil {
+		return r, err
+	}
+
+	if hub.KindOf(confined) == hub.Unavailable {
+		r.refused = confined
+	} else { // this machine lacks the sandbox, or a permitted path
+		o.IO.Warnf("the server was tested without the sandbox: %s", reason(confined))
+	}
+
+	return r, nil
 }
 
 // reason returns an error on one line, with the first line of the server's output if it exited.
@@ -73,16 +128,13 @@ func reason(err error) string {
 }
 
 // compare starts the server and returns the differences between its tools and mcp.json.
-func (o *publishOptions) compare(ctx context.Context, p *parcel, m *manifest.Manifest) ([]hub.Issue, error) {
-	s, err := o.Settings()
-	if err != nil {
-		return nil, err
-	}
-
-	ctx, cancel := context.WithTimeout(ctx, toolsTime)
+func (o *publishOptions) compare(ctx context.Context, p *parcel, m *manifest.Manifest, options launcher.Options) ([]hub.Issue, error) {
+	ctx, cancel := context.WithTimeout(ctx, launcher.StartTime)
 	defer cancel()
 
-	l, err := o.Launcher().Launch(ctx, p.project, p.name, m, launcher.Options{Bundle: p.project.Dir, Confined: s.Sandbox, Contained: s.Contained})
+	options.Fleeting = true
+
+	l, err := o.Launcher().Launch(ctx, p.project, p.name, m, options)
 	if err != nil {
 		return nil, err
 	}

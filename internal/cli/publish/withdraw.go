@@ -17,6 +17,7 @@ import (
 type withdrawOptions struct {
 	*app.App
 	wire.Withdrawal
+	undo   bool
 	yes    bool
 	dryRun bool
 	arg    string
@@ -93,6 +94,47 @@ func (o *withdrawOptions) withdraw(ctx context.Context, name hub.Name, versions 
 		done = append(done, got)
 	}
 
+	return o.tell(name, done)
+}
+
+// restore publishes the versions in a range again that are in a state. It harms no user, so it does not ask.
+func (o *withdrawOptions) restore(ctx context.Context, r app.Ref, from hub.State) error {
+	c, err := o.ClientFor(r.Name)
+	if err != nil {
+		return err
+	}
+
+	offer, err := o.Versions(nil).Offer(ctx, r.Name)
+	if err != nil {
+		return err
+	}
+
+	var done []*wire.Version
+
+	for _, v := range offer.Versions {
+		if v.State != from || !r.Rng.Fits(v.Version, offer.DistTags) {
+			continue
+		}
+
+		got := &wire.Version{Name: r.Name.String(), Version: v.Version, State: hub.Published}
+		if !o.dryRun {
+			if got, err = c.Restore(ctx, string(r.Name), v.Version); err != nil {
+				return err
+			}
+		}
+
+		done = append(done, got)
+	}
+
+	if len(done) == 0 {
+		return hub.Errorf(hub.NotFound, "no %s version of %s matches %q", from, r.Name, r.Rng.String()).WithHint("mcpm info %s --versions", r.Name)
+	}
+
+	return o.tell(r.Name, done)
+}
+
+// tell prints the versions in their new state.
+func (o *withdrawOptions) tell(name hub.Name, done []*wire.Version) error {
 	if o.JSON {
 		app.PrintJSON(o.IO, map[string]any{"dryRun": o.dryRun, "versions": done})
 		return nil
@@ -128,6 +170,7 @@ func NewDeprecate(a *app.App) *cobra.Command {
 		},
 	}
 	o.flags(c)
+	c.Flags().BoolVar(&o.undo, "undo", false, "remove the mark")
 	c.Flags().StringVar(&o.Replacement, "replacement", "", "the `NAME` of the server to use instead")
 
 	return c
@@ -141,6 +184,10 @@ func (o *withdrawOptions) deprecate(ctx context.Context) error {
 
 	if !r.Given {
 		return app.Usage("deprecate needs a version range").WithHint("for all versions: mcpm deprecate %s@\"*\" MESSAGE", r.Name)
+	}
+
+	if o.undo {
+		return o.restore(ctx, r, hub.Deprecated)
 	}
 
 	if o.Message == "" {
@@ -198,12 +245,18 @@ func NewYank(a *app.App) *cobra.Command {
 				return err
 			}
 
+			if o.undo {
+				r, _ := app.ParseRef(args[0]) // parsed above
+				return o.restore(c.Context(), r, hub.Yanked)
+			}
+
 			o.Yank = true
 
 			return o.withdraw(c.Context(), name, []string{version}, "yank", "This prevents new installs of the version.")
 		},
 	}
 	o.flags(c)
+	c.Flags().BoolVar(&o.undo, "undo", false, "allow new installs again")
 
 	return c
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
+	"github.com/mcphub/mcphub/internal/project"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/spf13/cobra"
 )
@@ -25,6 +26,7 @@ type testOptions struct {
 	global    bool
 	entry     string
 	allowHTTP bool
+	noBuild   bool
 	timeout   time.Duration
 	name      string
 	confined  allow.Flags
@@ -38,8 +40,8 @@ func NewTest(a *app.App) *cobra.Command {
 		Use: "test [NAME]", Aliases: []string{"t"},
 		Short: "Start a server and check its tools",
 		Long: "Starts a server and compares its tools, resources, and prompts with its manifest. The exit code is 1 if\n" +
-			"they differ. Without a name, it tests the server in the current directory, or members of a workspace with\n" +
-			"-w and --filter.",
+			"they differ. Without a name, it builds and packs the server in the current directory, and tests it in the\n" +
+			"sandbox, as its users will get it. -w and --filter select members of a workspace.",
 		Example: "  mcpm test @acme/postgres\n  mcpm test\n  mcpm test --timeout 2m --json\n  mcpm test --filter '@acme/*'",
 		Args:    app.Args(0, 1, "at most one name"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -55,6 +57,7 @@ func NewTest(a *app.App) *cobra.Command {
 	c.Flags().StringVar(&o.entry, "entry", "", "the `KEY` in \"servers\" of its mcp.json, if there are several")
 	c.Flags().DurationVar(&o.timeout, "timeout", time.Minute, "time limit for the whole test")
 	c.Flags().BoolVar(&o.allowHTTP, "allow-http", false, "allow remote servers without https")
+	c.Flags().BoolVar(&o.noBuild, "no-build", false, "do not run npm run build or go build")
 	o.confined.SandboxFlag(c)
 	o.confined.AllowFlag(c)
 
@@ -125,7 +128,7 @@ func (o *testOptions) one(ctx context.Context) error {
 	}
 
 	l, err := o.Launcher().Launch(ctx, in.Project, in.Name, in.Manifest, launcher.Options{
-		Bundle: in.Bundle, Locked: in.Locked, Entry: o.entry, AllowHTTP: o.allowHTTP, Confined: confined.On, Contained: confined.Container, Grants: confined.Grants,
+		Bundle: in.Bundle, Locked: in.Locked, Packed: in.Packed, Entry: o.entry, AllowHTTP: o.allowHTTP, Confined: confined.On, Contained: confined.Container, Grants: confined.Grants,
 	})
 	if err != nil {
 		return in.Wrap(err)
@@ -252,5 +255,31 @@ func (o *testOptions) target(ctx context.Context) (*launcher.Installed, error) {
 
 	name, _ := hub.ParseMirrorName(m.Name) // unpublished projects can have no name
 
-	return &launcher.Installed{Name: name, Project: p, Manifest: m, Bundle: p.Dir}, nil
+	in := &launcher.Installed{Name: name, Project: p, Manifest: m, Bundle: p.Dir}
+
+	return in, o.pack(ctx, in)
+}
+
+// pack makes the server of a project start from what mcpm publish would upload. If that cannot be packed, the files in the
+// directory are tested, since not every server is meant to be published.
+func (o *testOptions) pack(ctx context.Context, in *launcher.Installed) error {
+	if !project.Installable(in.Manifest) {
+		return nil
+	}
+
+	packer := o.Packer(in.Project.Dir)
+	if !o.noBuild {
+		if _, err := packer.Build(ctx, project.Here(in.Manifest)); err != nil {
+			return err
+		}
+	}
+
+	packed, err := packer.Try(ctx, in.Manifest)
+	if err == nil {
+		in.Bundle, in.Packed = packed.Bundle, packed.Locked
+	} else if ctx.Err() == nil {
+		o.IO.Warnf("testing the files in this directory, because they cannot be packed: %s", report.Clean(err.Error()))
+	}
+
+	return ctx.Err()
 }

@@ -4,6 +4,7 @@ package missing
 
 import (
 	"encoding/json"
+	"errors"
 	"io"
 	"maps"
 	"path"
@@ -29,7 +30,15 @@ type Files struct {
 	dirs    map[string]bool
 	modules map[string]bool // names that Python imports may find, in any directory
 	read    int64
+
+	locked struct { // manifest.PackagesFile
+		Type     string
+		Packages map[string]struct{}
+	}
 }
+
+// ErrPackage is the cause of errors about a missing npm or PyPI package.
+var ErrPackage = errors.New("a package is missing")
 
 // file is one file of a bundle.
 type file struct {
@@ -65,7 +74,11 @@ func (f *Files) Add(name string, size int64, body io.Reader) error {
 	}
 
 	read := sourceReader(name)
-	if read == nil || size > maxSource || f.read+size > maxRead || strings.Contains("/"+name, "/node_modules/") {
+	if name == manifest.PackagesFile {
+		read = func(_ *file, text []byte) { _ = json.Unmarshal(text, &f.locked) } // an invalid one provides nothing
+	}
+
+	if read == nil || size > maxSource || f.read+size > maxRead && name != manifest.PackagesFile || strings.Contains("/"+name, "/node_modules/") {
 		return nil
 	}
 
@@ -111,7 +124,11 @@ func (f *Files) has(name string) bool { return f.files[name] != nil || f.dirs[na
 // bundle nor its runtime has. Commands that download packages, such as npx and uvx, always pass.
 func Check(m *manifest.Manifest, f *Files) error {
 	for _, key := range slices.Sorted(maps.Keys(m.Servers)) {
-		if s := m.Servers[key]; s.Command != "" {
+		for _, s := range m.Servers[key].Variants() {
+			if s.Command == "" {
+				continue
+			}
+
 			if err := f.server("servers."+key, s); err != nil {
 				return err
 			}

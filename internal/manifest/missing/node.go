@@ -8,6 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/report"
 )
 
 // builtins are the Node.js modules that can be imported without "node:".
@@ -57,8 +58,7 @@ func lacks(at, written, from, module string) error {
 		return e.WithHint("build it first; if an ignore file excludes it, add it to .mcpmignore with a leading !")
 	}
 
-	return e.WithHint("bundle it into one file and start that: npx esbuild ENTRY --bundle --platform=node --format=esm --outfile=server.mjs; " +
-		"or add !node_modules/ to .mcpmignore; or publish it to npm and declare the package in mcp.json")
+	return e.WithCause(ErrPackage).WithHint("add it to the dependencies in package.json: npm install %s", report.Quote(module))
 }
 
 // resolve returns the file of a relative import, or "". Directories are assumed to be complete.
@@ -94,6 +94,10 @@ func packageOf(name string) string {
 // lacksPackage reports whether a source imports a missing package. A require may be optional, so it only counts if
 // package.json lists the package.
 func (f *Files) lacksPackage(from, name string, static bool) bool {
+	if _, ok := f.locked.Packages["node_modules/"+name]; ok {
+		return false
+	}
+
 	needed := static
 
 	for dir := path.Dir(from); ; dir = path.Dir(dir) {

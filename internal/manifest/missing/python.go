@@ -50,7 +50,7 @@ func (f *Files) pythonModule(at string, s manifest.ServerSpec, module string) er
 	}
 
 	return hub.Errorf(hub.Invalid, "%s starts the Python module %s, which would not be published", at, jsonc.Quote(module)).
-		WithHint(`publish it to PyPI and start it with uvx; a module without dependencies can be included with "env": {"PYTHONPATH": "${bundle}"}, or "${bundle}/src"`)
+		WithHint(`to publish it, add "env": {"PYTHONPATH": "${bundle}"}, or "${bundle}/src"`)
 }
 
 // followPython follows the imports of a file through the bundle.
@@ -63,9 +63,9 @@ func (f *Files) followPython(at, written, entry string) error {
 		}
 
 		for _, i := range f.files[from].imports {
-			if top, _, _ := strings.Cut(i.name, "."); top != "" && !f.modules[top] && !standard(top) {
+			if top, _, _ := strings.Cut(i.name, "."); top != "" && !f.modules[top] && !standard(top) && f.locked.Type != "pypi" { // names of modules and packages differ
 				return hub.Errorf(hub.Invalid, "%s starts %s, but the bundle lacks the module %s, imported by %s", at, jsonc.Quote(written), jsonc.Quote(top), from).
-					WithHint("publish it to PyPI and start it with uvx, or start it with uv run, which installs its dependencies; or include the module: pip install --target . NAME")
+					WithCause(ErrPackage).WithHint("add its package to the dependencies in pyproject.toml or requirements.txt")
 			}
 
 			for _, next := range f.besides(entry, from, i.name) {

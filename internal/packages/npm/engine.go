@@ -1,6 +1,7 @@
 package npm
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"path"
@@ -73,6 +74,10 @@ func (e *Engine) registry(server string) *registry {
 // Resolve chooses all packages that a version of a package needs, "latest" or another tag included. The result has the
 // form of "packages" in package-lock.json. Meanwhile it downloads what this machine probably needs.
 func (e *Engine) Resolve(ctx context.Context, name, version string) (map[string]json.RawMessage, error) {
+	return e.resolve(ctx, name, &Manifest{Dependencies: dependencies{{name, version}}}, nil)
+}
+
+func (e *Engine) resolve(ctx context.Context, name string, own *Manifest, tested map[string][]string) (map[string]json.RawMessage, error) {
 	whole := ctx // downloads go on when the tree is known
 
 	ctx, cancel := context.WithCancel(ctx)
@@ -87,7 +92,7 @@ func (e *Engine) Resolve(ctx context.Context, name, version string) (map[string]
 		}
 	}
 
-	root, err := buildTree(ctx, &withBundles{r, e}, name, version)
+	root, err := buildTree(ctx, &withBundles{r, e, tested}, cmp.Or(name, "the project"), own)
 	if err != nil {
 		return nil, err
 	}
@@ -109,7 +114,13 @@ func (r *registry) archive(m *Manifest) archive {
 // withBundles also reads the packages inside of archives.
 type withBundles struct {
 	*registry
-	e *Engine
+	e      *Engine
+	tested map[string][]string
+}
+
+// pick implements source.
+func (w *withBundles) pick(ctx context.Context, s spec) (*Manifest, error) {
+	return w.registry.pick(ctx, testedVersion(s, w.tested))
 }
 
 // bundled implements source.
@@ -155,12 +166,16 @@ func isPackageDir(dir string) bool {
 
 // Install puts locked packages into a tree of the store: those that this machine needs for the package with a name.
 func (e *Engine) Install(ctx context.Context, name string, packages map[string]json.RawMessage, b *contentstore.Builder) error {
+	return e.install(ctx, name, []string{name}, packages, b)
+}
+
+func (e *Engine) install(ctx context.Context, name string, needs []string, packages map[string]json.RawMessage, b *contentstore.Builder) error {
 	root, all, err := parse(packages)
 	if err != nil {
 		return err
 	}
 
-	r, in := e.registry(name), wanted(root, all, name, e.Host)
+	r, in := e.registry(name), wanted(root, all, needs, e.Host)
 	for n := range in {
 		if n.m != nil && !n.inBundle {
 			if err := r.check(ctx, n.m.Name, n.m.Version); err != nil {

@@ -92,15 +92,17 @@ func parse(packages map[string]json.RawMessage) (*node, map[*node]*locked, error
 	return root, all, nil
 }
 
-// wanted returns the packages that this machine needs, starting with the one with a name: an optional one for another
+// wanted returns the packages that this machine needs, starting with those in needs: an optional one for another
 // system is left out, with what only it needs.
-func wanted(root *node, all map[*node]*locked, name string, h Host) map[*node]bool {
+func wanted(root *node, all map[*node]*locked, needs []string, h Host) map[*node]bool {
 	in := map[*node]bool{}
 
 	for _, n := range reach(root, func(x *node, add func(*node)) {
 		if x == root {
-			if c := root.children[name]; c != nil {
-				add(c)
+			for _, name := range needs {
+				if c := root.children[name]; c != nil && (!all[c].Maybe || h.supports(c.m)) {
+					add(c)
+				}
 			}
 		}
 

@@ -32,10 +32,10 @@ type builder struct {
 	count int
 }
 
-// buildTree returns the tree of a package. The root has it as its only dependency.
-func buildTree(ctx context.Context, from source, name, version string) (*node, error) {
+// buildTree returns the tree below a root with the dependencies of own.
+func buildTree(ctx context.Context, from source, name string, own *Manifest) (*node, error) {
 	b := &builder{from: from, group: map[*node]*node{}}
-	b.root = newNode("", &Manifest{Dependencies: dependencies{{name, version}}})
+	b.root = newNode("", own)
 	b.wait(b.root)
 
 	for len(b.queue) > 0 {

@@ -154,7 +154,7 @@ func TestBuild(t *testing.T) {
 		"a circle": {`a@1.0.0 b@1
 			b@1.0.0 a@1`, "a@1.0.0, b@1.0.0"},
 	} {
-		root, err := buildTree(t.Context(), newShelf(t, c.shelf), "a", "1.0.0")
+		root, err := buildTree(t.Context(), newShelf(t, c.shelf), "a", &Manifest{Dependencies: dependencies{{"a", "1.0.0"}}})
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -184,7 +184,7 @@ func TestBuildFails(t *testing.T) {
 			b@2.0.0 a@1`, hub.Invalid, "versions that exclude each other"},
 		"no such version": {"a@1.0.0 b@^3\nb@1.0.0", hub.NotFound, `no version of b that fits "^3"`},
 	} {
-		root, err := buildTree(t.Context(), newShelf(t, c.shelf), "a", "1.0.0")
+		root, err := buildTree(t.Context(), newShelf(t, c.shelf), "a", &Manifest{Dependencies: dependencies{{"a", "1.0.0"}}})
 		if err == nil {
 			_, err = lock(root)
 		}

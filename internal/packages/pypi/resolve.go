@@ -64,6 +64,16 @@ const (
 //
 // It starts to download the packages for this machine before the others are known.
 func (e *Engine) Resolve(ctx context.Context, want Package) (*Lock, error) {
+	root, err := want.requirements()
+	if err != nil {
+		return nil, err
+	}
+
+	return e.resolve(ctx, root, want.Name, nil)
+}
+
+// resolve locks requirements. name is that of the first one if the others are locked for it, or "" for a project.
+func (e *Engine) resolve(ctx context.Context, root []pep508.Requirement, name string, tested map[string][]string) (*Lock, error) {
 	whole := ctx // downloads go on when everything is chosen
 
 	ctx, cancel := context.WithCancel(ctx)
@@ -71,11 +81,6 @@ func (e *Engine) Resolve(ctx context.Context, want Package) (*Lock, error) {
 
 	defer sent.running.Wait()
 	defer cancel() // requests that are not needed any more
-
-	root, err := want.requirements()
-	if err != nil {
-		return nil, err
-	}
 
 	here, err := newTarget(e.Python)
 	if err != nil {
@@ -91,9 +96,12 @@ func (e *Engine) Resolve(ctx context.Context, want Package) (*Lock, error) {
 
 	s := &search{
 		agree: e.agree, ctx: ctx, x: e.begin().indexes, t: here, root: root, all: append([]*target{here}, others...), sent: sent, tries: triesHere,
+		versions: tested,
 	}
 
-	s.era = s.x.eraOf(ctx, here, root[0])
+	if name != "" {
+		s.era = s.x.eraOf(ctx, here, root[0])
+	}
 
 	if e.Store.Dir != "" {
 		sent.chosen = func(f *file) { e.start(whole, f) }
@@ -107,17 +115,19 @@ func (e *Engine) Resolve(ctx context.Context, want Package) (*Lock, error) {
 	g := &grid{}
 	g.add(here, found)
 
-	// All systems get the same version of the package itself.
-	own := found[root[0].Name].release
-	if own == nil {
-		return nil, hub.Errorf(hub.NotFound, "%s is not in its own packages", want.Name)
-	}
+	version := ""
 
-	s.root = slices.Clone(root)
+	if name != "" { // all systems get the same version of the package itself
+		own := found[root[0].Name].release
+		if own == nil {
+			return nil, hub.Errorf(hub.NotFound, "%s is not in its own packages", name)
+		}
 
-	s.root[0].Range, err = pep508.ParseSpecifiers("==" + own.version.String())
-	if err != nil {
-		return nil, err
+		s.root, version = slices.Clone(root), own.version.String()
+
+		if s.root[0].Range, err = pep508.ParseSpecifiers("==" + version); err != nil {
+			return nil, err
+		}
 	}
 
 	if err := s.elsewhere(g, others); err != nil {
@@ -128,7 +138,7 @@ func (e *Engine) Resolve(ctx context.Context, want Package) (*Lock, error) {
 		return nil, err
 	}
 
-	return g.lock(own.version.String())
+	return g.lock(version)
 }
 
 // commonTargets returns the interpreters for which every package is locked.
@@ -156,7 +166,7 @@ func commonTargets() ([]*target, error) {
 // elsewhere searches for other targets. Those without a solution are left out.
 func (s *search) elsewhere(g *grid, targets []*target) error {
 	for _, t := range targets {
-		next := &search{ctx: s.ctx, x: s.x, t: t, root: s.root, era: s.era, all: s.all, sent: s.sent, prefer: g.preferred(), tries: triesElsewhere}
+		next := &search{ctx: s.ctx, x: s.x, t: t, root: s.root, era: s.era, all: s.all, sent: s.sent, prefer: g.preferred(), versions: s.versions, tries: triesElsewhere}
 
 		found, err := next.run()
 		if k := hub.KindOf(err); k == hub.NotFound || k == hub.Invalid || k == hub.Conflict || k == hub.TooLarge || k == hub.Forbidden {

@@ -20,15 +20,16 @@ const (
 // search finds releases for one target that fit together. Each project is a package of the solver, and so is each
 // project with an extra, which must have the same release.
 type search struct {
-	ctx    context.Context
-	x      *indexes
-	t      *target
-	root   []pep508.Requirement
-	prefer map[string][]*release // releases that other targets got, the most important one first
-	era    *era                  // of the package itself
-	all    []*target             // for requests ahead of need
-	sent   *early
-	tries  int // how often another release of a project may be tried
+	ctx      context.Context
+	x        *indexes
+	t        *target
+	root     []pep508.Requirement
+	prefer   map[string][]*release // releases that other targets got, the most important one first
+	versions map[string][]string   // that the author of a project has
+	era      *era                  // of the package itself
+	all      []*target             // for requests ahead of need
+	sent     *early
+	tries    int // how often another release of a project may be tried
 
 	agree func(context.Context, ...*file) error // asks the user before a source distribution is used; nil for other machines
 
@@ -267,6 +268,10 @@ func (s *search) node(name, extra string) (int, error) {
 	n := &node{project: p, extra: extra, order: usual}
 
 	first := s.prefer[name]
+	if len(first) == 0 {
+		first = s.tested(p)
+	}
+
 	if len(first) > 0 && (len(first) > 1 || first[0] != usual[0]) {
 		n.order = slices.Clone(first)
 

@@ -104,6 +104,18 @@ func (s *Store) Local(ctx context.Context, key string, read func(limit int64) ([
 	})
 }
 
+// LocalIcon is like Local, and returns a small PNG.
+func (s *Store) LocalIcon(ctx context.Context, key string, read func(limit int64) ([]byte, error)) (*Picture, error) {
+	return s.get(ctx, "local icon "+key, func(context.Context) (*Picture, error) {
+		b, err := read(maxPicture)
+		if err != nil {
+			return nil, err
+		}
+
+		return shrink(b)
+	})
+}
+
 var errMissing = hub.Errorf(hub.NotFound, "the picture is missing or in an unsupported format").WithHint("use PNG, JPEG, GIF, or WebP")
 
 // get returns a picture from the directory, or makes it once for all who wait.

@@ -59,7 +59,7 @@ var iconSizes = map[string]string{"": "40", "big": "56", "little": "24"}
 
 // ServerIcon adds what ServerIcon draws.
 func (m *Markup) ServerIcon(s *Site, srv *hub.Server, size string) {
-	if s.Icons && srv.Icon != "" {
+	if s.Icons && srv.Icon != "" || strings.HasPrefix(srv.Icon, "/") { // one in its bundle needs no other host
 		m.Raw(`<img class="mono-mark `)
 		m.Raw(size)
 		m.Raw(`" src="`)

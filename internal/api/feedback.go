@@ -1,0 +1,96 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"strings"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/registry"
+	"github.com/mcphub/mcphub/internal/wire"
+)
+
+func (s *server) feedbackRoutes(api huma.API) {
+	bearer := []map[string][]string{{"bearer": {}}}
+
+	register(s, api, huma.Operation{
+		OperationID: "createReport", Method: http.MethodPost, Path: "/api/v1/servers/{id}/reports", Tags: []string{"servers"}, DefaultStatus: http.StatusNoContent,
+		Summary:     "Report a problem",
+		Description: "Tells the publisher of a server about a problem. It needs no account. The hub keeps the latest 200 reports of each kind for a server.",
+	}, s.createReport)
+	register(s, api, huma.Operation{
+		OperationID: "getFeedback", Method: http.MethodGet, Path: "/api/v1/servers/{id}/feedback", Tags: []string{"publish"}, Security: bearer,
+		Summary: "Get downloads and reports", Description: "Only for those who can publish the server.",
+	}, s.getFeedback)
+	register(s, api, huma.Operation{
+		OperationID: "restoreVersion", Method: http.MethodPost, Path: "/api/v1/servers/{id}/versions/{version}/restore", Tags: []string{"publish"}, Security: bearer,
+		Summary: "Restore a version", Description: "Makes a deprecated or yanked version a published one again.",
+	}, s.restoreVersion)
+}
+
+type reportIn struct {
+	ServerRef
+	Body   wire.NewReport
+	client string
+}
+
+// Resolve implements huma.Resolver.
+func (in *reportIn) Resolve(hc huma.Context) []error {
+	var login loginIn
+
+	errs := login.Resolve(hc)
+	in.client = login.client
+
+	return errs
+}
+
+func (s *server) createReport(ctx context.Context, in *reportIn) (*struct{}, error) {
+	if a := s.Limiter.Allow(ctx, "report:"+in.client, registry.ReportRate); !a.OK {
+		return nil, hub.Errorf(hub.RateLimited, "too many reports from your address").WithHint("try again in %d seconds", max(1, seconds(a.Retry)))
+	}
+
+	r := hub.Report{Kind: hub.ReportKind(in.Body.Kind), Version: in.Body.Version, Platform: in.Body.Platform, Message: in.Body.Message}
+
+	return nil, s.Registry.Report(ctx, in.ID, r)
+}
+
+func (s *server) getFeedback(ctx context.Context, in *ServerRef) (*jsonOut[wire.Feedback], error) {
+	actor, err := actorOf(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	srv, err := s.Registry.Server(ctx, in.ID)
+	if err != nil {
+		return nil, err
+	}
+
+	f, err := s.Registry.Feedback(ctx, actor, srv)
+	if err != nil {
+		return nil, err
+	}
+
+	out := wire.Feedback{Name: srv.Name.String(), Days: registry.FeedbackDays, Downloads: f.Downloads, Installs: srv.Installs, Reports: []wire.Report{}}
+	for _, r := range f.Reports {
+		out.Reports = append(out.Reports, wire.Report{Kind: string(r.Kind), Version: r.Version, Platform: r.Platform, Message: r.Message, At: r.At})
+	}
+
+	return &jsonOut[wire.Feedback]{Body: out}, nil
+}
+
+func (s *server) restoreVersion(ctx context.Context, in *VersionRef) (*jsonOut[wire.Version], error) {
+	actor, err := actorOf(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	v, err := s.Registry.ChangeState(ctx, actor, in.ID, in.Version, registry.Change{To: hub.Published})
+	if err != nil {
+		return nil, err
+	}
+
+	return &jsonOut[wire.Version]{Body: wire.NewVersion(v)}, nil
+}
+
+func isMcpm(userAgent string) bool { return strings.HasPrefix(userAgent, "mcpm/") }

@@ -1,0 +1,147 @@
+package publish
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/digest"
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/lazyregexp"
+	"github.com/mcphub/mcphub/internal/wire"
+)
+
+// upload sends the version. Its idempotency key depends on the content, so sending it twice publishes it once, even
+// from different processes.
+func (o *publishOptions) upload(ctx context.Context, c *wire.Client, p *parcel) (*wire.Publication, error) {
+	sum := sha256.Sum256([]byte(p.name + "\n" + hub.Name(p.manifest.Version) + "\n" + hub.Name(digest.SHA256(p.canonical)) + "\n" + hub.Name(p.bundle.Digest)))
+
+	u := wire.Upload{Name: string(p.name), Manifest: p.canonical, Key: hex.EncodeToString(sum[:16])}
+	if p.archive != nil {
+		u.Size = p.bundle.Size
+		u.SHA256, _ = hex.DecodeString(strings.TrimPrefix(p.bundle.Digest, "sha256:"))
+		u.Bundle = func() (io.ReadCloser, error) {
+			return io.NopCloser(io.NewSectionReader(p.archive, 0, p.bundle.Size)), nil
+		}
+
+		bar := o.IO.Progress("uploading", p.bundle.Size)
+		defer bar.Done()
+
+		u.Progress = bar.Set
+	}
+
+	pub, err := c.Publish(ctx, u)
+	if hub.KindOf(err) == hub.Unauthenticated {
+		return nil, hub.Errorf(hub.Unauthenticated, "sign in to %s to publish", c.Base()).WithHint("mcpm login").WithCause(err)
+	}
+
+	return pub, err
+}
+
+// stageWords are the labels of the stages.
+var stageWords = map[hub.State]string{
+	hub.Submitted: "uploading", hub.Validating: "validating", hub.Scanning: "scanning", hub.InReview: "review",
+}
+
+// follow prints each stage when it ends, until the version is published or rejected.
+func (o *publishOptions) follow(ctx context.Context, c *wire.Client, p *parcel, pub *wire.Publication) error {
+	shown := 0
+	deadline := time.Now().Add(o.timeout)
+
+	for wait := 100 * time.Millisecond; ; wait = min(wait*3/2, 2*time.Second) {
+		for ; shown < len(pub.Stages); shown++ {
+			st := pub.Stages[shown]
+			if p.there && !pub.State.Pending() {
+				continue // already printed
+			}
+
+			if word := stageWords[st.State]; word != "" && (shown+1 < len(pub.Stages) || !pub.State.Pending()) {
+				o.step(word, "%s", cmp.Or(st.Reason, "done"))
+			} else if word != "" {
+				break // still running
+			}
+		}
+
+		if !pub.State.Pending() {
+			break
+		}
+
+		if time.Now().After(deadline) {
+			return hub.Errorf(hub.Unavailable, "%s %s is still %s after %s", p.name, p.manifest.Version, app.StateWord(pub.State), o.timeout).
+				WithHint("the hub continues the checks; to follow them, run mcpm publish again")
+		}
+
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(wait):
+		}
+
+		next, err := c.Publication(ctx, string(p.name), p.manifest.Version)
+		if err != nil {
+			return err
+		}
+
+		pub = next
+	}
+
+	if o.JSON {
+		o.published = append(o.published, pub)
+	}
+
+	if pub.State == hub.Rejected {
+		return app.No(hub.Errorf(hub.Invalid, "%s %s was rejected: %s", p.name, p.manifest.Version, cmp.Or(pub.Message, "no reason given")).
+			WithHint("correct the problem and publish a new version; version numbers cannot be reused"))
+	}
+
+	if !o.JSON {
+		mark := o.IO.Green("+")
+		if p.there {
+			mark = o.IO.Dim("=")
+			o.step("published", "already, with the same content")
+		}
+
+		o.IO.Printf("%s %s   %s\n", mark, o.IO.Accent(p.name.String()+" "+p.manifest.Version), c.Base()+"/servers/"+p.name.String())
+	}
+
+	return nil
+}
+
+var tagRE = lazyregexp.New(`^[a-z][a-z0-9-]{0,63}$`)
+
+// checkTag refuses --tag before anything is uploaded. The hub's latest version is the highest stable one, so a tag cannot
+// keep a stable version from users.
+func (o *publishOptions) checkTag(p *parcel) error {
+	if o.tag == "" || o.tag == "latest" {
+		return nil
+	}
+
+	if !tagRE.MatchString(o.tag) {
+		return app.Usage("%q is not a tag", o.tag).WithHint("use lowercase letters, digits, and hyphens, such as --tag next")
+	}
+
+	if release, _, _ := strings.Cut(p.manifest.Version, "+"); !strings.Contains(release, "-") {
+		o.IO.Warnf("%s is a stable version, so it becomes the latest if it is the highest; to prevent that, use one like %s-%s.1", p.manifest.Version, release, o.tag)
+	}
+
+	return nil
+}
+
+func (o *publishOptions) setTag(ctx context.Context, c *wire.Client, p *parcel) error {
+	if o.tag == "" || o.tag == "latest" {
+		return nil
+	}
+
+	if err := c.SetTag(ctx, string(p.name), o.tag, p.manifest.Version); err != nil {
+		return err
+	}
+
+	o.step("tag", "mcpm install %s@%s", p.name, o.tag)
+
+	return nil
+}

@@ -1,0 +1,70 @@
+// Package reportcmd is mcpm report, which tells the publisher of a server about a problem.
+package reportcmd
+
+import (
+	"context"
+	"runtime"
+
+	"github.com/mcphub/mcphub/internal/bundle"
+	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/cli/serverref"
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/install"
+	"github.com/mcphub/mcphub/internal/wire"
+	"github.com/spf13/cobra"
+)
+
+func NewReport(a *app.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "report NAME MESSAGE",
+		Short: "Report a problem to the publisher of a server",
+		Long: "Sends your message, the installed version, and your platform to the publisher. It needs no account, and does\n" +
+			"not say who you are: to get an answer, add your email address.",
+		Example: "  mcpm report @acme/postgres \"query fails for tables with a dot in their name\"",
+		Args:    app.Args(2, 2, "one name, and a message in quotes"),
+		RunE:    func(c *cobra.Command, args []string) error { return send(c.Context(), a, args[0], args[1]) },
+	}
+}
+
+func send(ctx context.Context, a *app.App, arg, message string) error {
+	ref, err := serverref.Installed(a, arg, false)
+	if err != nil {
+		return err
+	}
+
+	if bundle.FindSecret(message) != "" {
+		return install.Refused("the message seems to contain a secret").WithHint("remove it, and send the report again")
+	}
+
+	name, r := ref.Name, wire.NewReport{Kind: string(hub.ReportProblem), Message: message, Platform: runtime.GOOS + "/" + runtime.GOARCH}
+
+	if in, err := a.Launcher().Find(name, false); err == nil && in.Locked != nil {
+		name, r.Version = in.Locked.Of(name), in.Locked.Version
+	}
+
+	if ref.Given {
+		r.Version = ref.Rng.String()
+	}
+
+	if name.Unlisted() {
+		return app.Usage("%s is not from a hub", name).WithHint("contact its authors where it was published")
+	}
+
+	c, err := a.ClientFor(name)
+	if err != nil {
+		return err
+	}
+
+	if err := c.Report(ctx, string(name), r); err != nil {
+		return err
+	}
+
+	if a.JSON {
+		app.PrintJSON(a.IO, map[string]any{"name": name.String(), "report": r})
+		return nil
+	}
+
+	a.IO.Notef("Sent your report to the publisher of %s.\n", name)
+
+	return nil
+}

@@ -1,0 +1,110 @@
+package project
+
+import (
+	"bytes"
+	"io/fs"
+	"net/url"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/bundle"
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/lazyregexp"
+	"github.com/mcphub/mcphub/internal/manifest"
+	"github.com/mcphub/mcphub/internal/packages"
+	"github.com/modelcontextprotocol/registry/pkg/model"
+)
+
+var (
+	readmes = []string{"README.md", "readme.md", "Readme.md", "README.markdown", "README", "README.txt"}
+	picture = lazyregexp.New(`(?i)[\w./%-]+\.(png|jpe?g|gif|webp)\b`)
+)
+
+// Page returns the files for the page of a server that needs no other files: the readme, its pictures, and the icons.
+// Without a readme in the project, it takes that of the server's package, if in has one. in may be nil.
+func (k *Packer) Page(m *manifest.Manifest, in *Installed) ([]bundle.File, error) {
+	name := firstFile(k.Dir, readmes...)
+	readme := readText(k.Dir, name)
+
+	if len(bytes.TrimSpace(readme)) == 0 && in != nil {
+		name, readme = "README.md", k.readmeOfPackage(in)
+	}
+
+	var files []bundle.File
+
+	if len(bytes.TrimSpace(readme)) > 0 {
+		files = append(files, Generated(name, readme[:min(len(readme), bundle.MaxReadme)]))
+	}
+
+	wanted := icons(m)
+
+	for _, address := range picture.FindAllString(string(readme), -1) {
+		if file, err := url.PathUnescape(address); err == nil && firstFile(k.Dir, strings.TrimPrefix(file, "/")) != "" {
+			wanted = append(wanted, path.Clean(strings.TrimPrefix(file, "/")))
+		}
+	}
+
+	if len(wanted) == 0 {
+		return files, nil
+	}
+
+	all, err := bundle.Pack(k.Dir, bundle.Options{Only: wanted}) // which respects the ignore files
+
+	return append(files, all...), err
+}
+
+// icons returns the icons that are files of the project.
+func icons(m *manifest.Manifest) (files []string) {
+	for _, icon := range m.Icons {
+		if manifest.IconFile(icon.Src) {
+			files = append(files, path.Clean(icon.Src))
+		}
+	}
+
+	return files
+}
+
+// CheckIcons fails if an icon of the manifest is not among the files.
+func CheckIcons(m *manifest.Manifest, files []bundle.File) error {
+	for _, icon := range icons(m) {
+		if !slices.ContainsFunc(files, func(f bundle.File) bool { return f.Path == icon }) {
+			return hub.Errorf(hub.Invalid, "the icon %s would not be published", icon).WithHint("add the file, or correct \"icons\" in mcp.json")
+		}
+	}
+
+	return nil
+}
+
+// readmeOfPackage returns the readme of an installed npm or PyPI package, or nil.
+func (k *Packer) readmeOfPackage(in *Installed) []byte {
+	for i := range in.Locked.Artifacts {
+		art := &in.Locked.Artifacts[i]
+		if art.Tree == nil {
+			continue
+		}
+
+		tree, err := k.Packages.OpenArtifact(art, false)
+		if err != nil {
+			continue // the test of the server reports it
+		}
+
+		if art.Type == model.RegistryTypeNPM {
+			dir := filepath.Join(tree.Dir, "node_modules", filepath.FromSlash(art.Identifier))
+			return readText(dir, firstFile(dir, readmes...))
+		}
+
+		found, _ := fs.Glob(os.DirFS(tree.Dir), "*.dist-info/METADATA") // the pattern is valid
+
+		for _, file := range found {
+			if name, _, _ := strings.Cut(file, "-"); packages.SameProject(name, art.Identifier) {
+				_, body, _ := bytes.Cut(bytes.ReplaceAll(readText(tree.Dir, file), []byte("\r\n"), []byte("\n")), []byte("\n\n"))
+				return body
+			}
+		}
+	}
+
+	return nil
+}

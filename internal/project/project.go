@@ -1,0 +1,85 @@
+// Package project turns the source directory of a server into what its users get. It reads package.json, pyproject.toml,
+// and go.mod, runs the build, chooses the files, locks their dependencies, and installs the result on this machine, so
+// that authors test what they publish.
+package project
+
+import (
+	"os"
+	"path/filepath"
+
+	"github.com/mcphub/mcphub/internal/input"
+	"github.com/mcphub/mcphub/internal/install"
+	"github.com/mcphub/mcphub/internal/manifest"
+	"github.com/mcphub/mcphub/internal/packages"
+)
+
+// maxFile is the maximum size of a package.json, a lockfile, or a similar file, in bytes.
+const maxFile = 32 << 20
+
+// Project is what the files of other package managers say about a directory. Unreadable files say nothing.
+type Project struct {
+	File  string              // the main source: "package.json"; "" if there is none
+	About manifest.Manifest   // its name there, version, description, and the like
+	Start manifest.ServerSpec // without a command if it is unknown
+
+	dependencies packages.Dependencies
+	buildScript  bool // package.json has one
+}
+
+// Read reads the project in a directory.
+func Read(dir string) Project {
+	for _, read := range []func(string) (Project, bool){readNode, readPython, readGo} {
+		if p, ok := read(dir); ok {
+			return p
+		}
+	}
+
+	return Project{}
+}
+
+// Icon returns the file in a directory that is probably the project's icon, or "".
+func Icon(dir string) string {
+	return firstFile(dir, "icon.png", "logo.png", "icon.jpg", "icon.webp", "assets/icon.png", "assets/logo.png")
+}
+
+// firstFile returns the first of these relative paths that is a file, or "".
+func firstFile(dir string, names ...string) string {
+	for _, name := range names {
+		if info, err := os.Stat(filepath.Join(dir, name)); err == nil && info.Mode().IsRegular() && filepath.IsLocal(name) {
+			return filepath.ToSlash(filepath.Clean(name))
+		}
+	}
+
+	return ""
+}
+
+// readText returns the text of a file, or nil if it is unreadable.
+func readText(dir, name string) []byte {
+	data, err := install.ReadFile(filepath.Join(dir, name), maxFile)
+	if err != nil || data == nil {
+		return nil
+	}
+
+	text, err := input.Text(data)
+	if err != nil {
+		return nil
+	}
+
+	return text
+}
+
+// nearest returns the text of a file in a directory or above it, where workspaces keep their lockfile. It does not leave
+// the repository.
+func nearest(dir, name string) []byte {
+	for {
+		if text := readText(dir, name); text != nil {
+			return text
+		}
+
+		if _, err := os.Lstat(filepath.Join(dir, ".git")); err == nil || filepath.Dir(dir) == dir {
+			return nil
+		}
+
+		dir = filepath.Dir(dir)
+	}
+}
