@@ -206,6 +206,10 @@ func (b *Bridge) unanswered(ids []json.RawMessage) []json.RawMessage {
 
 // failRequests answers requests with an error.
 func (b *Bridge) failRequests(ids []json.RawMessage, text string) {
+	if b.Server.Name != "" {
+		text = b.Server.Name + ": " + text
+	}
+
 	for _, id := range b.unanswered(ids) {
 		b.write(errorLine(id, text))
 	}

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -17,13 +18,25 @@ type Conn struct {
 	In  io.WriteCloser // to the server
 	Out io.ReadCloser  // from the server; ends when the server does
 
-	stop func()
-	once sync.Once
+	Mask        func(string) string // removes secrets from what Explain returns; optional
+	OwnRequests string              // prefix of the IDs of requests in Out that come from mcpm, not from the server; optional
+
+	stderr   *tailWriter
+	exit     func() string
+	stop     func()
+	stopping atomic.Bool
+	once     sync.Once
 }
 
-// NewConn returns a connection to something that acts as a server. stop ends it and is called once.
-func NewConn(in io.WriteCloser, out io.ReadCloser, stop func()) *Conn {
-	return &Conn{In: in, Out: out, stop: stop}
+// Branch returns a connection to the same server through other streams. stop ends it and is called once.
+func (c *Conn) Branch(in io.WriteCloser, out io.ReadCloser, stop func()) *Conn {
+	return &Conn{In: in, Out: out, Mask: c.Mask, stderr: c.stderr, exit: c.exit, stop: stop}
+}
+
+// AfterStop adds a function that Stop calls when the server has ended. It must be added before Stop is called.
+func (c *Conn) AfterStop(fn func()) {
+	stop := c.stop
+	c.stop = func() { stop(); fn() }
 }
 
 // stopTime is how long a server may take to exit after its input was closed.
@@ -33,7 +46,10 @@ const stopTime = 2 * time.Second
 const outputTime = 300 * time.Millisecond
 
 // Stop ends the server, by force after two seconds, and returns when it has ended.
-func (c *Conn) Stop() { c.once.Do(c.stop) }
+func (c *Conn) Stop() {
+	c.stopping.Store(true)
+	c.once.Do(c.stop)
+}
 
 // Open starts or reaches a server. Its stderr, and messages for the user, go to log line by line. When ctx is done, the
 // server is stopped.
@@ -76,11 +92,10 @@ func openLocal(s *Server, log io.Writer) (*Conn, error) {
 		closeFiles(in, out, says)
 	}()
 
-	copied := make(chan struct{})
+	copied, tail := make(chan struct{}), &tailWriter{}
 
 	go func() {
-		_, _ = io.Copy(log, said)
-
+		copyPaced(io.MultiWriter(tail, log), said)
 		close(copied)
 	}()
 
@@ -109,7 +124,9 @@ func openLocal(s *Server, log io.Writer) (*Conn, error) {
 		_ = fromServer.Close()
 	}
 
-	return &Conn{In: toServer, Out: fromServer, stop: stop}, nil
+	exit := sync.OnceValue(func() string { return exitOf(server, copied) })
+
+	return &Conn{In: toServer, Out: fromServer, stderr: tail, exit: exit, stop: stop}, nil
 }
 
 func closeFiles(files ...*os.File) {
@@ -129,11 +146,11 @@ func openRemote(ctx context.Context, s *Server, log io.Writer, userAgent string,
 	ctx, cancel := context.WithCancel(ctx)
 	b := &Bridge{Server: s, In: fromUs, Out: toUs, Log: log, UserAgent: userAgent, HTTP: client, Grace: stopTime}
 
-	ended := make(chan struct{})
+	ended, tail := make(chan struct{}), &tailWriter{}
 	go func() {
 		defer close(ended)
 
-		err := runBridge(ctx, b, log)
+		err := runBridge(ctx, b, io.MultiWriter(tail, log))
 		if err == nil {
 			err = io.EOF
 		}
@@ -157,7 +174,7 @@ func openRemote(ctx context.Context, s *Server, log io.Writer, userAgent string,
 		<-ended
 	}
 
-	return &Conn{In: toServer, Out: fromServer, stop: stop}, nil
+	return &Conn{In: toServer, Out: fromServer, stderr: tail, stop: stop}, nil
 }
 
 func runBridge(ctx context.Context, b *Bridge, log io.Writer) error {
@@ -173,13 +190,22 @@ func runBridge(ctx context.Context, b *Bridge, log io.Writer) error {
 	copied := make(chan struct{})
 
 	go func() {
-		_, _ = io.Copy(log, said)
-
+		copyPaced(log, said)
 		close(copied)
 	}()
 
-	_, err = StartAndBridge(ctx, b, says)
+	code, err := StartAndBridge(ctx, b, says)
+	if err == nil && code != 0 {
+		err = fmt.Errorf("the server exited with code %d", code)
+	}
+
 	_ = says.Close()
+
+	select {
+	case <-copied: // all that it printed was read
+	case <-time.After(outputTime):
+	}
+
 	_ = said.Close()
 
 	<-copied

@@ -13,6 +13,8 @@ import (
 
 // Server says how a server is started or reached: a Command for a local one, a URL for a remote one.
 type Server struct {
+	Name string // if set, errors of the connection to a remote server begin with it
+
 	Command string
 	Args    []string
 	Env     []string // the complete environment, "KEY=value"

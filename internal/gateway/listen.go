@@ -33,15 +33,19 @@ func StartAndBridge(ctx context.Context, b *Bridge, errw *os.File) (int, error) 
 	defer cancel()
 
 	type result struct {
-		code int
-		err  error
+		code    int
+		err     error
+		stopped bool
 	}
 
 	ended := make(chan result, 1)
 
 	go func() {
 		code, err := Local(ctx, b.Server, null, errw, errw)
-		ended <- result{code, err}
+		stopped := ctx.Err() != nil
+		ended <- result{code, err, stopped}
+
+		cancel() // the bridge ends with the server
 	}()
 
 	for deadline := time.Now().Add(60 * time.Second); !listening(u); {
@@ -66,7 +70,10 @@ func StartAndBridge(ctx context.Context, b *Bridge, errw *os.File) (int, error) 
 	err = b.Run(ctx)
 
 	cancel()
-	<-ended
+
+	if r := <-ended; !r.stopped {
+		return r.code, r.err
+	}
 
 	return 0, err
 }

@@ -35,6 +35,9 @@ func TestMain(m *testing.M) {
 	case "listen":
 		h := mcp.NewStreamableHTTPHandler(func(*http.Request) *mcp.Server { return newServer() }, nil)
 		_ = (&http.Server{Addr: os.Getenv("TEST_ADDR"), Handler: h, ReadHeaderTimeout: time.Second}).ListenAndServe()
+	case "listen and crash":
+		crash := func(http.ResponseWriter, *http.Request) { fmt.Fprintln(os.Stderr, "out of memory"); os.Exit(5) }
+		_ = (&http.Server{Addr: os.Getenv("TEST_ADDR"), Handler: http.HandlerFunc(crash), ReadHeaderTimeout: time.Second}).ListenAndServe()
 	case "mute":
 		fmt.Fprintln(os.Stderr, "cannot open the database")
 		os.Exit(3)

@@ -12,6 +12,7 @@ import (
 type tailWriter struct {
 	mu  sync.Mutex
 	buf []byte
+	cut bool // the beginning of buf is missing
 }
 
 func (t *tailWriter) Write(p []byte) (int, error) {
@@ -20,7 +21,7 @@ func (t *tailWriter) Write(p []byte) (int, error) {
 
 	t.buf = append(t.buf, p...)
 	if over := len(t.buf) - maxStderrTail; over > 0 {
-		t.buf = append(t.buf[:0], t.buf[over:]...)
+		t.buf, t.cut = append(t.buf[:0], t.buf[over:]...), true
 	}
 
 	return len(p), nil
@@ -33,7 +34,26 @@ var errorText = lazyregexp.New(`^(?:Uncaught )?(?:[\w.]*(?:Error|Exception)(?: \
 // errorFirst returns up to n lines that are not empty, beginning with the one that names the error. The stack follows: Node.js
 // prints it below that line, and Python above. Without such a line, they are the last ones.
 func (t *tailWriter) errorFirst(n int) []string {
-	lines := t.lines()
+	text, _ := t.text()
+	return errorFirst(linesOf(text), n)
+}
+
+// maxTrace is how many lines from the end an error may be to count as the reason for an exit.
+const maxTrace = 40
+
+// cause returns the masked line that best explains why the program ended, or "".
+func (t *tailWriter) cause(mask func(string) string) string {
+	text, cut := t.text()
+	if cut { // the first line may begin in the middle of a secret
+		_, text, _ = strings.Cut(text, "\n")
+	}
+
+	lines := linesOf(mask(text))
+
+	return strings.Join(errorFirst(lines[max(0, len(lines)-maxTrace):], 1), "")
+}
+
+func errorFirst(lines []string, n int) []string {
 	for i, line := range slices.Backward(lines) {
 		switch {
 		case !errorText.MatchString(line):
@@ -47,14 +67,18 @@ func (t *tailWriter) errorFirst(n int) []string {
 	return lines[max(0, len(lines)-n):]
 }
 
-// lines returns the lines that are not empty.
-func (t *tailWriter) lines() []string {
+func (t *tailWriter) text() (text string, cut bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
+	return string(t.buf), t.cut
+}
+
+// linesOf returns the lines that are not empty.
+func linesOf(text string) []string {
 	var lines []string
 
-	for line := range strings.Lines(string(t.buf)) {
+	for line := range strings.Lines(text) {
 		if line = strings.TrimSpace(line); line != "" {
 			lines = append(lines, line)
 		}

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/guard/audit"
+	"github.com/mcphub/mcphub/internal/guard/pins"
 	"github.com/mcphub/mcphub/internal/guard/policy"
 )
 
@@ -20,7 +22,7 @@ const maxFromClient = 64 << 20
 func (g *Guard) Up(in io.Reader, server io.Writer) error {
 	g.server.set(server)
 
-	from := newLines(in, maxFromClient)
+	from := newLines(in, func() int64 { return maxFromClient })
 	for {
 		p, err := from.next()
 		if errors.Is(err, io.EOF) {
@@ -74,7 +76,9 @@ func (g *Guard) handleClient(line []byte) error {
 			} `json:"params"`
 		}
 		if json.Unmarshal(e.line, &p) == nil && len(p.Params.ID) > 0 {
-			g.takePending(p.Params.ID)
+			if r := g.takePending(p.Params.ID); r != nil && r.method == "tools/call" {
+				g.logUnanswered(r, audit.Canceled, "the client canceled it")
+			}
 		}
 
 		return g.server.line(e.line)
@@ -157,22 +161,23 @@ func (g *Guard) addPending(r *request) string {
 	return ""
 }
 
-// readCapabilities stores whether the client can ask the user.
+// readCapabilities stores what the client can do.
 func (g *Guard) readCapabilities(e *envelope) {
 	var p struct {
 		Params struct {
-			Capabilities struct {
-				Elicitation json.RawMessage `json:"elicitation"`
-			} `json:"capabilities"`
+			Capabilities map[string]json.RawMessage `json:"capabilities"`
 		} `json:"params"`
 	}
 
-	can := json.Unmarshal(e.line, &p) == nil && len(p.Params.Capabilities.Elicitation) > 0 && string(p.Params.Capabilities.Elicitation) != "null"
+	_ = json.Unmarshal(e.line, &p) // without them, it can do nothing
+	elicitation := p.Params.Capabilities["elicitation"]
 
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	g.canElicit, g.clientMeta = can, nil // the client may have tried the newest protocol first
+	g.canElicit = len(elicitation) > 0 && string(elicitation) != "null"
+	g.clientKind = pins.Client(encoded(p.Params.Capabilities))
+	g.clientMeta = nil // the client may have tried the newest protocol first
 }
 
 // metaKeys are what a client sends about itself with each request if there is no initialize (MCP 2026-07-28, SEP-2575).
@@ -196,7 +201,7 @@ func (g *Guard) rememberMeta(meta json.RawMessage) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	g.clientMeta = said
+	g.clientMeta, g.clientKind = said, pins.Client(said[metaKeys[2]])
 }
 
 // callTool checks a tool call.
@@ -206,7 +211,11 @@ func (g *Guard) callTool(ctx context.Context, e *envelope, r *request) error {
 		top, err = parseObject(top["params"], "name", "arguments", "_meta", "inputResponses", "requestState")
 	}
 
-	if err == nil && (json.Unmarshal(top["name"], &r.tool) != nil || r.tool == "") {
+	g.mu.Lock()
+	r.tool = stringValue(top["name"])
+	g.mu.Unlock()
+
+	if err == nil && r.tool == "" {
 		err = errors.New("the name of the tool is missing")
 	}
 
@@ -217,17 +226,12 @@ func (g *Guard) callTool(ctx context.Context, e *envelope, r *request) error {
 
 	g.rememberMeta(top["_meta"])
 
-	if !g.selected(r.tool) {
-		g.refuse(r, "it is not among the tools that the user selected", "To change the selection: mcpm config "+g.Server+" --tools all")
+	rules := g.permit(r)
+	if rules == nil {
 		return nil
 	}
 
-	action, by := g.Policy.Tool(r.tool)
-	if action == policy.Deny {
-		g.refuse(r, fmt.Sprintf("the rule %q under guard in .mcpmrc forbids it", by), "Change the rule to let it be called: mcpm help guard")
-		return nil
-	}
-
+	action, by := rules.Policy.Tool(r.tool)
 	line := e.line
 
 	if state := stringValue(top["requestState"]); strings.HasPrefix(state, g.clientPrefix) { // the client repeats the call with the user's answer
@@ -252,9 +256,9 @@ func (g *Guard) callTool(ctx context.Context, e *envelope, r *request) error {
 		}
 	}
 
-	if args := top["arguments"]; len(args) > 0 && g.Policy.Secrets != policy.Pass {
+	if args := top["arguments"]; len(args) > 0 && rules.Policy.Secrets != policy.Pass {
 		clean, found := g.withoutSecrets(args)
-		if len(found) > 0 && g.Policy.Secrets == policy.Block {
+		if len(found) > 0 && rules.Policy.Secrets == policy.Block {
 			g.refuse(r, "its arguments contain a secret ("+list(found)+")",
 				"\"secrets\": \"mask\" under guard in .mcpmrc passes a placeholder instead, \"pass\" the secret itself: mcpm help guard")
 
@@ -315,6 +319,10 @@ func (g *Guard) checkAndSend(ctx context.Context, line []byte, r *request, actio
 		}
 	}
 
+	if g.permit(r) == nil { // the rules may have changed meanwhile
+		return
+	}
+
 	g.restarting.RLock()
 	defer g.restarting.RUnlock()
 
@@ -325,25 +333,27 @@ func (g *Guard) checkAndSend(ctx context.Context, line []byte, r *request, actio
 
 // send forwards a call and starts its timeout.
 func (g *Guard) send(line []byte, r *request) error {
+	timeout := g.rules.Load().Policy.Timeout
+
 	g.mu.Lock()
 	if g.Sandbox != nil {
 		r.line = line
 	}
 
 	r.sent, r.held = true, false
-	r.timer = time.AfterFunc(g.Policy.Timeout, func() { g.expire(r) })
+	r.timer = time.AfterFunc(timeout, func() { g.expire(r, timeout) })
 	g.mu.Unlock()
 
 	return g.server.line(line)
 }
 
 // expire ends a call that takes too long.
-func (g *Guard) expire(r *request) {
+func (g *Guard) expire(r *request, timeout time.Duration) {
 	if !g.isPending(r) {
 		return
 	}
 
-	g.refuse(r, fmt.Sprintf("it did not answer within %s", g.Policy.Timeout),
+	g.refuse(r, fmt.Sprintf("it did not answer within %s", timeout),
 		"Check whether it took effect before you call it again. \"timeout\" under guard in .mcpmrc gives it more time")
 
 	if line, err := json.Marshal(map[string]any{"jsonrpc": "2.0", "method": "notifications/cancelled", "params": map[string]any{"requestId": r.id, "reason": "timeout"}}); err == nil {

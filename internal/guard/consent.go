@@ -54,7 +54,7 @@ func (d consentAnswer) allowed() bool { return d.Action == "accept" && d.Content
 
 // consentForm returns the params of elicitation/create that ask whether a tool may be called.
 func (g *Guard) consentForm(tool string, args json.RawMessage) map[string]any {
-	text, _ := g.Vault.hide(string(args))
+	text, _ := g.Vault.hide("", string(args))
 	if len(text) > maxShown {
 		text = text[:maxShown] + "..."
 	}

@@ -14,6 +14,7 @@ import (
 	"io"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/guard/audit"
@@ -33,6 +34,13 @@ type Config struct {
 	Accept          string                   // command that accepts a tool, without the tool's name
 	Learn           string                   // command that shows what the sandbox of the server blocks, or ""
 	Sandbox         Sandbox                  // nil if the server has none
+	Shared          bool                     // the server does not learn the capabilities of the client
+
+	// All three are optional. Reload returns the current rules, which replace Policy and Only. Exit says how a server
+	// whose output has ended failed, or "" if it was stopped. Stop ends a server that the guard no longer reads.
+	Reload func() (*Rules, error)
+	Exit   func() string
+	Stop   func()
 
 	// Tell shows a message to the user, once. Print gets lines of the server that are not messages.
 	Tell  func(format string, args ...any)
@@ -47,12 +55,17 @@ type Guard struct {
 
 	server, client sink
 
+	rules       atomic.Pointer[Rules]
+	followRules sync.Once
+	dropped     textMeter // only Down uses it
+
 	mu           sync.Mutex
 	pending      map[string]*request       // requests of the client, by idKey
 	ownRequests  map[string]chan *envelope // requests of the guard without an answer, by ID
 	next         int
 	consents     map[string]pendingConsent  // calls that wait for the user's consent, by the state that the client returns
 	canElicit    bool                       // the client can ask the user
+	clientKind   string                     // see pins.Client
 	clientMeta   map[string]json.RawMessage // what the client sends about itself with each request; nil if it used initialize
 	toolChanges  int                        // number of tools/list_changed notifications
 	rejectsNew   bool                       // new tools are not trusted
@@ -114,11 +127,17 @@ func New(c Config) *Guard {
 		c.Print = io.Discard
 	}
 
-	return &Guard{
+	g := &Guard{
 		Config: c, serverPrefix: "mcpm-guard-" + rand.Text() + "-", clientPrefix: "mcpm-guard-" + rand.Text() + "-", done: make(chan struct{}), setup: map[string]setupRequest{},
 		consents: map[string]pendingConsent{}, pending: map[string]*request{}, ownRequests: map[string]chan *envelope{}, blocked: map[string]string{}, listed: map[string]bool{}, notified: map[string]bool{}, notifyRates: map[string]*rateWindow{},
 	}
+	g.rules.Store(&Rules{Policy: c.Policy, Only: c.Only})
+
+	return g
 }
+
+// OwnRequests returns the prefix of the IDs with which the guard asks the client. The server does not know it.
+func (g *Guard) OwnRequests() string { return g.clientPrefix }
 
 // sink writes lines to the client or the server.
 type sink struct {
@@ -148,23 +167,6 @@ func (s *sink) line(line []byte) error {
 	_, err := s.w.Write(append(line, '\n'))
 
 	return err
-}
-
-// Close cancels pending requests. Up and Down end with their streams.
-func (g *Guard) Close() {
-	g.end.Do(func() {
-		close(g.done)
-		g.mu.Lock()
-		defer g.mu.Unlock()
-
-		for _, r := range g.pending {
-			r.cancel()
-
-			if r.timer != nil {
-				r.timer.Stop()
-			}
-		}
-	})
 }
 
 // logEntry writes an entry to the audit log.
@@ -234,22 +236,26 @@ func (g *Guard) refuseAnswer(r *request, size int, reason, hint string) {
 		return
 	}
 
+	g.mu.Lock()
+	tool, sent := r.tool, r.sent
+	g.mu.Unlock()
+
 	logged := reason
-	if r.sent {
+	if sent {
 		logged = "it was called, but " + reason
 	}
 
-	g.logEntry(audit.Entry{Tool: r.tool, Decision: audit.Denied, Reason: logged, Direction: direction(r.method), BytesIn: r.size, BytesOut: size, Millis: since(r.begun)})
+	g.logEntry(audit.Entry{Tool: tool, Decision: audit.Denied, Reason: logged, Direction: direction(r.method), BytesIn: r.size, BytesOut: size, Millis: since(r.begun)})
 
 	text := "mcpm: " + reason
 
 	switch {
-	case r.tool != "" && !r.sent:
-		text = fmt.Sprintf("mcpm: the tool %s of %s was not called: %s", escapeInvisible(r.tool), g.Server, reason)
-	case r.tool != "" && size == 0:
-		text = fmt.Sprintf("mcpm: the tool %s of %s was called and may have taken effect, but %s", escapeInvisible(r.tool), g.Server, reason)
-	case r.tool != "":
-		text = fmt.Sprintf("mcpm: the answer of the tool %s of %s was blocked: %s. The tool was called and may have taken effect", escapeInvisible(r.tool), g.Server, reason)
+	case tool != "" && !sent:
+		text = fmt.Sprintf("mcpm: the tool %s of %s was not called: %s", escapeInvisible(tool), g.Server, reason)
+	case tool != "" && size == 0:
+		text = fmt.Sprintf("mcpm: the tool %s of %s was called and may have taken effect, but %s", escapeInvisible(tool), g.Server, reason)
+	case tool != "":
+		text = fmt.Sprintf("mcpm: the answer of the tool %s of %s was blocked: %s. The tool was called and may have taken effect", escapeInvisible(tool), g.Server, reason)
 	}
 
 	if hint != "" {

@@ -26,6 +26,7 @@ type rig struct {
 	dir    string
 	in     io.WriteCloser
 	out    *bufio.Reader
+	crash  func()            // ends the output of the server
 	say    func(line string) // sends a message as the server
 	told   bytes.Buffer
 	print  bytes.Buffer
@@ -58,6 +59,8 @@ func newRig(t *testing.T, dir string, server func(method string, id json.RawMess
 	g := guard.New(c)
 	in, out := g.Wrap(t.Context(), toServer, fromServer)
 	r.in, r.out = in, bufio.NewReaderSize(out, 1<<20)
+
+	r.crash = func() { _ = toGuard.Close() }
 
 	var mu sync.Mutex
 

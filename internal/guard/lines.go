@@ -10,7 +10,7 @@ import (
 // lines reads one message per line.
 type lines struct {
 	br  *bufio.Reader
-	max int64 // bytes
+	max func() int64 // bytes
 }
 
 // inputLine is a line, or the scanned parts of a line that is too large.
@@ -22,14 +22,22 @@ type inputLine struct {
 
 // next returns the next line that is not empty. The caller owns the result. It never holds more than max bytes.
 func (l *lines) next() (inputLine, error) {
-	for {
+	for blank := 0; ; {
 		p, err := l.one()
+		if p.size > maxLine {
+			return inputLine{}, errEndlessLine
+		}
+
 		if err != nil && len(p.line) == 0 && p.oversized == nil {
 			return p, err
 		}
 
 		if p.oversized != nil || len(p.line) > 0 {
 			return p, nil
+		}
+
+		if blank++; blank > maxTextLines {
+			return p, errEndlessText
 		}
 	}
 }
@@ -42,7 +50,7 @@ func (l *lines) one() (p inputLine, err error) {
 		switch {
 		case p.oversized != nil:
 			p.oversized.feed(part)
-		case int64(len(p.line)+len(part)) > l.max:
+		case int64(len(p.line)+len(part)) > l.max():
 			p.oversized = &scanner{}
 			p.oversized.feed(p.line)
 			p.oversized.feed(part)
@@ -53,7 +61,7 @@ func (l *lines) one() (p inputLine, err error) {
 			p.line = append(p.line, part...)
 		}
 
-		if errors.Is(err, bufio.ErrBufferFull) {
+		if errors.Is(err, bufio.ErrBufferFull) && p.size <= maxLine {
 			continue
 		}
 
@@ -63,6 +71,6 @@ func (l *lines) one() (p inputLine, err error) {
 	}
 }
 
-func newLines(r io.Reader, max int64) *lines {
+func newLines(r io.Reader, max func() int64) *lines {
 	return &lines{br: bufio.NewReaderSize(r, 64<<10), max: max}
 }

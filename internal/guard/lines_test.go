@@ -23,7 +23,7 @@ func TestHugeLine(t *testing.T) {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 
-	l := newLines(io.MultiReader(readers...), 1<<20)
+	l := newLines(io.MultiReader(readers...), func() int64 { return 1 << 20 })
 	p, err := l.next()
 
 	runtime.ReadMemStats(&after)

@@ -337,7 +337,7 @@ func TestStderr(t *testing.T) {
 
 	var b strings.Builder
 
-	w := v.Stderr(&b)
+	w := v.Stderr("a", &b)
 	for _, part := range []string{"abc is sec", "ret-value\nand ", "secret-", "value", strings.Repeat("x", 70<<10), "secret-value", strings.Repeat("y", 70<<10), "secret-va", "lue"} {
 		if _, err := fmt.Fprint(w, part); err != nil {
 			t.Fatal(err)

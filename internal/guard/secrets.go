@@ -12,7 +12,7 @@ const maxTokens = 100
 // withoutSecrets returns arguments without the secrets that mcpm gave to servers and without tokens of known formats,
 // and the names of what it removed.
 func (g *Guard) withoutSecrets(args json.RawMessage) (json.RawMessage, []string) {
-	args, found := g.Vault.hideInJSON(args)
+	args, found := g.Vault.hideInJSON("", args)
 	if g.FindSecret == nil {
 		return args, found
 	}

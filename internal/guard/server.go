@@ -14,27 +14,33 @@ import (
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 )
 
-// Down forwards messages of the server to the client, until out ends or the client cannot be written to.
+// Down forwards messages of the server to the client, until out ends, the client cannot be written to, or the output of
+// the server is endless.
 func (g *Guard) Down(out io.Reader, client io.Writer) error {
 	g.client.set(client)
 
-	from := newLines(out, g.Policy.MaxResult)
+	from := newLines(out, func() int64 { return g.rules.Load().Policy.MaxResult })
 	for {
 		p, err := from.next()
+
+		switch {
+		case err != nil:
+		case p.oversized != nil:
+			g.tooLarge(p)
+			err = g.dropped.add(p.size)
+		default:
+			err = forEachMessage(p.line, g.handleServer)
+		}
+
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
 
+		if errors.Is(err, errEndlessLine) || errors.Is(err, errEndlessText) {
+			g.stopFlood(err)
+		}
+
 		if err != nil {
-			return err
-		}
-
-		if p.oversized != nil {
-			g.tooLarge(p)
-			continue
-		}
-
-		if err := forEachMessage(p.line, g.handleServer); err != nil {
 			return err
 		}
 	}
@@ -42,12 +48,14 @@ func (g *Guard) Down(out io.Reader, client io.Writer) error {
 
 // tooLarge answers a request with an error if its response was too large.
 func (g *Guard) tooLarge(p inputLine) {
-	reason := fmt.Sprintf("it has %d bytes; at most %d are allowed", p.size, g.Policy.MaxResult)
+	reason := fmt.Sprintf("it has %d bytes; at most %d are allowed", p.size, g.rules.Load().Policy.MaxResult)
 
 	e, err := p.oversized.envelope(nil)
 	if err == nil && e.answer && len(e.id) > 0 {
 		if r := g.pendingRequest(e.id); r != nil {
 			g.refuseAnswer(r, p.size, reason, "\"maxResult\" under guard in .mcpmrc allows up to 64Mi")
+			g.dropped = textMeter{}
+
 			return
 		}
 	}
@@ -71,7 +79,7 @@ func (g *Guard) handleServer(line []byte) error {
 		answers, text := input.Answers(line)
 		if len(answers) == 0 || len(answers[0]) == len(line) {
 			g.dropUnreadable(line, err)
-			return nil
+			return g.dropped.add(len(line))
 		}
 
 		g.print(text)
@@ -85,18 +93,20 @@ func (g *Guard) handleServer(line []byte) error {
 		return nil
 	}
 
+	g.dropped = textMeter{}
+
 	if !e.answer {
 		if strings.HasSuffix(e.method, "/list_changed") && !g.allowNotification(e) {
 			return nil
 		}
 
-		clean, _ := g.Vault.hideInJSON(e.line)
+		clean, _ := g.Vault.hideInJSON(g.Server, e.line)
 
 		return g.client.line(clean)
 	}
 
 	if len(e.id) == 0 {
-		clean, _ := g.Vault.hideInJSON(e.line)
+		clean, _ := g.Vault.hideInJSON(g.Server, e.line)
 		return g.client.line(clean) // an error about an unreadable message
 	}
 
@@ -126,7 +136,7 @@ func (g *Guard) handleServer(line []byte) error {
 
 // deliver forwards the response to a request, unless the user can allow what a failed call needs.
 func (g *Guard) deliver(e *envelope, r *request) error {
-	clean, found := g.Vault.hideInJSON(e.line)
+	clean, found := g.Vault.hideInJSON(g.Server, e.line)
 	need := g.needOf(r, clean)
 
 	forward := func() error {
@@ -185,7 +195,7 @@ const maxPrinted = 2000
 // print shows output of the server that is not a message. Clients would fail at it.
 func (g *Guard) print(line []byte) {
 	if line = bytes.TrimSpace(line); len(line) > 0 {
-		text, _ := g.Vault.hide(string(line))
+		text, _ := g.Vault.hide(g.Server, string(line))
 		fmt.Fprintf(g.Print, "%.*s\n", maxPrinted, text)
 	}
 }

@@ -11,8 +11,9 @@ const maxHeldBack = 64 << 10
 
 // maskingWriter writes the output of a server line by line, without secrets. Close writes the rest.
 type maskingWriter struct {
-	vault *Vault
-	to    io.Writer
+	vault  *Vault
+	server string
+	to     io.Writer
 
 	mu   sync.Mutex
 	rest []byte
@@ -20,7 +21,9 @@ type maskingWriter struct {
 
 // Stderr returns a writer for the stderr of a server. It writes lines to w without the secrets of the vault. Close
 // writes the last line if it has no line break.
-func (v *Vault) Stderr(w io.Writer) io.WriteCloser { return &maskingWriter{vault: v, to: w} }
+func (v *Vault) Stderr(server string, w io.Writer) io.WriteCloser {
+	return &maskingWriter{vault: v, server: server, to: w}
+}
 
 // Write implements [io.Writer].
 func (m *maskingWriter) Write(p []byte) (int, error) {
@@ -34,10 +37,10 @@ func (m *maskingWriter) Write(p []byte) (int, error) {
 
 	switch {
 	case end > 0:
-		text, _ = m.vault.hide(string(m.rest[:end]))
+		text, _ = m.vault.hide(m.server, string(m.rest[:end]))
 		m.rest = append(m.rest[:0], m.rest[end:]...)
 	case len(m.rest) > maxHeldBack: // the end may contain the beginning of a secret
-		text, _ = m.vault.hide(string(m.rest))
+		text, _ = m.vault.hide(m.server, string(m.rest))
 		end = max(0, len(text)-m.vault.longest())
 		m.rest = append(m.rest[:0], text[end:]...)
 		text = text[:end]
@@ -57,7 +60,7 @@ func (m *maskingWriter) Close() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	text, _ := m.vault.hide(string(m.rest))
+	text, _ := m.vault.hide(m.server, string(m.rest))
 	m.rest = nil
 	_, err := io.WriteString(m.to, text)
 

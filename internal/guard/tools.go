@@ -112,7 +112,7 @@ func (g *Guard) checkTools(raw []json.RawMessage, complete bool) (map[int]string
 
 	readable = withoutTools(readable, twice)
 
-	blocked, first, err := g.Pins.Judge(readable, complete, time.Now())
+	blocked, first, err := g.Pins.For(g.kindOfClient()).Judge(readable, complete, time.Now())
 	if err != nil {
 		return nil, err
 	}
@@ -140,6 +140,18 @@ func (g *Guard) checkTools(raw []json.RawMessage, complete bool) (map[int]string
 	}
 
 	return bad, nil
+}
+
+// kindOfClient returns the capabilities of the client as the server knows them.
+func (g *Guard) kindOfClient() string {
+	if g.Shared {
+		return ""
+	}
+
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	return g.clientKind
 }
 
 func withoutTools(tools []pins.Tool, names map[string]bool) []pins.Tool {
@@ -282,7 +294,7 @@ func (g *Guard) blocksNewTools() bool {
 	}
 
 	if !g.Pins.Closed() {
-		if f, err := g.Pins.Read(); err != nil || !f.Complete {
+		if f, err := g.Pins.Read(); err != nil || !f.Covers(g.kindOfClient()) {
 			return false
 		}
 	}

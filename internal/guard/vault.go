@@ -3,12 +3,14 @@ package guard
 import (
 	"bytes"
 	"encoding/json"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
+	"unicode/utf8"
 )
 
-// Minimum lengths of the values that are masked, in bytes.
+// Minimum lengths of the values that are masked everywhere, in bytes.
 const (
 	minSecretLength = 6  // shorter values would often match by chance
 	minLineLength   = 16 // for single lines of a secret with several lines
@@ -23,8 +25,12 @@ type Vault struct {
 
 type secret struct {
 	server, name, value string
-	escaped             []byte // as it appears in JSON, without quotes
+	escaped             []byte         // as it appears in JSON, without quotes
+	only                *regexp.Regexp // for a weak secret: the places where it is masked
 }
+
+// appliesTo reports whether the secret is masked in the text of a server.
+func (s secret) appliesTo(server string) bool { return s.only == nil || s.server == server }
 
 // Add replaces the secrets of a server.
 func (v *Vault) Add(server string, secrets map[string]string) {
@@ -34,11 +40,15 @@ func (v *Vault) Add(server string, secrets map[string]string) {
 	v.values = slices.DeleteFunc(v.values, func(g secret) bool { return g.server == server })
 
 	add := func(name, value string) {
-		v.values = append(v.values, secret{server, name, value, bytes.Trim(quote(value), `"`)})
+		v.values = append(v.values, secret{server, name, value, bytes.Trim(quote(value), `"`), nil})
 	}
 	for name, value := range secrets {
-		if len(value) >= minSecretLength {
-			add(name, value)
+		if value == "" || !utf8.ValidString(value) && Weak(value) {
+			continue
+		}
+
+		if add(name, value); Weak(value) {
+			v.values[len(v.values)-1].only = asPassword(name, value)
 		}
 
 		if lines := strings.Split(value, "\n"); len(lines) > 1 { // a key may be printed line by line
@@ -65,18 +75,32 @@ func (v *Vault) longest() int {
 	return len(v.values[0].value)
 }
 
-// hide replaces the secrets in a text, and returns their names.
-func (v *Vault) hide(text string) (string, []string) {
+// Mask returns a text of a server without secrets.
+func (v *Vault) Mask(server, text string) string {
+	text, _ = v.hide(server, text)
+	return text
+}
+
+// hide replaces the secrets in a text, and returns their names. from is the server that wrote it, or "" for a client.
+func (v *Vault) hide(from, text string) (string, []string) {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
 
 	var found []string
 
 	for _, g := range v.values {
-		if strings.Contains(text, g.value) {
+		switch {
+		case !g.appliesTo(from) || !strings.Contains(text, g.value):
+			continue
+		case g.only == nil:
 			text = strings.ReplaceAll(text, g.value, placeholder(g.name))
-			found = append(found, g.name+" of "+g.server)
+		case g.only.MatchString(text):
+			text = g.only.ReplaceAllString(text, "${1}"+strings.ReplaceAll(placeholder(g.name), "$", "$$")+"${2}")
+		default:
+			continue
 		}
+
+		found = append(found, g.name+" of "+g.server)
 	}
 
 	return text, found
@@ -84,15 +108,15 @@ func (v *Vault) hide(text string) (string, []string) {
 
 // hideInJSON replaces the secrets in the strings and numbers of a JSON value, and returns their names. JSON without
 // secrets stays unchanged.
-func (v *Vault) hideInJSON(raw []byte) ([]byte, []string) {
-	if !v.mayContain(raw) {
+func (v *Vault) hideInJSON(from string, raw []byte) ([]byte, []string) {
+	if !v.mayContain(from, raw) {
 		return raw, nil
 	}
 
 	var found []string
 
 	out := mapStrings(raw, func(s string) string {
-		s, names := v.hide(s)
+		s, names := v.hide(from, s)
 		for _, n := range names {
 			if !slices.Contains(found, n) {
 				found = append(found, n)
@@ -109,7 +133,7 @@ func (v *Vault) hideInJSON(raw []byte) ([]byte, []string) {
 }
 
 // mayContain reports whether JSON may contain a secret: in its usual form, or with unusual escapes.
-func (v *Vault) mayContain(raw []byte) bool {
+func (v *Vault) mayContain(from string, raw []byte) bool {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
 
@@ -121,7 +145,7 @@ func (v *Vault) mayContain(raw []byte) bool {
 		return true
 	}
 
-	return slices.ContainsFunc(v.values, func(g secret) bool { return bytes.Contains(raw, g.escaped) })
+	return slices.ContainsFunc(v.values, func(g secret) bool { return g.appliesTo(from) && bytes.Contains(raw, g.escaped) })
 }
 
 // mapStrings replaces each string, including keys, and each number in JSON by the result of fn.

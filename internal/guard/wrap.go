@@ -32,10 +32,11 @@ func (g *Guard) Wrap(ctx context.Context, in io.WriteCloser, out io.ReadCloser) 
 			err = io.EOF
 		}
 
+		g.ServerEnded() // the log is complete when the client learns of the end
+
 		_ = toClient.CloseWithError(err)
 
 		stop()
-		g.Close()
 	}()
 
 	return toGuard, fromGuard

@@ -84,7 +84,7 @@ func (o *configOptions) storeLists(ctx context.Context, s *server) error {
 			what = "only " + hub.List(list)
 		}
 
-		o.IO.Notef("Applications see %s of %s. It applies when the server starts next.\n", what, s.name)
+		o.IO.Notef("Applications see %s of %s.\n", what, s.name)
 	}
 
 	return nil

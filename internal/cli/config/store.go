@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/cli/guardcmd"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -152,6 +153,8 @@ func (o *configOptions) apply(ctx context.Context, s *server, set map[string]str
 			secrets = append(secrets, in.Name)
 		}
 	}
+
+	guardcmd.WarnWeak(o.IO, set, secrets)
 
 	if o.dryRun {
 		if len(set) > 0 {

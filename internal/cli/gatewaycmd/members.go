@@ -16,6 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/serverref"
 	"github.com/mcphub/mcphub/internal/gateway"
 	"github.com/mcphub/mcphub/internal/gateway/aggregate"
+	"github.com/mcphub/mcphub/internal/guard/policy"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher"
@@ -118,9 +119,6 @@ func (m *members) sharedNames() (map[hub.Name]bool, error) {
 	return out, nil
 }
 
-// linked is the stamp of a working copy.
-const linked = "linked"
-
 // read returns the servers of mcp.json, sorted by name.
 func (m *members) read() ([]aggregate.Member, error) {
 	names := m.only
@@ -142,11 +140,6 @@ func (m *members) read() ([]aggregate.Member, error) {
 		slices.SortFunc(names, app.CompareNames)
 	}
 
-	lock, err := install.ReadLock(m.project)
-	if err != nil {
-		return nil, err
-	}
-
 	texts := make([]string, len(names))
 	for i, n := range names {
 		texts[i] = n.String()
@@ -157,50 +150,99 @@ func (m *members) read() ([]aggregate.Member, error) {
 		prefixes = nil
 	}
 
+	memories, err := m.memories(names)
+	if err != nil {
+		return nil, err
+	}
+
 	var out []aggregate.Member
 
 	for i, n := range names {
-		stamp := linked
-
-		if e := lock.Servers[n]; e != nil {
-			text, _ := json.Marshal(e) // it was read from JSON
-			stamp = string(text)
-		}
-
-		one := aggregate.Member{Name: texts[i], Prefix: prefixes[texts[i]], Stamp: stamp, Open: m.opener(n, stamp)}
-		if stamp != linked {
-			kept := listsOf(m.home, m.project, texts[i], stamp)
-			one.Record, one.Recall = kept.record, kept.recall
-		}
-
-		out = append(out, one)
+		kept := memories[n]
+		out = append(out, aggregate.Member{Name: texts[i], Prefix: prefixes[texts[i]], Stamp: kept.stamp, Open: m.opener(kept), Memory: kept, Rules: kept.rules.Revision})
 	}
 
 	return out, nil
 }
 
-// opener returns the function that connects a client session to a server, either its own process or the shared one.
-func (m *members) opener(name hub.Name, stamp string) func(context.Context) (*gateway.Conn, error) {
-	if m.shared != nil && !m.shared[name] {
-		return func(ctx context.Context) (*gateway.Conn, error) { return m.open(ctx, name) }
+// memories returns the memory of each server. Like mcpm run, it looks among the global servers if the project lacks one.
+func (m *members) memories(names []hub.Name) (map[hub.Name]*memory, error) {
+	out := map[hub.Name]*memory{}
+
+	for _, p := range []install.Project{m.project, m.home.Global()} {
+		if len(out) == len(names) {
+			break
+		}
+
+		lock, err := install.ReadLock(p)
+		if err != nil {
+			return nil, err
+		}
+
+		links, err := m.home.Links(p)
+		if err != nil {
+			return nil, err
+		}
+
+		for _, n := range names {
+			if out[n] == nil && (p.Global || lock.Servers[n] != nil || links[n] != "") {
+				out[n] = m.memoryOf(p, n, lock.Servers[n], links[n])
+			}
+		}
 	}
 
-	key := name.String() + " " + stamp
+	return out, nil
+}
+
+// memoryOf returns the memory of a server that is locked, or linked to a directory. Its stamp changes when the server
+// has to be restarted.
+func (m *members) memoryOf(p install.Project, name hub.Name, locked *install.Locked, link string) *memory {
+	text, _ := json.Marshal(locked) // it was read from JSON
+	if link != "" {
+		locked, text = nil, []byte("linked to "+link)
+	}
+
+	rules := m.guards.RulesOf(m.home, p, name, locked)
+	if rules.Off() {
+		text = append(text, " without a guard"...)
+	}
+
+	return &memory{home: m.home, project: p, name: name, stamp: string(text), rules: rules, linked: locked == nil}
+}
+
+// opener returns the function that connects a client session to a server, either its own process or the shared one.
+func (m *members) opener(kept *memory) func(context.Context) (*gateway.Conn, error) {
+	if m.shared != nil && !m.shared[kept.name] {
+		return func(ctx context.Context) (*gateway.Conn, error) {
+			c, g, err := m.open(ctx, kept)
+			if err == nil && g != nil {
+				g.Conn(ctx, c)
+			}
+
+			return c, err
+		}
+	}
+
+	key := kept.name.String() + " " + kept.stamp
 
 	one := m.once[key]
 	if one == nil {
-		one = &aggregate.Shared{Version: app.Version, Open: func() (*gateway.Conn, error) { return m.bare(m.ctx, name) }}
+		one = &aggregate.Shared{Version: app.Version, Open: func() (*gateway.Conn, error) {
+			c, _, err := m.open(m.ctx, kept)
+			return c, err
+		}}
 		m.once[key] = one
 	}
 
 	return func(ctx context.Context) (*gateway.Conn, error) {
-		_, _, g, err := m.launch(ctx, name) // each client has its own guard
+		_, _, g, err := m.launch(ctx, kept) // each client has its own guard
 		if err != nil {
 			return nil, err
 		}
 
 		c, err := one.Join(ctx)
 		if err == nil && g != nil {
+			g.Shared()
 			g.Conn(ctx, c)
 		}
 
@@ -208,43 +250,32 @@ func (m *members) opener(name hub.Name, stamp string) func(context.Context) (*ga
 	}
 }
 
-// bare connects to a server that clients share, without a guard.
-func (m *members) bare(ctx context.Context, name hub.Name) (*gateway.Conn, error) {
-	in, s, g, err := m.launch(ctx, name)
+// open starts a local server or connects to a remote one. The guard is not in front of it yet.
+func (m *members) open(ctx context.Context, kept *memory) (*gateway.Conn, *guardcmd.Guard, error) {
+	in, s, g, err := m.launch(ctx, kept)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 
-	c, err := gateway.Open(ctx, s, g.Log(m.log(name)), "mcpm/"+app.Version, authcmd.Client(m.o.App, in.Project, in.Name, s))
+	s.Name = kept.name.String()
+	log := &gateway.Lines{Prefix: kept.name.String() + ": ", To: cleaned{m.o.IO.Err}}
 
-	return c, in.StartError(s, err)
-}
-
-func (m *members) log(name hub.Name) io.Writer {
-	return &gateway.Lines{Prefix: name.String() + ": ", To: cleaned{m.o.IO.Err}}
-}
-
-// open starts a local server or connects to a remote one.
-func (m *members) open(ctx context.Context, name hub.Name) (*gateway.Conn, error) {
-	in, s, g, err := m.launch(ctx, name)
+	c, err := gateway.Open(ctx, s, g.Log(log), "mcpm/"+app.Version, authcmd.Client(m.o.App, in.Project, in.Name, s))
 	if err != nil {
-		return nil, err
+		return nil, nil, in.StartError(s, err)
 	}
 
-	c, err := gateway.Open(ctx, s, g.Log(m.log(name)), "mcpm/"+app.Version, authcmd.Client(m.o.App, in.Project, in.Name, s))
-	if err == nil && g != nil {
-		g.Conn(ctx, c)
-	}
+	c.Mask = m.guards.Mask(kept.name)
 
-	return c, in.StartError(s, err)
+	return c, g, nil
 }
 
 // launch prepares the start of a server and its guard, which is nil if it is disabled.
-func (m *members) launch(ctx context.Context, name hub.Name) (*launcher.Installed, *gateway.Server, *guardcmd.Guard, error) {
+func (m *members) launch(ctx context.Context, kept *memory) (*launcher.Installed, *gateway.Server, *guardcmd.Guard, error) {
 	m.launching.Lock()
 	defer m.launching.Unlock()
 
-	in, err := app.Startable(m.ctx, m.o.App, name, m.o.global)
+	in, err := app.Startable(m.ctx, m.o.App, kept.name, m.o.global)
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -265,6 +296,8 @@ func (m *members) launch(ctx context.Context, name hub.Name) (*launcher.Installe
 		return nil, nil, nil, in.Needs(l.Missing, l.Spec)
 	}
 
+	kept.started(l.Key)
+
 	g, err := m.guards.For(in, l.Key, l.Spec, l.Secrets)
 	g.Confined(m.o.Launcher().Supervise(in, l))
 
@@ -274,7 +307,7 @@ func (m *members) launch(ctx context.Context, name hub.Name) (*launcher.Installe
 // followEvery is the interval at which the files are checked.
 const followEvery = 2 * time.Second
 
-// follow reloads the gateway when mcp.json or the lockfile changes, until ctx ends. It reports unreadable files once,
+// follow reloads the gateway when mcp.json, the lockfile, or the rules change, until ctx ends. It reports unreadable files once,
 // and keeps the previous servers.
 func (m *members) follow(ctx context.Context, g *aggregate.Gateway) {
 	tick := time.NewTicker(followEvery)
@@ -286,6 +319,8 @@ func (m *members) follow(ctx context.Context, g *aggregate.Gateway) {
 			return
 		case <-tick.C:
 		}
+
+		g.ApplyRules()
 
 		files := m.files()
 		if files == m.seen {
@@ -308,7 +343,7 @@ func (m *members) follow(ctx context.Context, g *aggregate.Gateway) {
 func (m *members) files() string {
 	text := ""
 
-	for _, path := range []string{m.project.Manifest(), m.project.Lock()} {
+	for _, path := range append(policy.Files(m.o.Env.UserHome, m.project), m.project.Manifest(), m.project.Lock()) {
 		if st, err := os.Stat(path); err == nil {
 			text += fmt.Sprint(st.ModTime().UnixNano(), " ", st.Size(), "\n")
 		} else {

@@ -3,6 +3,7 @@ package guardcmd
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -16,31 +17,36 @@ import (
 	"github.com/mcphub/mcphub/internal/guard"
 	"github.com/mcphub/mcphub/internal/guard/audit"
 	"github.com/mcphub/mcphub/internal/guard/pins"
-	"github.com/mcphub/mcphub/internal/guard/policy"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/report"
-	"github.com/mcphub/mcphub/internal/values"
 )
 
 // Guards creates the guards of one command, which share their secrets.
 type Guards struct {
 	*app.App
-	vault guard.Vault
-	log   audit.Log
-	tell  sync.Mutex
+	vault   guard.Vault
+	log     audit.Log
+	findLog sync.Once
+	tell    sync.Mutex
 }
 
 // New returns the Guards of a command.
 func New(a *app.App) *Guards { return &Guards{App: a} }
 
+// Mask returns a function that removes secrets from the text of a server.
+func (gs *Guards) Mask(name hub.Name) func(string) string {
+	return func(text string) string { return gs.vault.Mask(name.String(), text) }
+}
+
 // Guard checks the messages of one server. It is nil if .mcpmrc disables it.
 type Guard struct {
 	config guard.Config
 	vault  *guard.Vault
-	hides  bool // the server was given secrets
+	hides  bool   // the server was given secrets
+	exit   string // see Exited
 	live   atomic.Pointer[guard.Guard]
 }
 
@@ -66,32 +72,26 @@ func logDir(home string) string  { return filepath.Join(home, "log") }
 
 // For creates the guard of a server that is about to start. key is its entry in the manifest.
 func (gs *Guards) For(in *launcher.Installed, key string, spec manifest.ServerSpec, secrets map[string]string) (*Guard, error) {
-	names := []hub.Name{in.Name, in.Locked.Of(in.Name)}
-
-	p, err := policy.Load(gs.Env.UserHome, in.Project, names, gs.Getenv)
-	if err != nil || p.Off {
-		return nil, err
-	}
-
 	h, err := gs.Store()
 	if err != nil {
 		return nil, err
 	}
 
-	gs.log.Dir = logDir(h.Dir)
-	gs.vault.Add(in.Name.String(), secrets)
+	gs.vault.Add(in.Name.String(), secrets) // errors of the gateway are masked even without a guard
 
-	c := guard.Config{
-		Server: in.Name.String(), Policy: p, Vault: &gs.vault, Log: &gs.log, FindSecret: bundle.FindSecret,
-		Tell: gs.warn, Print: printed{gs},
-	}
+	source := gs.RulesOf(h, in.Project, in.Name, in.Locked)
 
-	stored, err := h.Values(in.Project, in.Name)
-	if err != nil {
+	rules, err := source.Current()
+	if err != nil || rules.Policy.Off {
 		return nil, err
 	}
 
-	c.Only = values.List(stored, values.Tools)
+	gs.findLog.Do(func() { gs.log.Dir = logDir(h.Dir) })
+
+	c := guard.Config{
+		Server: in.Name.String(), Policy: rules.Policy, Only: rules.Only, Reload: source.Current, Vault: &gs.vault, Log: &gs.log,
+		FindSecret: bundle.FindSecret, Tell: gs.warn, Print: printed{gs},
+	}
 
 	if in.Locked != nil {
 		c.Version, c.Accept = in.Locked.Version, "mcpm accept "+in.Name.String()
@@ -99,12 +99,7 @@ func (gs *Guards) For(in *launcher.Installed, key string, spec manifest.ServerSp
 			c.Accept = "mcpm accept -g " + in.Name.String()
 		}
 
-		k := pins.Key{Server: in.Name.String(), Version: in.Locked.Version, Manifest: in.Locked.Manifest, Project: in.Project.Dir, Entry: key}
-		if of := in.Locked.Of(in.Name); of != in.Name {
-			k.Of = of.String()
-		}
-
-		c.Pins = pins.Open(pinsDir(h.Dir), k, declared(in, key, spec))
+		c.Pins = pins.Open(pinsDir(h.Dir), source.pinsKey(key), declared(in, key, spec))
 	}
 
 	g := &Guard{config: c, vault: &gs.vault, hides: len(secrets) > 0}
@@ -173,9 +168,25 @@ func (p printed) Write(line []byte) (int, error) {
 
 // Conn puts the guard in front of a connected server. It ends with the server or with ctx.
 func (g *Guard) Conn(ctx context.Context, c *gateway.Conn) {
-	live := guard.New(g.config)
+	config := g.config
+	config.Exit = c.Exit
+
+	live := guard.New(config)
 	g.live.Store(live)
+
+	c.OwnRequests = live.OwnRequests()
+	c.AfterStop(live.Close) // the log is complete before mcpm exits
 	c.In, c.Out = live.Wrap(ctx, c.In, c.Out)
+}
+
+// Shared tells the guard that its server does not learn what the client can do.
+func (g *Guard) Shared() { g.config.Shared = true }
+
+// Exited tells the guard how the server of Files ended. It works for nil.
+func (g *Guard) Exited(code int) {
+	if g != nil {
+		g.exit = fmt.Sprintf("the server exited with code %d", code)
+	}
 }
 
 // Log returns a writer for the server's log output, which removes secrets.
@@ -184,15 +195,15 @@ func (g *Guard) Log(w io.Writer) io.Writer {
 		return w
 	}
 
-	return g.vault.Stderr(w)
+	return g.vault.Stderr(g.config.Server, w)
 }
 
 // drainTime is how long the last output of a server may take after it exits.
 const drainTime = 2 * time.Second
 
-// Files puts the guard between the files of mcpm and those that the server gets instead. finish forwards the rest when
-// the server has exited.
-func (g *Guard) Files(files [3]*os.File) (server [3]*os.File, finish func(), err error) {
+// Files puts the guard between the files of mcpm and those that the server gets instead. stop must end the server.
+// finish forwards the rest when the server has exited.
+func (g *Guard) Files(files [3]*os.File, stop func()) (server [3]*os.File, finish func(), err error) {
 	var ends [6]*os.File
 	for i := 0; i < len(ends) && err == nil; i += 2 {
 		ends[i], ends[i+1], err = os.Pipe()
@@ -209,7 +220,11 @@ func (g *Guard) Files(files [3]*os.File) (server [3]*os.File, finish func(), err
 	}
 
 	in, toServer, fromServer, out, said, says := ends[0], ends[1], ends[2], ends[3], ends[4], ends[5]
-	stands := guard.New(g.config)
+
+	config := g.config
+	config.Stop, config.Exit = stop, func() string { return g.exit }
+
+	stands := guard.New(config)
 	g.live.Store(stands)
 
 	server = [3]*os.File{in, out, files[2]}
@@ -228,7 +243,7 @@ func (g *Guard) Files(files [3]*os.File) (server [3]*os.File, finish func(), err
 
 	if g.hides {
 		server[2] = says
-		masked := g.vault.Stderr(files[2])
+		masked := g.vault.Stderr(g.config.Server, files[2])
 
 		passed.Go(func() {
 			_, _ = io.Copy(masked, said)
@@ -248,7 +263,7 @@ func (g *Guard) Files(files [3]*os.File) (server [3]*os.File, finish func(), err
 		case <-time.After(drainTime): // another process still holds the other end open
 		}
 
-		stands.Close()
+		stands.ServerEnded()
 		closeAll(toServer, said)
 	}, nil
 }

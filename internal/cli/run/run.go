@@ -82,6 +82,9 @@ func (o *runOptions) run(ctx context.Context) error {
 	used, stop := gateway.WithClient(context.WithoutCancel(ctx), o.Files[0], o.Files[1])
 	defer stop()
 
+	used, abort := context.WithCancel(used)
+	defer abort()
+
 	if err := o.members.Enter(o.App); err != nil {
 		return err
 	}
@@ -134,7 +137,7 @@ func (o *runOptions) run(ctx context.Context) error {
 
 	if g != nil {
 		var finish func()
-		if files, finish, err = g.Files(o.Files); err != nil {
+		if files, finish, err = g.Files(o.Files, abort); err != nil {
 			return err
 		}
 		defer finish()
@@ -155,6 +158,10 @@ func (o *runOptions) run(ctx context.Context) error {
 	}
 
 	code, err := o.local(used, ctx, in, l.Server, files)
+	if err == nil && used.Err() == nil {
+		g.Exited(code)
+	}
+
 	if err == nil && code != 0 {
 		err = app.Silent(code)
 		if l.Server.Sandbox != nil && learning == nil && code < 128 {

@@ -2,12 +2,13 @@ package aggregate
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -19,6 +20,7 @@ import (
 const (
 	maxQueued  = 1024             // messages that wait to be read by a server
 	startTime  = time.Minute      // time for a server to start and answer
+	callWait   = 50 * time.Second // time that a request waits for the start; clients give up after a minute, without a reason
 	listTime   = 30 * time.Second // time for a server to list its capabilities
 	firstPause = time.Second      // before a failed server is started again; doubles with each failure
 	lastPause  = time.Minute
@@ -31,8 +33,16 @@ type backend struct {
 
 	starting sync.Mutex // held while it is started or stopped
 
+	// Closed when Open has returned for the first time, and when the first start has succeeded or failed.
+	opened, greeted         chan struct{}
+	markOpened, markGreeted func()
+
 	mu           sync.Mutex
 	conn         *serverConn
+	newest       *gateway.Conn                // also while it starts
+	instructions []json.RawMessage            // nil before the first start
+	rules        string                       // see Member.Rules
+	missed       bool                         // waiting for it was in vain
 	capabilities map[string]json.RawMessage   // as declared at the last start
 	lists        map[string][]json.RawMessage // by method
 	last         map[string][]json.RawMessage // also if they may have changed since
@@ -45,29 +55,64 @@ type backend struct {
 	pause        time.Duration
 }
 
-// serverConn is a connection to a running server.
-type serverConn struct {
-	conn   *gateway.Conn
-	meta   map[string]any // sent with each request, for servers without initialize
-	out    chan []byte
-	closed chan struct{} // closed at the end
+func newBackend(s *session, m Member) *backend {
+	b := &backend{member: m, sess: s, subscribed: map[string]bool{}, opened: make(chan struct{}), greeted: make(chan struct{})}
+	b.markOpened = sync.OnceFunc(func() { close(b.opened) })
+	b.markGreeted = sync.OnceFunc(func() { close(b.greeted) })
 
-	mu       sync.Mutex
-	next     int64
-	pending  map[int64]*pendingCall
-	ended    bool
-	lastUsed time.Time
+	if m.Rules != nil {
+		b.rules = m.Rules()
+	}
+
+	return b
 }
 
-// pendingCall is a request to a server without a response.
-type pendingCall struct {
-	id       int64
-	clientID json.RawMessage // request of the client that it belongs to, or nil
-	token    json.RawMessage // progress token
-	answer   func(*message)
-}
+// connectFor returns a connection for a request of the client. The start continues if the request gives up.
+func (b *backend) connectFor(ctx context.Context) (*serverConn, error) {
+	b.mu.Lock()
+	r, failure := b.conn, b.failure
+	b.mu.Unlock()
 
-var errEnded = errors.New("it ended")
+	if r != nil && !r.isClosed() {
+		return r, nil
+	}
+
+	var err error
+
+	done := make(chan struct{})
+
+	go func() {
+		r, err = b.connect(b.sess.ctx)
+
+		close(done)
+	}()
+
+	limit := time.NewTimer(cmp.Or(b.sess.g.CallWait, callWait))
+	defer limit.Stop()
+
+	select {
+	case <-done:
+		return r, err
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	case <-limit.C:
+	}
+
+	b.mu.Lock()
+	newest := b.newest
+	b.mu.Unlock()
+
+	text := fmt.Sprintf("the server has not started after %s", cmp.Or(b.sess.g.CallWait, callWait))
+
+	switch {
+	case failure != nil:
+		return nil, failure
+	case newest == nil:
+		return nil, errors.New(text)
+	}
+
+	return nil, newest.Explain(text)
+}
 
 // connect returns a connection to the server, and starts it if necessary. After a failure, it waits before it tries
 // again.
@@ -94,7 +139,9 @@ func (b *backend) connect(ctx context.Context) (*serverConn, error) {
 	ctx, cancel := context.WithTimeout(ctx, startTime)
 	defer cancel()
 
-	r, has, err := b.start(ctx)
+	r, told, err := b.start(ctx)
+	defer b.markGreeted()
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
@@ -113,7 +160,8 @@ func (b *backend) connect(ctx context.Context) (*serverConn, error) {
 		return nil, err
 	}
 
-	b.conn, b.capabilities, b.failure, b.pause = r, has, nil, 0
+	b.conn, b.capabilities, b.failure, b.pause = r, told.Capabilities, nil, 0
+	b.instructions = instructionsOf(told.Instructions)
 
 	if len(b.lists) > 0 { // it was restarted, and may have changed
 		methods := slices.Collect(maps.Keys(b.lists))
@@ -155,36 +203,55 @@ type rewordedError struct {
 func (r *rewordedError) Error() string { return r.text }
 func (r *rewordedError) Unwrap() error { return r.error }
 
-func (b *backend) start(ctx context.Context) (*serverConn, map[string]json.RawMessage, error) {
+func (b *backend) start(ctx context.Context) (*serverConn, *greeting, error) {
 	conn, err := b.member.Open(b.sess.ctx)
+	b.markOpened()
+
 	if err != nil {
 		return nil, nil, err
 	}
+
+	b.mu.Lock()
+	b.newest = conn
+	b.mu.Unlock()
 
 	r := &serverConn{conn: conn, out: make(chan []byte, maxQueued), closed: make(chan struct{}), pending: map[int64]*pendingCall{}, lastUsed: time.Now()}
 	go r.write()
 	go b.read(r)
 
-	has, err := b.greet(ctx, r)
+	told, err := b.greet(ctx, r)
 	if err != nil {
 		r.stop()
 		return nil, nil, err
 	}
 
-	if level := b.sess.logLevel(); level != nil && has["logging"] != nil {
+	if level := b.sess.logLevel(); level != nil && told.Capabilities["logging"] != nil {
 		_, _ = r.sendRequest("logging/setLevel", level, &pendingCall{answer: func(*message) {}})
 	}
 
-	return r, has, nil
+	b.record(instructionsKey, instructionsOf(told.Instructions))
+
+	return r, told, nil
 }
 
 // read handles the messages of the server until it ends.
 func (b *backend) read(r *serverConn) {
+	err := b.readAll(r)
+
+	if !r.isClosed() {
+		r.end(causeOf(r.conn, err))
+	}
+
+	r.stop()
+	b.sess.cancelRequestsOf(b)
+}
+
+func (b *backend) readAll(r *serverConn) error {
 	br := bufio.NewReaderSize(r.conn.Out, 64<<10)
-	for alive := true; alive; {
+	for {
 		line, err := readLine(br)
 		if err != nil {
-			break
+			return err
 		}
 
 		for _, m := range serverMessages(line) {
@@ -192,191 +259,9 @@ func (b *backend) read(r *serverConn) {
 
 			if m.response() {
 				r.handleResponse(m)
-			} else {
-				alive = alive && b.sess.handleServer(b, r, m) == nil
+			} else if err := b.sess.handleServer(b, r, m); err != nil {
+				return err
 			}
 		}
 	}
-
-	r.end()
-	r.stop()
-	b.sess.cancelRequestsOf(b)
-}
-
-// write sends messages to the server in order.
-func (r *serverConn) write() {
-	for {
-		select {
-		case line := <-r.out:
-			if _, err := r.conn.In.Write(append(line, '\n')); err != nil {
-				return // the reading side notices the end
-			}
-		case <-r.closed:
-			return
-		}
-	}
-}
-
-// send queues a message. It fails if the server does not read its input.
-func (r *serverConn) send(m *message) error {
-	r.touch()
-
-	select {
-	case <-r.closed:
-		return errEnded
-	default:
-	}
-
-	select {
-	case r.out <- m.line():
-		return nil
-	default:
-		return errors.New("it does not read its input")
-	}
-}
-
-// sendRequest sends a request. c.answer is called once, with nil if the server ends first.
-func (r *serverConn) sendRequest(method string, params json.RawMessage, c *pendingCall) (int64, error) {
-	r.mu.Lock()
-	if r.ended {
-		r.mu.Unlock()
-		return 0, errEnded
-	}
-
-	r.next++
-	c.id = r.next
-	r.pending[c.id] = c
-	r.mu.Unlock()
-
-	if r.meta != nil {
-		params = withMeta(params, r.meta)
-	}
-
-	err := r.send(&message{ID: json.RawMessage(strconv.FormatInt(c.id, 10)), Method: method, Params: params})
-	if err != nil && r.takePending(c.id) == nil {
-		return c.id, nil // already answered
-	}
-
-	return c.id, err
-}
-
-// call sends a request and waits for its response.
-func (r *serverConn) call(ctx context.Context, method string, params json.RawMessage) (*message, error) {
-	done := make(chan *message, 1)
-
-	id, err := r.sendRequest(method, params, &pendingCall{answer: func(m *message) { done <- m }})
-	if err != nil {
-		return nil, err
-	}
-
-	select {
-	case m := <-done:
-		if m == nil {
-			return nil, errEnded
-		}
-
-		return m, nil
-	case <-ctx.Done():
-		r.takePending(id)
-		return nil, errors.New("it does not answer " + method + " in time")
-	}
-}
-
-// handleResponse passes a response to the caller.
-func (r *serverConn) handleResponse(m *message) {
-	id, err := strconv.ParseInt(string(m.ID), 10, 64)
-	if err != nil {
-		return
-	}
-
-	if c := r.takePending(id); c != nil {
-		c.answer(m)
-	}
-}
-
-// takePending removes and returns a pending request, or nil.
-func (r *serverConn) takePending(id int64) *pendingCall {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-
-	c := r.pending[id]
-	delete(r.pending, id)
-
-	return c
-}
-
-// end answers all pending requests with nil.
-func (r *serverConn) end() {
-	r.mu.Lock()
-	if r.ended {
-		r.mu.Unlock()
-		return
-	}
-
-	r.ended = true
-	waiting := r.pending
-	r.pending = nil
-	close(r.closed)
-	r.mu.Unlock()
-
-	for _, c := range waiting {
-		c.answer(nil)
-	}
-}
-
-func (r *serverConn) stop() { r.end(); r.conn.Stop() }
-
-func (r *serverConn) isClosed() bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-
-	return r.ended
-}
-
-func (r *serverConn) touch() {
-	r.mu.Lock()
-	r.lastUsed = time.Now()
-	r.mu.Unlock()
-}
-
-// idle reports whether the server has had no messages for a time and has no pending requests.
-func (r *serverConn) idle(d time.Duration) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-
-	return len(r.pending) == 0 && time.Since(r.lastUsed) > d
-}
-
-// latestRequest returns the newest request of the client that the server is working on, or nil. Messages of the server
-// without a request probably belong to it.
-func (r *serverConn) latestRequest() json.RawMessage {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-
-	var newest *pendingCall
-	for _, c := range r.pending {
-		if c.clientID != nil && (newest == nil || c.id > newest.id) {
-			newest = c
-		}
-	}
-
-	if newest == nil {
-		return nil
-	}
-
-	return newest.clientID
-}
-
-// requestOfToken returns the request with a progress token.
-func (r *serverConn) requestOfToken(token json.RawMessage) json.RawMessage {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-
-	for _, c := range r.pending {
-		if c.token != nil && string(c.token) == string(token) {
-			return c.clientID
-		}
-	}
-
-	return nil
 }

@@ -106,6 +106,12 @@ func (s *session) expect(in incoming) *rpcError {
 
 // write sends a message to the client. Responses to a batch are sent together.
 func (s *session) write(o outgoing) {
+	if !s.hold(o) {
+		s.writeNow(o)
+	}
+}
+
+func (s *session) writeNow(o outgoing) {
 	if o, due := s.collect(o); due {
 		s.send(o)
 	}

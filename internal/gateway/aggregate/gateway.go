@@ -1,10 +1,12 @@
 package aggregate
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -20,10 +22,8 @@ type Member struct {
 	// Open starts or reaches the server, which ends with ctx.
 	Open func(ctx context.Context) (*gateway.Conn, error)
 
-	// Record stores a list of the server, by the method of its request, and Recall returns it to the next session, for
-	// the time until the server is ready. Both are optional.
-	Record func(method string, items []json.RawMessage)
-	Recall func(method string) []json.RawMessage
+	Memory Memory        // optional
+	Rules  func() string // returns a text that changes when the user's rules for its tools do; optional
 }
 
 // Gateway is an MCP server that consists of other servers. Its members may change while it runs.
@@ -31,7 +31,8 @@ type Gateway struct {
 	Version  string
 	Log      io.Writer     // one line for each message to the user; optional
 	Idle     time.Duration // unused servers are stopped after this time; 0 for never
-	Patience time.Duration // how long a list waits for slow servers; default 5 s
+	Patience time.Duration // how long a list waits for servers whose lists are not remembered; default 5 s
+	CallWait time.Duration // how long a call waits for the start of its server; default 50 s
 
 	mu       sync.Mutex
 	members  []Member
@@ -54,6 +55,31 @@ func (g *Gateway) SetMembers(members []Member) {
 		s.reload(members)
 	}
 }
+
+// ApplyRules notifies the clients whose tools may have changed with the user's rules. This includes the tools of
+// servers that do not run.
+func (g *Gateway) ApplyRules() {
+	g.mu.Lock()
+	sessions := slices.Collect(maps.Keys(g.sessions))
+	g.mu.Unlock()
+
+	for _, s := range sessions {
+		changed := false
+		for _, b := range s.all() {
+			changed = b.applyRules() || changed
+		}
+
+		s.mu.Lock()
+		listed := s.names[0] != nil
+		s.mu.Unlock()
+
+		if changed && listed {
+			s.listChanged(kinds["tools/list"])
+		}
+	}
+}
+
+func (g *Gateway) patience() time.Duration { return cmp.Or(g.Patience, defaultPatience) }
 
 // open starts a session with a client. write sends a message to the client and must not block.
 func (g *Gateway) open(ctx context.Context, write func(outgoing)) *session {

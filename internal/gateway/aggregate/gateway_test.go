@@ -25,14 +25,18 @@ import (
 )
 
 // told counts notifications to the client.
-type told struct{ tools, updated, progress atomic.Int32 }
+type told struct {
+	tools, updated, progress atomic.Int32
+	question                 atomic.Value // the last one
+}
 
 func client(n *told) *mcp.Client {
 	c := mcp.NewClient(&mcp.Implementation{Name: "tester", Version: "1"}, &mcp.ClientOptions{
 		CreateMessageHandler: func(_ context.Context, r *mcp.CreateMessageRequest) (*mcp.CreateMessageResult, error) {
 			return &mcp.CreateMessageResult{Model: "m", Role: "assistant", Content: &mcp.TextContent{Text: "made of " + r.Params.Messages[0].Content.(*mcp.TextContent).Text}}, nil
 		},
-		ElicitationHandler: func(context.Context, *mcp.ElicitRequest) (*mcp.ElicitResult, error) {
+		ElicitationHandler: func(_ context.Context, r *mcp.ElicitRequest) (*mcp.ElicitResult, error) {
+			n.question.Store(r.Params.Message)
 			return &mcp.ElicitResult{Action: "accept"}, nil
 		},
 		ToolListChangedHandler:      func(context.Context, *mcp.ToolListChangedRequest) { n.tools.Add(1) },

@@ -9,12 +9,16 @@ import (
 // statelessVersion is the protocol version without initialize: each request says who sends it (SEP-2575).
 const statelessVersion = "2026-07-28"
 
-// greet begins a session with a server and returns its capabilities. Servers that only know the newest protocol reject
+// greeting is what a server says about itself.
+type greeting struct {
+	Capabilities map[string]json.RawMessage `json:"capabilities"`
+	Instructions json.RawMessage            `json:"instructions"`
+}
+
+// greet begins a session with a server. Servers that only know the newest protocol reject
 // initialize. They get no capabilities of the client, since they cannot send requests.
-func (b *backend) greet(ctx context.Context, r *serverConn) (map[string]json.RawMessage, error) {
-	var told struct {
-		Capabilities map[string]json.RawMessage `json:"capabilities"`
-	}
+func (b *backend) greet(ctx context.Context, r *serverConn) (*greeting, error) {
+	var told greeting
 
 	answer, err := r.call(ctx, "initialize", b.sess.serverInitParams())
 	if err != nil {
@@ -26,7 +30,7 @@ func (b *backend) greet(ctx context.Context, r *serverConn) (map[string]json.Raw
 			return nil, err
 		}
 
-		return told.Capabilities, r.send(&message{Method: "notifications/initialized"})
+		return &told, r.send(&message{Method: "notifications/initialized"})
 	}
 
 	rejected := errors.New("it rejected initialize: " + string(answer.Error))
@@ -42,7 +46,7 @@ func (b *backend) greet(ctx context.Context, r *serverConn) (map[string]json.Raw
 		return nil, rejected
 	}
 
-	return told.Capabilities, nil
+	return &told, nil
 }
 
 // withMeta adds what the newest protocol needs to the params of a request.

@@ -27,12 +27,17 @@ type listing struct {
 	instead []json.RawMessage
 }
 
-// lists returns a list of each server. It waits a few seconds at most, so that one slow server does not hold up all
-// others. Clients are notified when the rest is complete; until then, they get what a server had last.
+// lists returns a list of each server: the remembered one if the server is not ready, and the client is notified if the
+// real one differs. It waits a few seconds at most for servers whose list is unknown.
 func (s *session) lists(ctx context.Context, k kind, all []*backend) [][]json.RawMessage {
-	patience := s.g.Patience
-	if patience == 0 {
-		patience = defaultPatience
+	out, wait := make([][]json.RawMessage, len(all)), make([]bool, len(all))
+
+	for i, b := range all { // before servers start and take the processors
+		if k.capability == "tools" {
+			b.applyRules()
+		}
+
+		out[i], wait[i] = b.standIn(k)
 	}
 
 	pending := make([]*listing, len(all))
@@ -40,20 +45,14 @@ func (s *session) lists(ctx context.Context, k kind, all []*backend) [][]json.Ra
 		pending[i] = b.requestList(k)
 	}
 
-	out := make([][]json.RawMessage, len(all))
-
-	for i, l := range pending {
-		wait := time.NewTimer(time.Until(l.begun.Add(patience)))
-
-		select {
-		case <-l.done:
-		case <-ctx.Done():
-		case <-wait.C:
+	for i, b := range all {
+		if wait[i] {
+			b.await(ctx, pending[i].done)
 		}
+	}
 
-		wait.Stop()
-
-		out[i] = all[i].listNow(k, l)
+	for i, b := range all {
+		out[i] = b.listNow(pending[i], out[i])
 	}
 
 	return out
@@ -86,8 +85,8 @@ func (b *backend) requestList(k kind) *listing {
 	return l
 }
 
-// listNow returns a list if it is complete, or else the last one that is known.
-func (b *backend) listNow(k kind, l *listing) []json.RawMessage {
+// listNow returns a list if it is complete, or else its stand-in.
+func (b *backend) listNow(l *listing, standIn []json.RawMessage) []json.RawMessage {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
@@ -100,12 +99,9 @@ func (b *backend) listNow(k kind, l *listing) []json.RawMessage {
 		l.missed = true
 	}
 
-	l.instead = b.last[k.method]
-	if l.instead == nil && b.member.Recall != nil {
-		l.instead = b.member.Recall(k.method)
-	}
+	l.instead = standIn
 
-	return l.instead
+	return standIn
 }
 
 // completeList gets a list and notifies the client if it was answered without it. If the server fails, it is tried again
@@ -122,6 +118,10 @@ func (b *backend) completeList(k kind, l *listing) {
 	slot.Stop()
 	free()
 
+	if err == nil {
+		b.record(k.method, items) // before a client that has the list can end the gateway
+	}
+
 	b.mu.Lock()
 	l.items, l.err = items, err
 
@@ -135,7 +135,7 @@ func (b *backend) completeList(k kind, l *listing) {
 			b.last = map[string][]json.RawMessage{}
 		}
 
-		b.last[k.method], b.retries = items, 0
+		b.last[k.method], b.retries, b.missed = items, 0, false
 	}
 
 	first := b.retries == 0
@@ -150,10 +150,6 @@ func (b *backend) completeList(k kind, l *listing) {
 	switch {
 	case s.ctx.Err() != nil:
 	case err == nil:
-		if b.member.Record != nil {
-			b.member.Record(k.method, items)
-		}
-
 		if changed {
 			s.listChanged(k)
 		}
@@ -191,7 +187,9 @@ func (b *backend) retryList(k kind) {
 }
 
 func sameItems(a, b []json.RawMessage) bool {
-	return slices.EqualFunc(a, b, func(x, y json.RawMessage) bool { return string(x) == string(y) })
+	return slices.EqualFunc(a, b, func(x, y json.RawMessage) bool {
+		return string(x) == string(y) || string(encoded(x)) == string(encoded(y)) // remembered items are compact
+	})
 }
 
 // listChanged tells the client to request a list again.

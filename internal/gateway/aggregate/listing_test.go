@@ -2,7 +2,6 @@ package aggregate_test
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"strings"
 	"sync/atomic"
@@ -78,9 +77,7 @@ func TestServerAway(t *testing.T) {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
-	list[1].Recall = func(method string) []json.RawMessage {
-		return map[string][]json.RawMessage{"tools/list": {json.RawMessage(`{"name":"before","inputSchema":{"type":"object"}}`)}}[method]
-	}
+	list[1].Memory = remembering("before")
 
 	g.SetMembers(list)
 

@@ -13,7 +13,9 @@ func (s *session) forward(ctx context.Context, m *message) error {
 		return err
 	}
 
-	r, err := t.backend.connect(ctx)
+	s.awaitOpening(ctx)
+
+	r, err := t.backend.connectFor(ctx)
 	if err != nil {
 		return failed(internalError, "%s: %v", t.backend.member.Name, err)
 	}
@@ -32,7 +34,7 @@ func (s *session) forward(ctx context.Context, m *message) error {
 
 	id, err := r.sendRequest(m.Method, params, &pendingCall{clientID: m.ID, token: meta.Meta.Token, answer: func(a *message) {
 		if a == nil {
-			s.refuse(m, failed(internalError, "%s: %v", t.backend.member.Name, errEnded))
+			s.refuse(m, failed(internalError, "%s: %v. The request may have taken effect; the next one starts the server again", t.backend.member.Name, r.cause))
 			return
 		}
 

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"strconv"
+	"strings"
 )
 
 // serverRequest is a request of a server that the client has not answered.
@@ -114,9 +115,27 @@ func (s *session) forwardServerRequest(b *backend, r *serverConn, m *message) er
 	id := "s" + strconv.Itoa(s.next)
 	s.serverRequests[string(quoted(id))] = &serverRequest{backend: b, run: r, id: m.ID, token: p.Meta.Token}
 	s.mu.Unlock()
-	s.write(outgoing{line: (&message{ID: quoted(id), Method: m.Method, Params: m.Params}).line(), related: r.latestRequest()})
+	s.write(outgoing{line: (&message{ID: quoted(id), Method: m.Method, Params: b.signed(r, m)}).line(), related: r.latestRequest()})
 
 	return nil
+}
+
+// signed returns the params of a server's request. A question to the user begins with the name of the server, since the
+// application only knows the gateway, and so that a server cannot pose as another one or as mcpm.
+func (b *backend) signed(r *serverConn, m *message) json.RawMessage {
+	own := r.conn.OwnRequests != "" && strings.HasPrefix(string(m.ID), `"`+r.conn.OwnRequests)
+
+	var params map[string]json.RawMessage
+	if m.Method != "elicitation/create" || own || json.Unmarshal(m.Params, &params) != nil || params == nil {
+		return m.Params
+	}
+
+	var question string
+
+	_ = json.Unmarshal(params["message"], &question) // the name is shown even without one
+	params["message"] = encoded(b.member.Name + " asks: " + question)
+
+	return encoded(params)
 }
 
 // cancelServerRequest tells the client that a server canceled its request.

@@ -40,6 +40,8 @@ type session struct {
 
 	mu             sync.Mutex
 	initParams     json.RawMessage // params of the client's initialize
+	greeting       json.RawMessage // ID of its initialize, until that is answered
+	held           []outgoing      // messages that wait for that answer
 	version        string
 	level          json.RawMessage // params of its logging/setLevel
 	order          []*backend
@@ -94,6 +96,11 @@ func (s *session) handle(m *message) {
 			return
 		}
 
+		if m.Method == "initialize" && s.holdUntil(m.ID) {
+			go func() { s.request(ctx, m); s.release() }()
+			return
+		}
+
 		go s.request(ctx, m)
 	}
 }
@@ -107,7 +114,7 @@ func (s *session) request(ctx context.Context, m *message) {
 
 	switch m.Method {
 	case "initialize":
-		result, err = s.initialize(m)
+		result, err = s.initialize(ctx, m)
 	case "ping":
 		result = map[string]any{}
 	case "tools/list", "prompts/list", "resources/list", "resources/templates/list":
@@ -163,7 +170,7 @@ func (s *session) refuse(m *message, err error) {
 	s.reply(m.ID, &message{Error: encoded(e)})
 }
 
-func (s *session) initialize(m *message) (any, error) {
+func (s *session) initialize(ctx context.Context, m *message) (any, error) {
 	var asked struct {
 		Version string `json:"protocolVersion"`
 	}
@@ -171,21 +178,28 @@ func (s *session) initialize(m *message) (any, error) {
 		return nil, failed(invalidParams, "initialize needs a protocolVersion")
 	}
 
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	version := agreed(asked.Version)
 
-	s.initParams, s.version = m.Params, agreed(asked.Version)
+	s.mu.Lock()
+	s.initParams, s.version = m.Params, version
+	s.mu.Unlock()
 
 	changes := map[string]bool{"listChanged": true}
 
-	return map[string]any{
-		"protocolVersion": s.version,
+	result := map[string]any{
+		"protocolVersion": version,
 		"serverInfo":      map[string]string{"name": "mcpm-gateway", "title": "mcpm gateway", "version": s.g.Version},
 		"capabilities": map[string]any{
 			"tools": changes, "prompts": changes, "resources": map[string]bool{"listChanged": true, "subscribe": true},
 			"logging": map[string]any{}, "completions": map[string]any{},
 		},
-	}, nil
+	}
+
+	if text := s.instructions(ctx); text != "" {
+		result["instructions"] = text
+	}
+
+	return result, nil
 }
 
 // serverInitParams returns the params with which servers are initialized: those of the client, with the agreed version.
@@ -272,7 +286,7 @@ func (s *session) reload(members []Member) {
 	for _, m := range members {
 		b := was[m.Name]
 		if b == nil || b.member.Stamp != m.Stamp || b.member.Prefix != m.Prefix {
-			b, changed = &backend{member: m, sess: s, subscribed: map[string]bool{}}, true
+			b, changed = newBackend(s, m), true
 		} else {
 			delete(was, m.Name)
 		}

@@ -38,6 +38,7 @@ type sharedServer struct {
 
 	mu          sync.Mutex
 	ended       bool
+	cause       error // why it ended; set before closed is closed
 	next        int64
 	pending     map[int64]pendingRequest
 	clients     map[*sharedClient]bool
@@ -75,7 +76,7 @@ func (s *Shared) Join(ctx context.Context) (*gateway.Conn, error) {
 
 	c := run.join()
 	if c == nil {
-		return nil, errEnded
+		return nil, run.cause
 	}
 
 	s.server = run
@@ -104,12 +105,12 @@ func (s *Shared) start(ctx context.Context) (*sharedServer, error) {
 		select {
 		case m := <-answered:
 			if m == nil {
-				err = errEnded
+				err = x.cause
 			} else if x.initResult = m.Result; len(m.Error) > 0 {
 				err = fmt.Errorf("it rejected initialize: %s", m.Error)
 			}
 		case <-ctx.Done():
-			err = errors.New("it does not answer initialize in time")
+			err = conn.Explain(fmt.Sprintf("the server did not answer initialize within %s", startTime))
 		}
 	}
 
@@ -118,7 +119,7 @@ func (s *Shared) start(ctx context.Context) (*sharedServer, error) {
 	}
 
 	if err != nil {
-		x.end()
+		x.end(errStopped)
 		return nil, err
 	}
 
@@ -143,7 +144,7 @@ func (x *sharedServer) join() *gateway.Conn {
 	go g.readLoop(fromSession)
 	go g.writeLoop(toSession)
 
-	return gateway.NewConn(in, out, func() {
+	return x.conn.Branch(in, out, func() {
 		_ = in.Close()
 
 		x.leave(g)
@@ -192,7 +193,7 @@ func (x *sharedServer) leave(g *sharedClient) {
 	}
 
 	if last {
-		x.end()
+		x.end(errStopped)
 		return
 	}
 
@@ -210,7 +211,7 @@ func (x *sharedServer) sendRequest(a pendingRequest, method string, params json.
 	x.mu.Lock()
 	if x.ended {
 		x.mu.Unlock()
-		return errEnded
+		return x.cause
 	}
 
 	x.next++
@@ -241,7 +242,7 @@ func (x *sharedServer) sendRequest(a pendingRequest, method string, params json.
 func (x *sharedServer) send(m *message) error {
 	select {
 	case <-x.closed:
-		return errEnded
+		return x.cause
 	default:
 	}
 
@@ -272,7 +273,8 @@ func (x *sharedServer) read() {
 	for {
 		line, err := readLine(br)
 		if err != nil {
-			break
+			x.end(causeOf(x.conn, err))
+			return
 		}
 
 		for _, m := range serverMessages(line) {
@@ -288,8 +290,6 @@ func (x *sharedServer) read() {
 			}
 		}
 	}
-
-	x.end()
 }
 
 func (x *sharedServer) handleResponse(m *message) {
@@ -351,10 +351,10 @@ func (x *sharedServer) handleNotification(m *message) {
 }
 
 // end stops the server and closes the connections of all sessions.
-func (x *sharedServer) end() {
+func (x *sharedServer) end(cause error) {
 	x.over.Do(func() {
 		x.mu.Lock()
-		x.ended = true
+		x.ended, x.cause = true, cause
 		guests, pending := x.clients, x.pending
 		x.clients, x.pending = map[*sharedClient]bool{}, map[int64]pendingRequest{}
 		close(x.closed)

@@ -32,6 +32,8 @@ const (
 	Allowed  = "allowed"
 	Asked    = "asked"    // the user is asked, and the client repeats the call with the answer
 	Denied   = "denied"   // the call did not reach the server, or its answer did not reach the client
+	Failed   = "failed"   // the server ended before it answered
+	Canceled = "canceled" // the client canceled the call, or the session ended
 	Blocked  = "blocked"  // a tool was removed from the list
 	Masked   = "masked"   // forwarded without a secret
 	Recorded = "recorded" // the tools were seen for the first time

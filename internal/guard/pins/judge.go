@@ -125,6 +125,12 @@ func (f *File) Judge(t Tool, declared map[string]Declared, now time.Time) (reaso
 	return reason
 }
 
+// Trusts reports whether a definition is trusted, and the server has not listed another one since.
+func (f *File) Trusts(t Tool) bool {
+	_, waits := f.Waiting[t.Name]
+	return !waits && f.Tools[t.Name].Digest == t.Digest
+}
+
 func (f *File) knows(t Tool) bool {
 	_, known := f.Tools[t.Name]
 	return known
@@ -162,6 +168,8 @@ func (f *File) pin(t Tool, from string, now time.Time) {
 
 func (f *File) verdict(t Tool, declared map[string]Declared) (reason, from string) {
 	d, named := declared[t.Name]
+	_, waits := f.Waiting[t.Name]
+
 	switch {
 	case f.knows(t):
 		return "its definition changed: " + f.parts(t), ""
@@ -171,6 +179,7 @@ func (f *File) verdict(t Tool, declared map[string]Declared) (reason, from strin
 		return "it differs from what its publisher declared", ""
 	case closed(declared):
 		return "its publisher did not declare it", ""
+	case !waits && f.newClient():
 	case f.Complete, len(f.others) > 0 && !named:
 		return "it is new since the first use", ""
 	}

@@ -33,11 +33,13 @@ type Key struct {
 // File has the known tools of one server.
 type File struct {
 	Key
-	Complete bool               `json:"complete"` // all tools were seen once, so others are new
+	Complete bool               `json:"complete"`          // all tools were seen once, so others are new
+	Clients  []string           `json:"clients,omitempty"` // the kinds of clients for which they were
 	Tools    map[string]Pin     `json:"tools"`
 	Waiting  map[string]Waiting `json:"waiting,omitempty"`
 
 	others  []*File // of other versions, when a tool is not known in this one
+	client  string  // whose list is judged
 	changed bool
 }
 
@@ -46,6 +48,7 @@ type Store struct {
 	path     string
 	key      Key
 	declared map[string]Declared
+	client   string // see For
 }
 
 const (
@@ -98,7 +101,7 @@ func (s *Store) Read() (*File, error) {
 		f = &File{}
 	}
 
-	f.Key = s.key
+	f.Key, f.client = s.key, s.client
 
 	return f, nil
 }
@@ -186,8 +189,8 @@ func (s *Store) Judge(tools []Tool, complete bool, now time.Time) (blocked map[s
 
 // seen records the complete list of tools. Blocked tools that are no longer listed need not be accepted.
 func (f *File) seen(tools []Tool) {
-	if !f.Complete {
-		f.Complete, f.changed = true, true
+	if !f.Complete || !f.Covers(f.client) {
+		f.Complete, f.Clients, f.changed = true, append(f.Clients, f.client), true
 	}
 
 	for name := range f.Waiting {

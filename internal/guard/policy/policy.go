@@ -4,6 +4,7 @@
 package policy
 
 import (
+	"fmt"
 	"strings"
 	"time"
 )
@@ -68,6 +69,19 @@ func (p *Policy) Tool(name string) (Action, string) {
 	}
 
 	return action, by
+}
+
+// ToolRules returns a text that changes when the rules for tools do.
+func (p *Policy) ToolRules() string {
+	var b strings.Builder
+
+	for _, r := range p.files {
+		if len(r.named)+len(r.all) > 0 {
+			fmt.Fprintln(&b, r.named, r.all) // maps are printed in order
+		}
+	}
+
+	return b.String()
 }
 
 // bestRule returns the most specific rule: the name itself, or else the longest pattern, and of equally long ones the

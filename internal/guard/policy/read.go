@@ -45,33 +45,31 @@ func Load(userHome string, project install.Project, names []hub.Name, getenv fun
 		return nil, hub.Errorf(hub.Invalid, "MCPM_GUARD is %q; it must be 1, true, 0 or false", v)
 	}
 
-	user := ""
-	if userHome != "" {
-		user = filepath.Join(userHome, install.RCFile)
-		if err := p.merge(user, names, false); err != nil {
-			return nil, err
-		}
-	}
-
-	if project.Global {
-		return p, nil
-	}
-
-	seen := []string{user}
-
-	for _, dir := range []string{project.Root, project.Dir} {
-		file := filepath.Join(dir, install.RCFile)
-		if dir == "" || slices.Contains(seen, file) {
-			continue
-		}
-
-		seen = append(seen, file)
-		if err := p.merge(file, names, true); err != nil {
+	for i, file := range Files(userHome, project) {
+		if err := p.merge(file, names, i > 0 || userHome == ""); err != nil {
 			return nil, err
 		}
 	}
 
 	return p, nil
+}
+
+// Files returns the files that Load reads, beginning with that of the user.
+func Files(userHome string, project install.Project) []string {
+	dirs := []string{userHome}
+	if !project.Global {
+		dirs = append(dirs, project.Root, project.Dir)
+	}
+
+	var files []string
+
+	for _, dir := range dirs {
+		if file := filepath.Join(dir, install.RCFile); dir != "" && !slices.Contains(files, file) {
+			files = append(files, file)
+		}
+	}
+
+	return files
 }
 
 func (p *Policy) merge(file string, names []hub.Name, project bool) error {

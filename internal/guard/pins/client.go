@@ -1,0 +1,71 @@
+package pins
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+)
+
+// Servers offer some tools only to clients that can use them, for example a tool that asks the user. So the first list
+// for a client with more capabilities than all earlier ones is a first use, too. The server has no say in when that is.
+
+const (
+	maxClients      = 32 // kinds of clients in one file
+	maxCapabilities = 64 // of one client
+	maxCapability   = 100
+)
+
+// Client returns the kind of a client: the sorted names of its capabilities, separated by spaces.
+func Client(capabilities json.RawMessage) string {
+	var all map[string]map[string]json.RawMessage
+
+	_ = json.Unmarshal(capabilities, &all) // what is not an object is no capability
+
+	var names []string
+
+	for name, parts := range all {
+		if parts != nil && name != "experimental" && name != "extensions" {
+			names = append(names, name)
+		}
+
+		for part := range parts {
+			if part != "listChanged" && part != "form" { // they do not widen what a tool can do
+				names = append(names, name+"."+part)
+			}
+		}
+	}
+
+	names = slices.DeleteFunc(names, func(n string) bool { return len(n) > maxCapability || len(strings.Fields(n)) != 1 })
+	slices.Sort(names)
+
+	return strings.Join(names[:min(len(names), maxCapabilities)], " ")
+}
+
+// For returns the store for the lists that a kind of client gets.
+func (s *Store) For(client string) *Store {
+	c := *s
+	c.client = client
+
+	return &c
+}
+
+// Covers reports whether all tools were recorded for a client with at least these capabilities.
+func (f *File) Covers(client string) bool {
+	return len(f.Clients) >= maxClients || slices.ContainsFunc(f.Clients, func(known string) bool {
+		has := strings.Fields(known)
+		return !slices.ContainsFunc(strings.Fields(client), func(name string) bool { return !slices.Contains(has, name) })
+	})
+}
+
+// newClient reports whether the current client can do more than each earlier one, of any version of the server. It is
+// false for files that do not say what their clients could do.
+func (f *File) newClient() bool {
+	if f.Complete && len(f.Clients) == 0 {
+		return false
+	}
+
+	all := append([]*File{f}, f.others...)
+
+	return slices.ContainsFunc(all, func(o *File) bool { return len(o.Clients) > 0 }) &&
+		!slices.ContainsFunc(all, func(o *File) bool { return o.Covers(f.client) })
+}
