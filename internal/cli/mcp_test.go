@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"io"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -15,6 +16,16 @@ import (
 // asHost is an AI application that started mcpm mcp. answer returns the user's answer; it is nil for an application
 // that cannot ask.
 func (w *world) asHost(answer func(text string) string, args ...string) *mcp.ClientSession {
+	w.t.Helper()
+
+	if answer == nil {
+		return w.asHostWithForms(nil, args...)
+	}
+
+	return w.asHostWithForms(func(p *mcp.ElicitParams) *mcp.ElicitResult { return &mcp.ElicitResult{Action: answer(p.Message)} }, args...)
+}
+
+func (w *world) asHostWithForms(answer func(*mcp.ElicitParams) *mcp.ElicitResult, args ...string) *mcp.ClientSession {
 	w.t.Helper()
 
 	toMcpm, in := io.Pipe()
@@ -29,7 +40,7 @@ func (w *world) asHost(answer func(text string) string, args ...string) *mcp.Cli
 	var o mcp.ClientOptions
 	if answer != nil {
 		o.ElicitationHandler = func(_ context.Context, r *mcp.ElicitRequest) (*mcp.ElicitResult, error) {
-			return &mcp.ElicitResult{Action: answer(r.Params.Message)}, nil
+			return answer(r.Params), nil
 		}
 	}
 
@@ -144,5 +155,70 @@ func TestMCPCannotAsk(t *testing.T) {
 
 	if _, _, fields := w.call(s, "list_installed", nil); fields["global"] != false || fields["servers"] != nil && len(fields["servers"].([]any)) > 0 {
 		t.Errorf("list: %v", fields)
+	}
+}
+
+// TestMCPAsksForValues: the form has the plain values that are needed, and there is no question without a need.
+func TestMCPAsksForValues(t *testing.T) {
+	w := newWorld(t)
+	w.hub.add(t, `{"name": "@acme/shop", "version": "1.0.0", "description": "Orders of a shop",
+		"servers": {"default": {"command": "shop", "env": {"PORT": "${PORT}", "REGION": "${REGION}", "SHOP_TOKEN": "${SHOP_TOKEN}", "COLOR": "${COLOR}"}}},
+		"configuration": {"PORT": {"type": "number", "required": true}, "REGION": {"required": true, "choices": ["eu", "us"]},
+			"SHOP_TOKEN": {"required": true, "secret": true}, "COLOR": {"default": "red"}}}`, nil)
+
+	var (
+		asked   string
+		answers map[string]any
+	)
+
+	s := w.asHostWithForms(func(p *mcp.ElicitParams) *mcp.ElicitResult {
+		form, _ := json.Marshal(p.RequestedSchema)
+		asked = p.Message + string(form)
+
+		return &mcp.ElicitResult{Action: "accept", Content: answers}
+	})
+
+	for _, step := range []struct {
+		answers     map[string]any
+		has, hasNot string // of the question
+		result      string
+	}{
+		{map[string]any{"PORT": "many"}, `"enum":["eu","us"]`, `"COLOR"`, "nothing was changed"},
+		{map[string]any{"REGION": "eu"}, "Install @acme/shop?", `"SHOP_TOKEN"`, `"needs":["PORT","SHOP_TOKEN"]`},
+		{map[string]any{"PORT": "80"}, "Set SHOP_TOKEN in a terminal", `"REGION"`, `"needs":["SHOP_TOKEN"]`},
+		{nil, "", "shop", `"command":"mcpm config --global @acme/shop"`},
+	} {
+		asked, answers = "", step.answers
+
+		text, _, _ := w.call(s, "install_server", map[string]any{"name": "@acme/shop"})
+		if !strings.Contains(text, step.result) || !strings.Contains(asked, step.has) || strings.Contains(asked, step.hasNot) {
+			t.Errorf("%v: the user was asked %q, and the result is %s", step.answers, asked, text)
+		}
+	}
+
+	if _, out, _ := w.mcpm("config", "-g", "@acme/shop", "--get", "REGION"); out != "eu\n" {
+		t.Errorf("REGION is %q", out)
+	}
+}
+
+// TestMCPSearchIsShort: the model reads a summary, and programs still get every field.
+func TestMCPSearchIsShort(t *testing.T) {
+	w := newWorld(t)
+	w.hub.add(t, strings.Replace(postgres1, "Read-only SQL", strings.Repeat("Read-only SQL. ", 30), 1), nil)
+
+	r, err := w.asHost(nil).CallTool(t.Context(), &mcp.CallToolParams{Name: "search_servers", Arguments: map[string]any{"query": "postgres"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if text := r.Content[0].(*mcp.TextContent).Text; len(r.Content) != 1 || len(text) > 400 || !strings.Contains(text, `"name":"@acme/postgres"`) {
+		t.Errorf("%d texts; the first has %d bytes: %s", len(r.Content), len(text), text)
+	}
+
+	var want any
+
+	_, out, _ := w.mcpm("search", "postgres", "--json")
+	if err := json.Unmarshal([]byte(out), &want); err != nil || !reflect.DeepEqual(r.StructuredContent, want) {
+		t.Errorf("the structured content is %v, want %s", r.StructuredContent, out)
 	}
 }

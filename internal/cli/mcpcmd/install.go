@@ -5,12 +5,13 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
@@ -18,6 +19,11 @@ import (
 
 // maxShown is the maximum length of a plan in a question, in bytes. Users might not see the end of a longer one.
 const maxShown = 4000
+
+const (
+	alreadyInstalled = "It is already installed."
+	noChanges        = "None. " + alreadyInstalled
+)
 
 type installIn struct {
 	Name string `json:"name" jsonschema:"as returned by search_servers; optionally with @RANGE"`
@@ -57,7 +63,7 @@ func (o *options) plan(ctx context.Context, in installIn) (*plan, error) {
 		return nil, told.failure()
 	}
 
-	changes := cmp.Or(strings.TrimSpace(told.out+"\n"+told.err), "None. It is already installed.")
+	changes := cmp.Or(strings.TrimSpace(told.out+"\n"+told.err), noChanges)
 
 	return &plan{Changes: changes, Command: o.command(in)}, nil
 }
@@ -82,13 +88,14 @@ func (o *options) command(in installIn) string {
 var plainRE = lazyregexp.New(`^[\w@/.^~=+-]+$`)
 
 type installed struct {
-	Installed bool   `json:"installed"`
-	Said      string `json:"said" jsonschema:"the output of mcpm, or the reason why the server was not installed"`
-	Command   string `json:"command,omitempty" jsonschema:"for the user to run in a terminal, if this application cannot ask for confirmation"`
+	Installed bool     `json:"installed"`
+	Said      string   `json:"said" jsonschema:"the output of mcpm, or the reason why the server was not installed"`
+	Command   string   `json:"command,omitempty" jsonschema:"for the user to run in a terminal: it installs the server, or sets what it needs"`
+	Needs     []string `json:"needs,omitempty" jsonschema:"the values and secrets that the server still lacks"`
 }
 
-// install asks the user to confirm the changes, and then makes exactly these. The client calls it again with the answer
-// (SEP-2322); for older clients, the SDK does this.
+// install asks the user to confirm the changes and to enter the values that the server needs, and then makes exactly
+// these changes. The client calls it again with the answer (SEP-2322); for older clients, the SDK does this.
 func (o *options) install(ctx context.Context, r *mcp.CallToolRequest, in installIn) (*mcp.CallToolResult, any, error) {
 	o.busy.Lock()
 	defer o.busy.Unlock()
@@ -98,39 +105,101 @@ func (o *options) install(ctx context.Context, r *mcp.CallToolRequest, in instal
 		return nil, nil, err
 	}
 
-	if can := r.ClientCapabilities(); can == nil || can.Elicitation == nil {
-		return nil, installed{Said: "this application cannot ask the user for confirmation; nothing was installed", Command: p.Command}, nil
+	name, needed, err := o.needed(ctx, in, p.Changes == noChanges)
+	if err != nil {
+		return nil, nil, err
 	}
 
-	if len(p.Changes) > maxShown {
+	can := r.ClientCapabilities()
+	canAsk := can != nil && can.Elicitation != nil
+	fields := plain(needed)
+
+	switch {
+	case p.Changes == noChanges && (len(fields) == 0 || !canAsk):
+		return nil, o.outcome(name, alreadyInstalled), nil
+	case !canAsk:
+		return nil, installed{Said: "this application cannot ask the user for confirmation; nothing was installed", Command: p.Command}, nil
+	case len(p.Changes) > maxShown:
 		return nil, installed{Said: "the permissions are too long to be shown here; nothing was installed", Command: p.Command}, nil
 	}
 
-	text := "Install " + report.Clean(in.Name) + "?\n\n" + p.Changes
+	text, schema := o.question(in, p, name, needed), form(fields)
+	state := digest(text + string(schema))
+
 	if len(r.Params.InputResponses) == 0 {
-		return &mcp.CallToolResult{RequestState: digest(text), InputRequests: mcp.InputRequestMap{
-			consent: &mcp.ElicitParams{Message: text, RequestedSchema: json.RawMessage(`{"type":"object","properties":{}}`)},
+		return &mcp.CallToolResult{RequestState: state, InputRequests: mcp.InputRequestMap{
+			consent: &mcp.ElicitParams{Message: text, RequestedSchema: schema},
 		}}, nil, nil
 	}
 
 	answer, ok := r.Params.InputResponses[consent].(*mcp.ElicitResult)
-	if !ok || answer.Action != "accept" {
-		return nil, installed{Said: "the user declined; nothing was installed"}, nil
-	}
 
-	if r.Params.RequestState != digest(text) {
+	switch declined := !ok || answer.Action != "accept"; {
+	case declined && p.Changes == noChanges:
+		return nil, o.outcome(name, alreadyInstalled), nil
+	case declined:
+		return nil, installed{Said: "the user declined; nothing was installed"}, nil
+	case r.Params.RequestState != state:
 		return nil, nil, hub.Errorf(hub.Conflict, "the server changed after the user agreed").WithHint("call install_server again to ask the user again")
 	}
 
+	set, err := entered(fields, answer.Content)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	output, err := o.apply(ctx, in, name, set)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	return nil, o.outcome(name, output), nil
+}
+
+// question returns the text above the form.
+func (o *options) question(in installIn, p *plan, name hub.Name, needed []launcher.Setting) string {
+	text := "Install " + report.Clean(in.Name) + "?\n\n" + p.Changes
+	if p.Changes == noChanges {
+		text = name.String() + " is installed, but needs these values."
+	}
+
+	var secrets []string
+
+	for _, s := range needed {
+		if s.Secret {
+			secrets = append(secrets, report.Clean(s.Name))
+		}
+	}
+
+	if len(secrets) > 0 {
+		text += "\n\nDo not enter secrets here. Set " + hub.List(secrets) + " in a terminal: " + o.configCommand(name)
+	}
+
+	return text
+}
+
+// apply installs a server and stores its values. set has flags of mcpm config. It returns the output of both.
+func (o *options) apply(ctx context.Context, in installIn, name hub.Name, set []string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, installTime)
 	defer cancel()
 
-	told := o.verb(ctx, in.args(o.scope(), "--yes")...)
-	if told.code != 0 {
-		return nil, nil, told.failure()
+	commands := [][]string{in.args(o.scope(), "--yes")}
+	if len(set) > 0 {
+		commands = append(commands, slices.Concat([]string{"config"}, o.scope(), set, []string{"--", name.String()}))
 	}
 
-	return nil, installed{Installed: true, Said: strings.TrimSpace(told.out + "\n" + told.err)}, nil
+	output := ""
+
+	for _, args := range commands {
+		told := o.verb(ctx, args...)
+		if told.code != 0 {
+			return "", told.failure()
+		}
+
+		output += "\n" + strings.TrimSpace(told.out+"\n"+told.err)
+	}
+
+	return strings.TrimSpace(output), nil
 }
 
 // consent is the ID of the question.

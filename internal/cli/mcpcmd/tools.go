@@ -3,24 +3,20 @@ package mcpcmd
 import (
 	"context"
 	"encoding/json"
-	"strconv"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
-// Limits for the arguments of the tools.
-const (
-	maxFound    = 20
-	maxTogether = 5
-)
+// maxTogether is how many servers can be compared.
+const maxTogether = 5
 
 // server makes the MCP server.
 func (o *options) server() *mcp.Server {
 	s := mcp.NewServer(&mcp.Implementation{Name: "mcpm", Title: "mcpm", Version: app.Version}, &mcp.ServerOptions{Instructions: instructions})
 	readOnly := &mcp.ToolAnnotations{ReadOnlyHint: true, IdempotentHint: true}
-	add(s, &mcp.Tool{Name: "search_servers", Title: "Search servers", Annotations: readOnly,
+	mcp.AddTool(s, &mcp.Tool{Name: "search_servers", Title: "Search servers", Annotations: readOnly,
 		Description: "Find MCP servers by task, in natural language or keywords. Supports filters: tool:query lang:python license:mit transport:stdio host:cursor publisher:acme."}, o.search)
 	add(s, &mcp.Tool{Name: "get_server", Title: "Show a server", Annotations: readOnly,
 		Description: "The tools, resources, prompts, permissions, values, and secrets of a server, and how it runs."}, o.look)
@@ -33,7 +29,7 @@ func (o *options) server() *mcp.Server {
 
 	no, yes := false, true
 	mcp.AddTool(s, &mcp.Tool{Name: "install_server", Title: "Install a server", Annotations: &mcp.ToolAnnotations{DestructiveHint: &no, OpenWorldHint: &yes},
-		Description: "Install a server on this machine and add it to AI applications. Shows the permissions to the user and asks for confirmation first."}, o.install)
+		Description: "Install a server on this machine and add it to AI applications. Shows the permissions to the user, and asks for confirmation and for the values that the server needs, except secrets."}, o.install)
 
 	return s
 }
@@ -44,23 +40,6 @@ func add[In any](s *mcp.Server, t *mcp.Tool, fn func(context.Context, *mcp.CallT
 		out, err := fn(ctx, r, in)
 		return nil, out, err
 	})
-}
-
-type searchIn struct {
-	Query string `json:"query" jsonschema:"the task, or keywords"`
-	Limit int    `json:"limit,omitempty" jsonschema:"number of results, 1 to 20 (default 10)"`
-}
-
-func (o *options) search(ctx context.Context, _ *mcp.CallToolRequest, in searchIn) (any, error) {
-	if in.Limit == 0 {
-		in.Limit = 10
-	}
-
-	if in.Limit < 1 || in.Limit > maxFound {
-		return nil, hub.Errorf(hub.Invalid, "limit is %d; it must be 1 to %d", in.Limit, maxFound)
-	}
-
-	return o.read(ctx, "search", "--limit", strconv.Itoa(in.Limit), "--", in.Query)
 }
 
 type nameIn struct {
@@ -99,7 +78,7 @@ func (o *options) list(ctx context.Context, _ *mcp.CallToolRequest, _ struct{}) 
 }
 
 // read runs a command that changes nothing, and returns its JSON output.
-func (o *options) read(ctx context.Context, verb string, args ...string) (any, error) {
+func (o *options) read(ctx context.Context, verb string, args ...string) (json.RawMessage, error) {
 	ctx, cancel := context.WithTimeout(ctx, readTime)
 	defer cancel()
 
