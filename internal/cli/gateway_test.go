@@ -15,13 +15,8 @@ import (
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
-// The test binary can be a server that behaves as the file in MOODY_FILE says.
-func init() {
-	file := os.Getenv("MOODY_FILE")
-	if file == "" {
-		return
-	}
-
+// moody is a server that behaves as a file says.
+func moody(file string) {
 	mood, _ := os.ReadFile(file)
 	if string(mood) == "hang" {
 		time.Sleep(time.Hour)
@@ -55,8 +50,6 @@ func init() {
 	}
 
 	_ = s.Run(context.Background(), &mcp.StdioTransport{})
-
-	os.Exit(0)
 }
 
 // moodyWorld has the servers @acme/one and @acme/two, whose moods are in the files one and two.
@@ -241,6 +234,23 @@ func TestGatewayRules(t *testing.T) {
 
 	w.write("shop/.mcpmrc", `{}`)
 	a.awaitTools(toolsOfOne + " two__read")
+}
+
+// TestGatewayAccepts: an accepted tool appears, even if its server has stopped meanwhile.
+func TestGatewayAccepts(t *testing.T) {
+	w := moodyWorld(t)
+	a := w.application("run", "@acme/one")
+	a.tools()
+	a.quit()
+
+	w.write("one", "change write")
+
+	a = w.application("gateway", "--idle", "500ms", "@acme/one")
+	a.awaitTools("crash drop flood read wait")
+	a.tools()
+	time.Sleep(time.Second) // it passes with a running server, too
+	w.must("accept", "@acme/one", "--yes")
+	a.awaitTools("crash drop flood read wait write")
 }
 
 // TestGatewayFailures: errors have the cause without secrets, the server starts again, and the log has every call.

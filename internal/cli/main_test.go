@@ -15,6 +15,11 @@ import (
 func TestMain(m *testing.M) {
 	sandbox.Init()
 
+	if file := os.Getenv("MOODY_FILE"); file != "" {
+		moody(file)
+		os.Exit(0)
+	}
+
 	if os.Getenv("CLI_TEST_SERVER") == "" {
 		os.Exit(m.Run())
 	}

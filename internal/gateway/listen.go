@@ -42,6 +42,7 @@ func StartAndBridge(ctx context.Context, b *Bridge, errw *os.File) (int, error) 
 
 	go func() {
 		code, err := Local(ctx, b.Server, null, errw, errw)
+
 		stopped := ctx.Err() != nil
 		ended <- result{code, err, stopped}
 

@@ -159,7 +159,7 @@ func (m *members) read() ([]aggregate.Member, error) {
 
 	for i, n := range names {
 		kept := memories[n]
-		out = append(out, aggregate.Member{Name: texts[i], Prefix: prefixes[texts[i]], Stamp: kept.stamp, Open: m.opener(kept), Memory: kept, Rules: kept.rules.Revision})
+		out = append(out, aggregate.Member{Name: texts[i], Prefix: prefixes[texts[i]], Stamp: kept.stamp, Open: m.opener(kept), Memory: kept, Rules: kept.revision})
 	}
 
 	return out, nil

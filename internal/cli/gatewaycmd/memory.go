@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"sync"
@@ -101,6 +102,15 @@ func (m *memory) started(entry string) {
 	defer m.mu.Unlock()
 
 	m.entry = entry
+}
+
+// revision returns a text that changes when the user changes which tools the server may offer.
+func (m *memory) revision() string {
+	m.mu.Lock()
+	entry := m.entry
+	m.mu.Unlock()
+
+	return fmt.Sprint(m.rules.Revision(), m.rules.Accepts(entry))
 }
 
 // Recall returns a list. Tools must still pass the guard: the rules may have changed, or another session may have seen a

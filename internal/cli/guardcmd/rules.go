@@ -27,6 +27,10 @@ type Rules struct {
 	mu    sync.Mutex
 	stamp string // of the files from which rules were read; "" to read them again
 	rules *guard.Rules
+
+	pinsStamp string // see Accepts
+	accepted  time.Time
+	accepts   int
 }
 
 // RulesOf returns the rules of a server in a project.
@@ -91,6 +95,43 @@ func (r *Rules) Revision() string {
 	}
 
 	return rules.Revision()
+}
+
+// Accepts returns a number that grows when the user accepts tools after its first call. entry is the key of the server in
+// its manifest.
+func (r *Rules) Accepts(entry string) int {
+	if r.locked == nil || entry == "" {
+		return 0
+	}
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	store := pins.Open(pinsDir(r.home.Dir), r.pinsKey(entry), nil)
+
+	stamp := store.Stamp()
+	if stamp == r.pinsStamp {
+		return r.accepts
+	}
+
+	known, err := store.Read()
+	if err != nil {
+		return r.accepts // the guard reports it
+	}
+
+	for _, p := range known.Tools {
+		if p.From != pins.FromPerson || !p.Time.After(r.accepted) {
+			continue
+		}
+
+		if r.accepted = p.Time; r.pinsStamp != "" {
+			r.accepts++
+		}
+	}
+
+	r.pinsStamp = stamp
+
+	return r.accepts
 }
 
 // Off reports whether the user disabled the guard.

@@ -2,6 +2,7 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -169,12 +170,8 @@ func (o *runOptions) run(ctx context.Context) error {
 		}
 	}
 
-	if learning == nil {
-		return err
-	}
-
-	if lerr := learning.end(); lerr != nil && err == nil {
-		err = lerr
+	if learning != nil {
+		err = cmp.Or(err, learning.end())
 	}
 
 	return err

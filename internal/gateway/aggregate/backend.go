@@ -20,7 +20,7 @@ import (
 const (
 	maxQueued  = 1024             // messages that wait to be read by a server
 	startTime  = time.Minute      // time for a server to start and answer
-	callWait   = 50 * time.Second // time that a request waits for the start; clients give up after a minute, without a reason
+	callWait   = 45 * time.Second // time that a request waits for the start; clients give up after a minute, without a reason
 	listTime   = 30 * time.Second // time for a server to list its capabilities
 	firstPause = time.Second      // before a failed server is started again; doubles with each failure
 	lastPause  = time.Minute

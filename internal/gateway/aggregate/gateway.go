@@ -32,7 +32,7 @@ type Gateway struct {
 	Log      io.Writer     // one line for each message to the user; optional
 	Idle     time.Duration // unused servers are stopped after this time; 0 for never
 	Patience time.Duration // how long a list waits for servers whose lists are not remembered; default 5 s
-	CallWait time.Duration // how long a call waits for the start of its server; default 50 s
+	CallWait time.Duration // how long a call waits for the start of its server; default 45 s
 
 	mu       sync.Mutex
 	members  []Member
