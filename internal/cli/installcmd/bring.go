@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/cli/guardcmd"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
@@ -115,6 +116,8 @@ func keep(ctx context.Context, a *app.App, in *launcher.Installed, given map[str
 			secrets = append(secrets, k)
 		}
 	}
+
+	guardcmd.WarnWeak(a.IO, given, secrets)
 
 	done, err := a.Values().Set(ctx, in.Project, in.Name, given, secrets, nil)
 	if err != nil {

@@ -1,6 +1,7 @@
 package publish
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -141,7 +142,7 @@ func (o *withdrawOptions) tell(name hub.Name, done []*wire.Version) error {
 	}
 
 	for _, v := range done {
-		o.IO.Printf("%s %s %s\n", o.IO.Yellow("~"), o.IO.Accent(report.Clean(name.String()+" "+v.Version)), app.StateWord(v.State))
+		o.IO.Printf("%s %s %s\n", o.IO.Yellow("~"), o.IO.Accent(report.Clean(name.String()+" "+v.Version)), cmp.Or(app.StateWord(v.State), string(v.State)))
 	}
 
 	if o.dryRun {
