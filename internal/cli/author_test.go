@@ -8,7 +8,7 @@ import (
 
 // crash fails like a Node.js program with a missing module.
 const crash = `#!/bin/sh
-cat >&2 <<'EOF'
+while IFS= read -r line; do printf '%s\n' "$line"; done >&2 <<'EOF'
 node:internal/modules/cjs/loader:1228
   throw err;
   ^

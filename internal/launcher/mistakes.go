@@ -10,6 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/gateway"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/report"
+	"github.com/mcphub/mcphub/internal/lazyregexp"
 )
 
 // RunnerOf returns what starts a script in dir that was given as a program: "node" for server.mjs. It is "" for programs, and for
@@ -31,6 +32,10 @@ func RunnerOf(dir, command string) string {
 // StartError explains an error of starting a server: to its author, what is wrong with the command; to others, that the
 // publisher has to correct it. Other errors stay as they are.
 func (in *Installed) StartError(s *gateway.Server, err error) error {
+	if e, ok := errors.AsType[*hub.Error](err); ok && in.Packed != nil && s != nil {
+		asInProject(e, s)
+	}
+
 	if s == nil || hub.KindOf(err) != hub.NotFound {
 		return err
 	}
@@ -58,4 +63,19 @@ func (in *Installed) StartError(s *gateway.Server, err error) error {
 	}
 
 	return err
+}
+
+var inStore = lazyregexp.New(`(file://)?[^\s"'(]*[/\\]store[/\\](sha512|packages[/\\]trees)[/\\][\w-]+[/\\]`)
+
+// asInProject names the files of a packed server as its author knows them.
+func asInProject(e *hub.Error, s *gateway.Server) {
+	e.Message = inStore.ReplaceAllString(e.Message, "")
+
+	for i := range e.Issues {
+		e.Issues[i].Message = inStore.ReplaceAllString(e.Issues[i].Message, "")
+	}
+
+	if e.Kind == hub.Unavailable && s.Sandbox != nil {
+		e.Hint = "it ran in the sandbox, with the \"permissions\" of mcp.json; to compare: mcpm test --sandbox=false"
+	}
 }

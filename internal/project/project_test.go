@@ -39,6 +39,7 @@ func TestCommand(t *testing.T) {
 		"bin before main":    {map[string]string{"package.json": `{"bin": {"a": "./a.js"}, "main": "b.js"}`, "a.js": "", "b.js": ""}, "node ${bundle}/a.js"},
 		"several programs":   {map[string]string{"package.json": `{"bin": {"a": "a.js", "b": "b.js"}}`, "a.js": "", "b.js": ""}, ""},
 		"not built yet":      {map[string]string{"package.json": `{"bin": "./build/index.js", ` + build + `}`}, "node ${bundle}/build/index.js"},
+		"no build script":    {map[string]string{"package.json": `{"bin": "dist/main.js"}`}, ""},
 		"outside":            {map[string]string{"package.json": `{"bin": "../index.js", ` + build + `}`}, ""},
 		"tsconfig":           {map[string]string{"package.json": `{"main": "index.js", ` + build + `}`, "tsconfig.json": "{\"compilerOptions\": {\"outDir\": \"./dist\", // here\n}}", "src/index.ts": ""}, "node ${bundle}/dist/index.js"},
 		"other types":        {map[string]string{"package.json": "\ufeff" + `{"keywords": "a", "engines": ["node"], "main": "a.js"}`, "a.js": ""}, "node ${bundle}/a.js"},
@@ -50,6 +51,25 @@ func TestCommand(t *testing.T) {
 	} {
 		s := Read(directory(t, c.files)).Start
 		if got := strings.Join(append([]string{s.Command}, s.Args...), " "); got != c.want {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestAbout(t *testing.T) {
+	const python = "[project]\nname = \"weather\"\nversion = \"2.0.0\"\nlicense = "
+
+	for name, c := range map[string]struct {
+		files map[string]string
+		want  string
+	}{
+		"npm":                      {map[string]string{"package.json": `{"name": "@acme/weather", "version": "1.4.2", "license": "MIT"}`}, "@acme/weather 1.4.2 MIT"},
+		"a broken package.json":    {map[string]string{"package.json": `{`, "pyproject.toml": python + `"MIT"`}, "weather 2.0.0 MIT"},
+		"a license that is a file": {map[string]string{"pyproject.toml": python + `{file = "LICENSE"}`}, "weather 2.0.0"},
+		"a broken pyproject.toml":  {map[string]string{"pyproject.toml": "[project"}, ""},
+	} {
+		about := Read(directory(t, c.files)).About
+		if got := strings.TrimSpace(about.Name + " " + about.Version + " " + about.License); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 
 const (
 	// MaxReport is the maximum length of a report, in characters.
-	MaxReport = 2000
+	MaxReport = 1500
 	// FeedbackDays is the period of the downloads in Feedback.
 	FeedbackDays = 30
 	// keptReports of each kind limit what strangers can make the hub store for a server.

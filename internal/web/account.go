@@ -13,7 +13,7 @@ import (
 )
 
 // maxForm bounds the body of a form, in bytes.
-const maxForm = 32 << 10
+const maxForm = 16 << 10
 
 // form reads the fields of a form.
 func (s *site) form(w http.ResponseWriter, r *http.Request) (url.Values, error) {

@@ -19,7 +19,7 @@ func TestReport(t *testing.T) {
 
 	has(t, "the link", s.page("GET", "/servers/@acme/notes", nil, 200), "/tools"+path)
 	has(t, "no message", s.page("POST", path, url.Values{"message": {" \r\n"}}, 422), "message is empty")
-	has(t, "a long one", s.page("POST", path, url.Values{"message": {strings.Repeat("天", 2001)}}, 422), "the maximum is 2000")
+	has(t, "a long one", s.page("POST", path, url.Values{"message": {strings.Repeat("天", 1501)}}, 422), "the maximum is 1500")
 	has(t, "control characters", s.page("POST", path, url.Values{"message": {"a\x1b[2J"}}, 422), "hidden character")
 
 	if w := s.send("POST", path, url.Values{"message": {"It loses <b>notes</b>.\r\nAlways."}}); w.Code != 303 {

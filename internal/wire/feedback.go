@@ -11,7 +11,7 @@ type NewReport struct {
 	Kind     string `json:"kind,omitempty" enum:"problem,failure" default:"problem" example:"problem" doc:"A problem that a user describes, or a failed start."`
 	Version  string `json:"version,omitempty" maxLength:"255" example:"1.2.0" doc:"Version with the problem. Default: the latest."`
 	Platform string `json:"platform,omitempty" maxLength:"41" pattern:"^([a-z0-9]{1,20}/[a-z0-9]{1,20})?$" example:"linux/amd64" doc:"System and architecture of the user."`
-	Message  string `json:"message,omitempty" maxLength:"2000" example:"query fails for tables with a dot in their name" doc:"What happened. Required for a problem, ignored for a failure."`
+	Message  string `json:"message,omitempty" maxLength:"1500" example:"query fails for tables with a dot in their name" doc:"What happened. Required for a problem, ignored for a failure."`
 }
 
 // Report is a stored report.

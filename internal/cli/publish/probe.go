@@ -72,7 +72,7 @@ func (o *initOptions) inspect(ctx context.Context, p install.Project, name hub.N
 	o.IO.Notef("Starting the server to list its tools, resources, and prompts.\n")
 	r, err = gateway.Inspect(ctx, l.Server, o.HTTP, "mcpm", app.Version)
 
-	return l.Key, r, (&launcher.Installed{Bundle: p.Dir}).StartError(l.Server, err)
+	return l.Key, r, (&launcher.Installed{Bundle: p.Dir, Packed: options.Packed}).StartError(l.Server, err)
 }
 
 // prepare builds the server. Packages, and Python servers, which need their dependencies, are also installed.

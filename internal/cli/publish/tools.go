@@ -150,7 +150,7 @@ func (o *publishOptions) compare(ctx context.Context, p *parcel, m *manifest.Man
 
 	r, err := gateway.Inspect(ctx, l.Server, o.HTTP, "mcpm", app.Version)
 	if err != nil {
-		return nil, (&launcher.Installed{Bundle: p.project.Dir}).StartError(l.Server, err)
+		return nil, (&launcher.Installed{Bundle: p.project.Dir, Packed: options.Packed}).StartError(l.Server, err)
 	}
 
 	var wrong []hub.Issue
