@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"net/http"
+	"strconv"
 	"strings"
 	"time"
 
@@ -21,28 +22,35 @@ var (
 )
 
 func (s *server) accountRoutes(api huma.API) {
-	op := func(method, path, summary string) huma.Operation {
-		return huma.Operation{Method: method, Path: "/api/v1" + path, Summary: summary, Tags: []string{"account"}, MaxBodyBytes: 16 << 10}
-	}
-	signed := func(o huma.Operation) huma.Operation {
-		o.Security = []map[string][]string{{"bearer": {}}}
+	op := func(id, route, summary, description string, failures ...int) huma.Operation {
+		o := operation("account", id, route, summary, description, failures...)
+		o.MaxBodyBytes = 16 << 10
+
 		return o
 	}
 
-	register(s, api, op(http.MethodPost, "/auth/login", "Sign in with a password"), s.login)
-	register(s, api, op(http.MethodPost, "/auth/token", "Refresh an access token"), s.refresh)
-	register(s, api, op(http.MethodPost, "/auth/logout", "Sign out"), s.logout)
-	register(s, api, signed(op(http.MethodGet, "/me", "Get the current account")), s.me)
+	register(s, api, op("login", "POST /api/v1/auth/login", "Sign in with a password",
+		"Starts a session with a short-lived access token. Programs should use an API key instead.", http.StatusUnauthorized), s.login)
+	register(s, api, op("refreshToken", "POST /api/v1/auth/token", "Refresh an access token",
+		"Returns a new access token and a new refresh token. Using a refresh token twice ends the session.", http.StatusUnauthorized), s.refresh)
+	register(s, api, op("logout", "POST /api/v1/auth/logout", "Sign out", "Ends the session of a refresh token."), s.logout)
+	register(s, api, secured(op("getAccount", "GET /api/v1/me", "Get the current account",
+		"Returns the account of the credential, with its namespaces and permissions.")), s.me)
 
 	if s.ImageUsage != nil {
-		register(s, api, signed(op(http.MethodGet, "/namespaces/{namespace}/images", "Get the container image storage of a namespace")), s.imageUsage)
+		register(s, api, secured(op("getImageUsage", "GET /api/v1/namespaces/{namespace}/images", "Get the container image storage of a namespace",
+			"Returns how much of its quota a namespace uses. Requires permission to publish to it.")), s.imageUsage)
 	}
 
-	register(s, api, signed(op(http.MethodGet, "/keys", "List your API keys")), s.listKeys)
-	create := signed(op(http.MethodPost, "/keys", "Create an API key"))
+	register(s, api, secured(op("listKeys", "GET /api/v1/keys", "List your API keys",
+		"Returns the keys of the account. A request with an API key sees only that key.")), s.listKeys)
+
+	create := secured(op("createKey", "POST /api/v1/keys", "Create an API key",
+		"Requires an access token: an API key can't create keys. Only this response has the secret.", http.StatusConflict))
 	create.DefaultStatus = http.StatusCreated
 	register(s, api, create, s.newKey)
-	register(s, api, signed(op(http.MethodDelete, "/keys/{id}", "Revoke an API key")), s.revokeKey)
+
+	register(s, api, secured(op("revokeKey", "DELETE /api/v1/keys/{id}", "Revoke an API key", "The key stops working immediately.")), s.revokeKey)
 }
 
 type loginIn struct {
@@ -60,7 +68,10 @@ func (s *server) login(ctx context.Context, in *loginIn) (*jsonOut[wire.Session]
 	user := strings.ToLower(in.Body.User)
 	for key, rate := range map[string]hub.Rate{"l:" + in.client: loginRate, "u:" + user: loginRateName} {
 		if a := s.Limiter.Allow(ctx, key, rate); !a.OK {
-			return nil, hub.Errorf(hub.RateLimited, "too many sign-in attempts").WithHint("try again in %d seconds", max(1, seconds(a.Retry)))
+			wait := max(1, seconds(a.Retry))
+			err := hub.Errorf(hub.RateLimited, "too many sign-in attempts").WithHint("try again in %d seconds", wait)
+
+			return nil, huma.ErrorWithHeaders(s.fail(ctx, contextRequestID(ctx), err), http.Header{"Retry-After": {strconv.Itoa(wait)}})
 		}
 	}
 
@@ -94,7 +105,7 @@ func (s *server) session(ctx context.Context, session *auth.Session) (*jsonOut[w
 }
 
 func account(a *hub.Account, actor hub.Actor) wire.Account {
-	out := wire.Account{ID: a.ID, Name: a.Name, Email: a.Email, Role: a.Role, Scopes: actor.Scopes, CreatedAt: a.CreatedAt.UTC(), Namespaces: []string{}}
+	out := wire.Account{ID: a.ID, Name: a.Name, Email: a.Email, Role: a.Role, Scopes: orEmpty(actor.Scopes), CreatedAt: a.CreatedAt.UTC(), Namespaces: []string{}}
 	for _, scope := range actor.Namespaces {
 		out.Namespaces = append(out.Namespaces, strings.TrimSuffix(hub.Name(scope+"/x").String(), "/x"))
 	}
@@ -121,7 +132,7 @@ func (s *server) me(ctx context.Context, _ *struct{}) (*jsonOut[wire.Account], e
 }
 
 type namespaceIn struct {
-	Namespace string `path:"namespace" maxLength:"200" example:"acme"`
+	Namespace string `path:"namespace" maxLength:"200" example:"acme" doc:"Name of the namespace."`
 }
 
 func (s *server) imageUsage(ctx context.Context, in *namespaceIn) (*jsonOut[wire.ImageUsage], error) {
@@ -158,7 +169,7 @@ func (s *server) listKeys(ctx context.Context, _ *struct{}) (*jsonOut[wire.KeyLi
 }
 
 func key(t *hub.Token) wire.Key {
-	k := wire.Key{ID: t.ID, Name: t.Name, Prefix: t.Prefix, Scopes: t.Scopes, CreatedAt: t.CreatedAt.UTC()}
+	k := wire.Key{ID: t.ID, Name: t.Name, Prefix: t.Prefix, Scopes: orEmpty(t.Scopes), CreatedAt: t.CreatedAt.UTC()}
 	if !t.ExpiresAt.IsZero() {
 		at := t.ExpiresAt.UTC()
 		k.ExpiresAt = &at
@@ -189,7 +200,7 @@ func (s *server) newKey(ctx context.Context, in *newKeyIn) (*jsonOut[wire.NewKey
 }
 
 type keyRef struct {
-	ID string `path:"id" format:"uuid"`
+	ID string `path:"id" format:"uuid" doc:"ID of the key."`
 }
 
 func (s *server) revokeKey(ctx context.Context, in *keyRef) (*struct{}, error) {

@@ -2,8 +2,6 @@ package api
 
 import (
 	"bytes"
-	"crypto/sha256"
-	"encoding/hex"
 	"net/http"
 	"strconv"
 	"strings"
@@ -16,7 +14,7 @@ import (
 )
 
 // answers caches complete responses to public reads, keyed by the generation of the catalog, so that any change
-// invalidates them. It also adds an ETag to each response.
+// invalidates them. It also adds an ETag to all other JSON that is read, and compresses it.
 type answers struct {
 	cache      hub.Cache
 	searches   hub.Cache // a separate share, since they are the slowest and many cheap lists must not evict them
@@ -33,6 +31,9 @@ const (
 // cacheControl allows a CDN to cache lists for 30 seconds, and to serve stale ones while it revalidates.
 const cacheControl = "public, max-age=30, stale-while-revalidate=300"
 
+// privateCaching is for responses that only the caller may keep, and must revalidate with their ETag.
+const privateCaching = "private, no-cache"
+
 // noStore forbids all caching.
 const noStore = "no-store"
 
@@ -45,10 +46,17 @@ func cacheable(r *http.Request) bool {
 		!strings.Contains(p, "/bundle/")
 }
 
-// key returns the cache key for the response to r.
+// key returns the cache key for the response to r. Compressed responses have their own, so that neither form is converted
+// for each request.
 func (a *answers) key(r *http.Request) string {
+	separator := " "
+	if acceptsGzip(r) {
+		separator = " gzip "
+	}
+
 	local, seen := a.generation()
-	return r.RequestURI + " " + strconv.FormatUint(local, 36) + "." + strconv.FormatInt(seen, 36)
+
+	return r.RequestURI + separator + strconv.FormatUint(local, 36) + "." + strconv.FormatInt(seen, 36)
 }
 
 // isSearch reports whether the response lists the results of a search.
@@ -74,12 +82,17 @@ func ttlOf(r *http.Request) time.Duration {
 	return answerTTL
 }
 
-// kept is a cached response: "ETag newline route newline body". The body is compressed if the response lists the results
-// of a search: users send thousands of different ones, but few different lists.
+const gzipMark = "z"
+
+// kept is a cached response: "ETag newline route newline body". The ETag of a body in gzip has gzipMark in front.
 type kept struct {
-	etag, route string
-	body        []byte
+	representation
+	route string
 }
+
+// packed reports whether the cache compresses a response itself. It does so for the results of searches: users send
+// thousands of different ones, but few different lists.
+func packed(r *http.Request, rep representation) bool { return isSearch(r) && !rep.gzipped }
 
 func (a *answers) lookup(r *http.Request) (kept, bool) {
 	b, ok := a.cacheOf(r).Get(r.Context(), a.key(r))
@@ -89,8 +102,9 @@ func (a *answers) lookup(r *http.Request) (kept, bool) {
 
 	etag, rest, ok := bytes.Cut(b, []byte{'\n'})
 	route, body, more := bytes.Cut(rest, []byte{'\n'})
+	etag, gzipped := bytes.CutPrefix(etag, []byte(gzipMark))
 
-	return kept{etag: string(etag), route: string(route), body: body}, ok && more
+	return kept{representation{etag: string(etag), body: body, gzipped: gzipped}, string(route)}, ok && more
 }
 
 // unpacked has buffers for decompressed responses.
@@ -98,8 +112,8 @@ var unpacked = sync.Pool{New: func() any { return new([]byte) }}
 
 // answerKept sends a cached response, and returns the status.
 func answerKept(w http.ResponseWriter, r *http.Request, k kept) int {
-	if !isSearch(r) {
-		return answer(w, r, k.etag, k.body)
+	if !packed(r, k.representation) {
+		return answer(w, r, k.representation)
 	}
 
 	buf := unpacked.Get().(*[]byte)
@@ -112,69 +126,69 @@ func answerKept(w http.ResponseWriter, r *http.Request, k kept) int {
 
 	*buf = body
 
-	return answer(w, r, k.etag, body)
+	return answer(w, r, representation{etag: k.etag, body: body})
 }
 
-// record is middleware that buffers the response of the handler, caches it and sends it.
+// readsJSON reports whether a request reads from the APIs, and not a file, which is streamed.
+func readsJSON(c *gin.Context) bool {
+	route := c.FullPath()
+
+	return c.Request.Method == http.MethodGet && (strings.HasPrefix(route, "/api/") || strings.HasPrefix(route, "/v0")) &&
+		!strings.Contains(route, "/bundle/") && !strings.Contains(route, "/mcpm/")
+}
+
+// record is middleware that buffers the response of the handler, caches it if it is public, and sends it.
 func (a *answers) record(c *gin.Context) {
-	if !cacheable(c.Request) {
+	if !readsJSON(c) {
 		return
 	}
 
 	key := a.key(c.Request) // before the handler runs, so that concurrent changes are not missed
-	w := &recorder{ResponseWriter: c.Writer, status: http.StatusOK}
-	c.Writer = w
-	c.Next()
 
-	c.Writer = w.ResponseWriter
+	w := buffer(c)
 	if w.status != http.StatusOK || !strings.HasPrefix(w.Header().Get("Content-Type"), "application/json") {
-		w.ResponseWriter.WriteHeader(w.status)
-		_, _ = w.ResponseWriter.Write(w.buf.Bytes()) // the client has disconnected
+		c.Writer.WriteHeader(w.status)
+		_, _ = c.Writer.Write(w.buf.Bytes()) // the client has disconnected
 
 		return
 	}
 
-	body := w.buf.Bytes()
-	sum := sha256.Sum256(body)
+	rep := newRepresentation(c.Request, w.buf.Bytes())
 
-	etag := `"` + hex.EncodeToString(sum[:12]) + `"`
-
-	if len(body) <= maxAnswer && w.Header().Get("Cache-Control") != noStore {
-		stored := body
-		if isSearch(c.Request) {
-			stored = s2.Encode(nil, body)
-		}
-
-		head := etag + "\n" + c.FullPath() + "\n"
-		whole := make([]byte, 0, len(head)+len(stored))
-		a.cacheOf(c.Request).Set(c.Request.Context(), key, append(append(whole, head...), stored...), ttlOf(c.Request))
+	switch public, caching := cacheable(c.Request), w.Header().Get("Cache-Control"); {
+	case public && caching != noStore && w.buf.Len() <= maxAnswer:
+		a.store(c, key, rep)
+	case !public && caching == "":
+		w.Header().Set("Cache-Control", privateCaching)
 	}
 
-	answer(c.Writer, c.Request, etag, body)
+	answer(c.Writer, c.Request, rep)
 }
 
-// answer sends JSON, or 304 if the client has it, and returns the status.
-func answer(w http.ResponseWriter, r *http.Request, etag string, body []byte) int {
-	h := w.Header()
-	values := []string{etag, strconv.Itoa(len(body))}
+// buffer runs the remaining handlers, and returns their response instead of sending it.
+func buffer(c *gin.Context) *recorder {
+	w := &recorder{ResponseWriter: c.Writer, status: http.StatusOK}
+	defer func() { c.Writer = w.ResponseWriter }() // after a panic, too, so that the client gets the error
 
-	h["Etag"] = values[:1:1]
-	if h["Cache-Control"] == nil {
-		h["Cache-Control"] = listCaching
+	c.Writer = w
+	c.Next()
+
+	return w
+}
+
+func (a *answers) store(c *gin.Context, key string, rep representation) {
+	body := rep.body
+	if packed(c.Request, rep) {
+		body = s2.Encode(nil, body)
 	}
 
-	if match := r.Header["If-None-Match"]; len(match) > 0 && strings.Contains(match[0], etag) {
-		w.WriteHeader(http.StatusNotModified)
-		return http.StatusNotModified
+	head := rep.etag + "\n" + c.FullPath() + "\n"
+	if rep.gzipped {
+		head = gzipMark + head
 	}
 
-	h["Content-Type"] = jsonType
-	h["Content-Length"] = values[1:]
-
-	w.WriteHeader(http.StatusOK)
-	_, _ = w.Write(body) // the client has disconnected
-
-	return http.StatusOK
+	whole := make([]byte, 0, len(head)+len(body))
+	a.cacheOf(c.Request).Set(c.Request.Context(), key, append(append(whole, head...), body...), ttlOf(c.Request))
 }
 
 // recorder is a gin.ResponseWriter that buffers the response.

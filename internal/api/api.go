@@ -4,12 +4,10 @@
 package api
 
 import (
-	"cmp"
 	"context"
 	"log/slog"
 	"net/http"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -114,7 +112,7 @@ func (s *server) routes(engine *gin.Engine) {
 	root.GET("/schemas/mcp.json", func(c *gin.Context) { c.Data(http.StatusOK, "application/schema+json", manifest.Schema()) })
 	s.downloadRoutes(root)
 
-	assistants := gin.WrapH(tools.New(tools.Config{Registry: s.Registry, Search: s.Search, BaseURL: s.BaseURL, Version: s.Version, Log: s.Log}))
+	assistants := gin.WrapH(rpcErrors(tools.New(tools.Config{Registry: s.Registry, Search: s.Search, BaseURL: s.BaseURL, Version: s.Version, Log: s.Log})))
 	for _, method := range []string{http.MethodGet, http.MethodPost, http.MethodDelete} {
 		root.Handle(method, "/mcp", assistants)
 	}
@@ -130,8 +128,12 @@ func (s *server) routes(engine *gin.Engine) {
 	}
 
 	useProblems()
+	s.operations(humagin.New(engine, s.humaConfig()))
+	s.documentRoutes(root)
+}
 
-	api := humagin.New(engine, s.humaConfig())
+// operations registers everything that the OpenAPI document describes.
+func (s *server) operations(api huma.API) {
 	s.serverRoutes(api)
 	s.publishRoutes(api)
 	s.configRoutes(api)
@@ -142,10 +144,6 @@ func (s *server) routes(engine *gin.Engine) {
 		s.officialReads(api, version)
 		s.officialWrites(api, version)
 		s.officialMeta(api, version)
-	}
-
-	if s.Describe != nil {
-		s.Describe(sync.OnceValues(api.OpenAPI().MarshalJSON))
 	}
 }
 
@@ -171,23 +169,8 @@ func ClientOf(trusted []string) (func(*http.Request) string, error) {
 func (s *server) humaConfig() huma.Config {
 	c := huma.DefaultConfig("mcphub", s.Version)
 	c.CreateHooks = nil // no $schema members in responses, since they would change the published bytes
-	c.DocsPath, c.SchemasPath = "", ""
-	c.OpenAPIPath = "/openapi"
+	c.DocsPath, c.SchemasPath, c.OpenAPIPath = "", "", ""
 	c.Formats = map[string]huma.Format{"application/json": jsonFormat, "json": jsonFormat}
-	c.Info.Description = "The mcphub API is under /api/v1. The official MCP Registry API is under /v0.1 (alias /v0).\n\n" +
-		"URL-encode server names in paths: `%40acme%2Fpostgres`. Errors are returned as `application/problem+json` with `kind`, `hint` and `requestId`."
-	// the URL of the request comes first, so that the API explorer works with any host name of this hub
-	c.Servers = []*huma.Server{{URL: cmp.Or(s.Prefix, "/"), Description: "this hub"}, {URL: s.BaseURL, Description: "public address of this hub"}}
-	c.Components.SecuritySchemes = map[string]*huma.SecurityScheme{
-		"bearer": {Type: "http", Scheme: "bearer", Description: "An access token from POST /api/v1/auth/login, or an API key (mcph_...)."},
-	}
-	c.Tags = []*huma.Tag{
-		{Name: "servers", Description: "Search and read servers and versions."},
-		{Name: "publish", Description: "Publish, deprecate, and withdraw versions."},
-		{Name: "config", Description: "Configuration for AI applications."},
-		{Name: "account", Description: "Accounts and API keys."},
-		{Name: "registry", Description: "The official MCP Registry API. Its clients work with this hub unchanged."},
-	}
 
 	return c
 }

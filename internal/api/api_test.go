@@ -33,6 +33,7 @@ type hubUnderTest struct {
 	auth     *auth.Service
 	registry *registry.Service
 	store    *sqlstore.Store
+	document func() ([]byte, error) // nil if the hub has no API
 }
 
 func newHub(t testing.TB, change func(*api.Config)) *hubUnderTest {
@@ -58,14 +59,24 @@ func newHub(t testing.TB, change func(*api.Config)) *hubUnderTest {
 		ImageUsage: func(_ context.Context, actor hub.Actor, namespace string) (*wire.ImageUsage, error) {
 			return &wire.ImageUsage{Namespace: namespace, Bytes: 7, Quota: 10}, h.registry.MayPushImages(actor, namespace)
 		}}
+
+	c.Describe = func(document func() ([]byte, error)) { h.document = document }
+
 	if change != nil {
 		change(&c)
+	}
+
+	h.server = httptest.NewUnstartedServer(nil)
+	if c.BaseURL == "" {
+		c.BaseURL = "http://" + h.server.Listener.Addr().String()
 	}
 
 	handler, err := api.New(c)
 	must(t, err)
 
-	h.server = httptest.NewServer(handler)
+	h.server.Config.Handler = handler
+	h.server.Start()
+
 	done, found := make(chan struct{}), make(chan struct{})
 
 	ctx, stop := contextWithCancel(t)
@@ -112,7 +123,8 @@ func (r *reply) json(t testing.TB) map[string]any {
 	return m
 }
 
-// do sends a request. body may be nil, a string, or a value to marshal.
+// do sends a request, and fails the test if the OpenAPI document does not describe the response. body may be nil, a
+// string, or a value to marshal.
 func (h *hubUnderTest) do(method, path, token string, body any, header ...string) *reply {
 	h.t.Helper()
 
@@ -155,7 +167,10 @@ func (h *hubUnderTest) do(method, path, token string, body any, header ...string
 	data, err := io.ReadAll(resp.Body)
 	must(h.t, err)
 
-	return &reply{resp, data}
+	r := &reply{resp, data}
+	h.checkContract(r)
+
+	return r
 }
 
 // want fails unless the status is the expected one.

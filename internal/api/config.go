@@ -13,22 +13,21 @@ import (
 )
 
 func (s *server) configRoutes(api huma.API) {
-	op := func(path, summary string) huma.Operation {
-		return huma.Operation{Method: http.MethodGet, Path: "/api/v1" + path, Summary: summary, Tags: []string{"config"}}
-	}
-	register(s, api, op("/config", "List supported AI applications"), s.hostList)
-	register(s, api, op("/config/{host}", "Get the configuration format of an AI application"), s.hostShape)
-	register(s, api, op("/servers/{id}/config", "Get the configuration to paste for a server"), s.serverConfig)
+	register(s, api, operation("config", "listHosts", "GET /api/v1/config", "List supported AI applications",
+		"Returns where each application keeps its servers, and in which format."), s.hostList)
+	register(s, api, operation("config", "getHost", "GET /api/v1/config/{host}", "Get the configuration format of an AI application",
+		"Returns the paths of its configuration files, and an example."), s.hostShape)
+	register(s, api, operation("config", "getServerConfig", "GET /api/v1/servers/{id}/config", "Get the configuration to paste for a server",
+		"Returns the entry that makes an AI application start the server with mcpm. 409 means that mcpm does not support its package type.",
+		http.StatusConflict, http.StatusGone), s.serverConfig)
 }
 
-type hostsOut struct {
-	Body struct {
-		Hosts []wire.HostShape `json:"hosts"`
-	}
+type hostList struct {
+	Hosts []wire.HostShape `json:"hosts" doc:"All supported AI applications."`
 }
 
-func (s *server) hostList(context.Context, *struct{}) (*hostsOut, error) {
-	out := &hostsOut{}
+func (s *server) hostList(context.Context, *struct{}) (*jsonOut[hostList], error) {
+	out := &jsonOut[hostList]{}
 
 	for _, h := range hosts.All() {
 		s, err := shape(h)
@@ -43,7 +42,7 @@ func (s *server) hostList(context.Context, *struct{}) (*hostsOut, error) {
 }
 
 type hostRef struct {
-	Host string `path:"host" example:"cursor" maxLength:"50"`
+	Host string `path:"host" example:"cursor" maxLength:"50" doc:"ID of the AI application."`
 }
 
 func (s *server) hostShape(_ context.Context, in *hostRef) (*jsonOut[wire.HostShape], error) {
@@ -80,7 +79,7 @@ func shape(h hosts.Host) (wire.HostShape, error) {
 	}
 
 	out := wire.HostShape{ID: h.ID, Name: h.Name, Format: string(h.Format), Key: h.Key, List: h.List, Remote: h.Remote(),
-		AfterEdit: h.AfterEdit, Example: compactJSON(example), Text: string(text)}
+		AfterEdit: h.AfterEdit, Example: compactJSON(example), Text: string(text), Paths: []wire.HostPath{}}
 	for _, p := range h.Places() {
 		out.Paths = append(out.Paths, wire.HostPath{OS: p.OS, Scope: string(p.Scope), Path: p.Path})
 	}
@@ -90,8 +89,8 @@ func shape(h hosts.Host) (wire.HostShape, error) {
 
 type serverConfigIn struct {
 	ServerRef
-	Host    string `query:"host" required:"true" example:"claude-desktop" maxLength:"50"`
-	Version string `query:"version" default:"latest" maxLength:"255"`
+	Host    string `query:"host" required:"true" example:"claude-desktop" maxLength:"50" doc:"ID of the AI application."`
+	Version string `query:"version" default:"latest" maxLength:"255" doc:"Version number or dist-tag."`
 }
 
 func (s *server) serverConfig(ctx context.Context, in *serverConfigIn) (*jsonOut[wire.HostConfig], error) {

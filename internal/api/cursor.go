@@ -59,6 +59,7 @@ type serverCursor struct {
 	Micros  int64       `json:"t,omitempty"`
 	AsOf    int64       `json:"a,omitempty"`
 	Filter  ListFilters `json:"f,omitzero"`
+	Labels  hub.Labels  `json:"x,omitempty"` // filters for the index; Filter does not count if there are any
 }
 
 // catalogCursor is a position in the official list, with its filters.

@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
+	"github.com/danielgtaylor/huma/v2/adapters/humagin"
 	"github.com/gin-gonic/gin"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/wire"
@@ -12,12 +13,34 @@ import (
 
 // mcpmRoutes are about the mcpm program.
 func (s *server) mcpmRoutes(api huma.API) {
-	op := huma.Operation{Method: http.MethodGet, Path: "/api/v1/mcpm", Summary: "Get the latest mcpm version", Tags: []string{"config"}}
-	op.Description = "mcpm uses this for its update notice, at most once a day. Returns 404 if the operator turned it off or this hub is a development build."
-	register(s, api, op, s.mcpm)
+	register(s, api, operation("config", "getMcpmRelease", "GET /api/v1/mcpm", "Get the latest mcpm version",
+		"mcpm uses this for its update notice, at most once a day. Returns 404 if the operator turned it off or this hub is a development build.",
+		http.StatusNotFound), s.mcpm)
+
+	if s.Downloads == nil {
+		return
+	}
+
+	file := operation("config", "downloadMcpm", "GET /api/v1/mcpm/{file}", "Download a file of the mcpm release",
+		"Returns an archive or a package of mcpm. `SHA256SUMS` lists all files with their digests.")
+	file.Responses["200"] = fileResponse("The file.", "application/octet-stream", "text/plain")
+	register(s, api, file, s.mcpmFile)
 }
 
-// downloadRoutes send the installers and files of mcpm, if the hub has a release.
+type mcpmFileIn struct {
+	File string `path:"file" doc:"Name of the file." example:"SHA256SUMS"`
+}
+
+func (s *server) mcpmFile(_ context.Context, in *mcpmFileIn) (*huma.StreamResponse, error) {
+	return &huma.StreamResponse{Body: func(ctx huma.Context) {
+		c := humagin.Unwrap(ctx)
+		if err := s.Downloads.Serve(c.Writer, c.Request, in.File); err != nil && !c.Writer.Written() {
+			s.problem(c, err)
+		}
+	}}, nil
+}
+
+// downloadRoutes send the installers of mcpm, if the hub has a release.
 func (s *server) downloadRoutes(root gin.IRouter) {
 	if s.Downloads == nil {
 		return
@@ -35,16 +58,10 @@ func (s *server) downloadRoutes(root gin.IRouter) {
 			c.Data(http.StatusOK, "text/plain; charset=utf-8", []byte(text))
 		})
 	}
-
-	root.GET("/api/v1/mcpm/:file", func(c *gin.Context) {
-		if err := s.Downloads.Serve(c.Writer, c.Request, c.Param("file")); err != nil && !c.Writer.Written() {
-			s.problem(c, err)
-		}
-	})
 }
 
 type mcpmOut struct {
-	CacheControl string `header:"Cache-Control"`
+	CacheControl string `header:"Cache-Control" hidden:"true"`
 	Body         wire.Mcpm
 }
 

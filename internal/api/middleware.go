@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/base32"
 	"encoding/binary"
+	"errors"
 	"log/slog"
 	"math/rand/v2"
 	"net/http"
@@ -129,7 +130,7 @@ func (s *server) recoverPanic(c *gin.Context) {
 		s.Log.Error("panic", "request_id", requestIDOf(c), "path", c.Request.URL.Path, "panic", p, "stack", string(debug.Stack()))
 
 		if !c.Writer.Written() {
-			s.problem(c, hub.Errorf("", "panic"))
+			s.problem(c, errors.New("panic"))
 		}
 
 		c.Abort()
@@ -144,6 +145,8 @@ var (
 	exposedHeaders = []string{"*"} // all of them, for pages that send no cookies (Fetch standard, section 3.3.5)
 	jsonType       = []string{"application/json"}
 	listCaching    = []string{cacheControl}
+	varyEncoding   = []string{"Accept-Encoding"}
+	gzipEncoding   = []string{"gzip"}
 )
 
 // cors allows pages of all origins to read, and to write with their own token. This is safe, since these APIs do not
@@ -190,8 +193,8 @@ func (s *server) cleanPath(c *gin.Context) {
 	c.Abort()
 }
 
-// identify determines the caller. It stores the error of invalid credentials for handlers that require them; public
-// reads still work.
+// identify determines the caller. It stores the error of invalid credentials for authenticate, and names them in a
+// header, since some public reads work regardless.
 func (s *server) identify(c *gin.Context) {
 	header := c.GetHeader("Authorization")
 	if header == "" {
@@ -199,6 +202,9 @@ func (s *server) identify(c *gin.Context) {
 	}
 
 	actor, err := s.Auth.Actor(c.Request.Context(), header, requestIDOf(c))
+	if hub.KindOf(err) == hub.Unauthenticated && hasBearer(c.Request) {
+		c.Header("WWW-Authenticate", `Bearer error="invalid_token"`)
+	}
 
 	ctx := c.Request.Context()
 	if err != nil {
@@ -208,6 +214,12 @@ func (s *server) identify(c *gin.Context) {
 	}
 
 	c.Request = c.Request.WithContext(ctx)
+}
+
+// hasBearer reports whether a request has a credential for the hub. Other schemes may be meant for a proxy.
+func hasBearer(r *http.Request) bool {
+	scheme, _, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+	return strings.EqualFold(scheme, "Bearer")
 }
 
 // actorOf returns the caller, or the error of identify.

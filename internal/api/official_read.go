@@ -13,7 +13,6 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/mcphub/mcphub/internal/hub"
-	apiv0 "github.com/modelcontextprotocol/registry/pkg/api/v0"
 )
 
 // optionalBool distinguishes false from missing.
@@ -32,37 +31,40 @@ func (o *optionalBool) OnParamSet(set bool, _ any) { o.Set = set }
 
 type officialListIn struct {
 	Cursor         string       `query:"cursor" doc:"nextCursor of the previous page. It includes the filters." maxLength:"4000"`
-	Limit          int          `query:"limit" default:"30" minimum:"1" maximum:"100"`
+	Limit          int          `query:"limit" default:"30" minimum:"1" maximum:"100" doc:"Maximum number of versions on a page."`
 	UpdatedSince   string       `query:"updated_since" doc:"Only versions changed after this time (RFC 3339), including deleted ones." example:"2026-08-07T13:15:04.280Z"`
-	Search         string       `query:"search" doc:"At least 3 characters. Servers whose name contains this text come first, then other results of the hub's search." maxLength:"200"`
-	Version        string       `query:"version" doc:"latest, or an exact version." maxLength:"255"`
-	IncludeDeleted optionalBool `query:"include_deleted"`
+	Search         string       `query:"search" doc:"At least 3 characters. Servers whose name contains this text come first, then other results of the hub's search." maxLength:"200" example:"weather"`
+	Version        string       `query:"version" doc:"latest, or an exact version." maxLength:"255" example:"latest"`
+	IncludeDeleted optionalBool `query:"include_deleted" doc:"Include deleted versions."`
 }
 
 // officialReads registers GET /servers and the routes below it, compatible with the official registry.
 func (s *server) officialReads(api huma.API, version string) {
-	op := func(path, summary string, body reflect.Type, name string) huma.Operation {
-		o := s.officialOp(http.MethodGet, version, path, summary)
-		o.Responses = map[string]*huma.Response{"200": {Description: "OK", Content: map[string]*huma.MediaType{
-			"application/json": {Schema: api.OpenAPI().Components.Schemas.Schema(body, true, name)}}}}
+	list := officialOp(version, "registryListServers", "GET /servers", "List server versions",
+		"Returns all versions of all servers, ordered by name. Use `version=latest` for one entry per server.")
+	register(s, api, returns[serverListResponse](api, list, http.StatusOK, "One page of versions."), s.officialList)
 
-		return o
-	}
-	list, one := reflect.TypeFor[apiv0.ServerListResponse](), reflect.TypeFor[apiv0.ServerResponse]()
-	register(s, api, op("/servers", "List server versions", list, "OfficialList"), s.officialList)
-	register(s, api, op("/servers/{serverName}/versions", "List the versions of a server", list, "OfficialList"), s.officialVersions)
-	register(s, api, op("/servers/{serverName}/versions/{version}", "Get a version", one, "OfficialServer"), s.officialVersion)
+	versions := officialOp(version, "registryListVersions", "GET /servers/{serverName}/versions", "List the versions of a server",
+		"Returns all versions on one page, newest publication first.")
+	register(s, api, returns[serverListResponse](api, versions, http.StatusOK, "The versions."), s.officialVersions)
+
+	one := officialOp(version, "registryGetVersion", "GET /servers/{serverName}/versions/{version}", "Get a version",
+		"Returns the server.json of a version, and its status.")
+	register(s, api, returns[serverResponse](api, one, http.StatusOK, "The version."), s.officialVersion)
 }
 
-func (s *server) officialOp(method, version, path, summary string) huma.Operation {
-	id := strings.ToLower(method) + strings.NewReplacer("/", "-", "{", "", "}", "", ".", "").Replace(version+path)
-	return huma.Operation{OperationID: id, Method: method, Path: version + path, Summary: summary, Tags: []string{"registry"}, Hidden: version == "/v0"}
+// officialOp declares an operation below /v0.1, or below its undocumented alias /v0.
+func officialOp(version, id, route, summary, description string, failures ...int) huma.Operation {
+	op := operation("registry", id, route, summary, description, failures...)
+	op.Path, op.Hidden = version+op.Path, version == "/v0"
+
+	return op
 }
 
-// rawOut is a response that is already encoded as JSON.
+// rawOut is a response that is already encoded as JSON. Its operation names its type with returns.
 type rawOut struct {
-	ContentType  string `header:"Content-Type"`
-	CacheControl string `header:"Cache-Control"`
+	ContentType  string `header:"Content-Type" hidden:"true"`
+	CacheControl string `header:"Cache-Control" hidden:"true"`
 	Body         []byte
 }
 
@@ -210,13 +212,13 @@ func appendRow(b, server, meta []byte) []byte {
 
 // OfficialRef is a server in a path of the official API.
 type OfficialRef struct {
-	Name string `path:"serverName" doc:"URL-encoded server name." example:"io.github.acme%2Fweather" maxLength:"250"`
+	Name string `path:"serverName" doc:"Server name. In a URL, it is encoded like any path segment." example:"io.github.acme/weather" maxLength:"250"`
 }
 
 // OfficialVersionsIn is a server, and whether to include deleted versions.
 type OfficialVersionsIn struct {
 	OfficialRef
-	IncludeDeleted bool `query:"include_deleted"`
+	IncludeDeleted bool `query:"include_deleted" doc:"Include deleted versions."`
 }
 
 // officialName parses the name. Invalid names return "not found", as in the official registry.

@@ -18,24 +18,33 @@ import (
 
 // Bearer is the required header of the official registry: without it, the status is 422, and 401 if it is invalid.
 type Bearer struct {
-	Authorization string `header:"Authorization" required:"true" doc:"Bearer, followed by a registry token, an access token or an API key."`
+	Authorization string `header:"Authorization" required:"true" hidden:"true"`
 }
 
 // officialWrites registers publishing and status changes, compatible with the official registry.
 func (s *server) officialWrites(api huma.API, version string) {
-	op := func(method, path, summary string) huma.Operation {
-		o := s.officialOp(method, version, path, summary)
-		o.Security = []map[string][]string{{"bearer": {}}}
-
-		return o
+	op := func(id, route, summary, description string, failures ...int) huma.Operation {
+		return returns[serverResponse](api, secured(officialOp(version, id, route, summary, description, failures...)), http.StatusOK, "The version.")
 	}
-	register(s, api, op(http.MethodPost, "/publish", "Publish a server.json"), s.officialPublish)
-	register(s, api, op(http.MethodPatch, "/servers/{serverName}/versions/{version}/status", "Change the status of a version"), s.officialStatus)
-	register(s, api, op(http.MethodPatch, "/servers/{serverName}/status", "Change the status of all versions"), s.officialStatusAll)
-	register(s, api, op(http.MethodDelete, "/servers/{serverName}/versions/{version}", "Delete a version"), s.officialDelete)
-	register(s, api, op(http.MethodPut, "/servers/{serverName}/versions/{version}", "Update a version"), s.officialEdit)
-	validate := s.officialOp(http.MethodPost, version, "/validate", "Validate a server.json without publishing it")
-	register(s, api, validate, s.officialValidate)
+
+	register(s, api, op("registryPublish", "POST /publish", "Publish a server.json",
+		"Publishes a package or a remote server. As in the official registry, a version that exists gives 400, and a missing credential 422."), s.officialPublish)
+	register(s, api, op("registrySetVersionStatus", "PATCH /servers/{serverName}/versions/{version}/status", "Change the status of a version",
+		"Deprecates, deletes, or restores a version. A deleted version is yanked: existing lockfiles keep working."), s.officialStatus)
+	register(s, api, op("registryDeleteVersion", "DELETE /servers/{serverName}/versions/{version}", "Delete a version",
+		"Sets the status to deleted."), s.officialDelete)
+
+	all := op("registrySetServerStatus", "PATCH /servers/{serverName}/status", "Change the status of all versions",
+		"Deprecates, deletes, or restores all versions of a server.")
+	register(s, api, returns[statusChanges](api, all, http.StatusOK, "The versions that changed."), s.officialStatusAll)
+
+	edit := op("registryUpdateVersion", "PUT /servers/{serverName}/versions/{version}", "Update a version",
+		"Always returns 501, because published versions can't be changed on this hub.", http.StatusNotImplemented)
+	edit.Responses["200"].Description = "Only sent by registries that support this optional operation."
+	register(s, api, edit, s.officialEdit)
+
+	register(s, api, officialOp(version, "registryValidate", "POST /validate", "Validate a server.json without publishing it",
+		"Runs the checks of publishing that need no account, and returns all issues."), s.officialValidate)
 }
 
 // asOfficial converts errors to the statuses of the official registry, which uses 400 for conflicts.
@@ -57,7 +66,7 @@ func officialProblem(ctx context.Context, err error) *wire.Problem {
 
 type officialPublishIn struct {
 	Bearer
-	Key     string `header:"Idempotency-Key" maxLength:"200" doc:"Repeated requests with the same key return the first result."`
+	Key     string `header:"Idempotency-Key" maxLength:"200" doc:"Repeated requests with the same key return the first result." example:"release-1.0.0"`
 	Body    apiv0.ServerJSON
 	RawBody []byte
 }
@@ -118,13 +127,13 @@ func (s *server) duplicate(ctx context.Context, sj *apiv0.ServerJSON, err error)
 	return out
 }
 
-type statusBody struct {
-	Status  hub.Status `json:"status" enum:"active,deprecated,deleted"`
-	Message *string    `json:"statusMessage,omitempty" maxLength:"500"`
+type statusChange struct {
+	Status  hub.Status `json:"status" enum:"active,deprecated,deleted" doc:"The new status."`
+	Message *string    `json:"statusMessage,omitempty" maxLength:"500" doc:"Reason, shown to users. Not allowed with the status active." example:"use 2.0.0"`
 }
 
 // change converts the body to a state change.
-func (b statusBody) change() (registry.Change, error) {
+func (b statusChange) change() (registry.Change, error) {
 	to, ok := b.Status.StateOf()
 	if !ok {
 		return registry.Change{}, hub.Errorf(hub.Malformed, "status %q is not one of active, deprecated, deleted", b.Status)
@@ -145,8 +154,8 @@ func (b statusBody) change() (registry.Change, error) {
 type officialStatusIn struct {
 	Bearer
 	OfficialRef
-	Version string `path:"version" maxLength:"255"`
-	Body    statusBody
+	Version string `path:"version" maxLength:"255" doc:"Exact version." example:"1.0.0"`
+	Body    statusChange
 }
 
 func (s *server) officialStatus(ctx context.Context, in *officialStatusIn) (*rawOut, error) {
@@ -188,7 +197,7 @@ func (s *server) origin(ctx context.Context, v *hub.Version) string {
 type officialStatusAllIn struct {
 	Bearer
 	OfficialRef
-	Body statusBody
+	Body statusChange
 }
 
 func (s *server) officialStatusAll(ctx context.Context, in *officialStatusAllIn) (*rawOut, error) {
@@ -223,7 +232,7 @@ func (s *server) officialStatusAll(ctx context.Context, in *officialStatusAllIn)
 type officialDeleteIn struct {
 	Bearer
 	OfficialRef
-	Version string `path:"version" maxLength:"255"`
+	Version string `path:"version" maxLength:"255" doc:"Exact version." example:"1.0.0"`
 }
 
 func (s *server) officialDelete(ctx context.Context, in *officialDeleteIn) (*rawOut, error) {
@@ -249,16 +258,16 @@ type officialValidateIn struct {
 }
 
 type validation struct {
-	Valid  bool              `json:"valid"`
-	Issues []validationIssue `json:"issues"`
+	Valid  bool              `json:"valid" doc:"Whether there are no issues with the severity error."`
+	Issues []validationIssue `json:"issues" doc:"Errors and warnings."`
 }
 
 type validationIssue struct {
-	Type      string       `json:"type" doc:"json, schema, semantic or linter."`
-	Path      string       `json:"path"`
-	Message   string       `json:"message"`
-	Severity  hub.Severity `json:"severity"`
-	Reference string       `json:"reference"`
+	Type      string       `json:"type" doc:"The check that found the issue." enum:"json,schema,semantic,linter"`
+	Path      string       `json:"path" doc:"Path in the server.json." example:"packages[0].version"`
+	Message   string       `json:"message" doc:"What is wrong." example:"version must not be a range"`
+	Severity  hub.Severity `json:"severity" doc:"Only errors prevent publishing."`
+	Reference string       `json:"reference" doc:"Stable name of the rule." example:"version-looks-like-range"`
 }
 
 func (s *server) officialValidate(_ context.Context, in *officialValidateIn) (*jsonOut[validation], error) {
@@ -280,42 +289,44 @@ func (s *server) officialValidate(_ context.Context, in *officialValidateIn) (*j
 
 // officialMeta registers health, ping, version and token routes.
 func (s *server) officialMeta(api huma.API, version string) {
-	register(s, api, s.officialOp(http.MethodGet, version, "/health", "Health"), func(context.Context, *struct{}) (*jsonOut[statusOut], error) {
-		return &jsonOut[statusOut]{Body: statusOut{Status: "ok"}}, nil
-	})
-	register(s, api, s.officialOp(http.MethodGet, version, "/ping", "Ping"), func(context.Context, *struct{}) (*jsonOut[pingOut], error) {
-		return &jsonOut[pingOut]{Body: pingOut{Pong: true}}, nil
-	})
-	register(s, api, s.officialOp(http.MethodGet, version, "/version", "Get the version of this hub"), func(context.Context, *struct{}) (*jsonOut[versionOut], error) {
-		return &jsonOut[versionOut]{Body: versionOut{Version: s.Version, Commit: s.Commit}}, nil
-	})
-	register(s, api, s.officialOp(http.MethodPost, version, "/auth/{method}", "Get a registry token"), s.officialToken)
+	register(s, api, officialOp(version, "registryGetHealth", "GET /health", "Health", "Responds while the hub runs. `/readyz` checks its dependencies, too."),
+		constant(registryHealth{Status: "ok"}))
+	register(s, api, officialOp(version, "registryPing", "GET /ping", "Ping", "Tests the connection."), constant(pong{Pong: true}))
+	register(s, api, officialOp(version, "registryGetBuild", "GET /version", "Get the version of this hub", "Returns the release of mcphub and its commit."),
+		constant(buildInfo{Version: s.Version, Commit: s.Commit}))
+	register(s, api, officialOp(version, "registryCreateToken", "POST /auth/{method}", "Get a registry token",
+		"Returns an anonymous token if the hub allows that. Otherwise, use an API key as the registry token.", http.StatusNotImplemented), s.officialToken)
 }
 
-type statusOut struct {
-	Status string `json:"status"`
+// constant returns a handler that always responds with body.
+func constant[T any](body T) func(context.Context, *struct{}) (*jsonOut[T], error) {
+	return func(context.Context, *struct{}) (*jsonOut[T], error) { return &jsonOut[T]{Body: body}, nil }
 }
 
-type pingOut struct {
-	Pong bool `json:"pong"`
+type registryHealth struct {
+	Status string `json:"status" doc:"Always ok." example:"ok"`
 }
 
-type versionOut struct {
-	Version string `json:"version"`
-	Commit  string `json:"git_commit"`
-	Built   string `json:"build_time"`
+type pong struct {
+	Pong bool `json:"pong" doc:"Always true."`
+}
+
+type buildInfo struct {
+	Version string `json:"version" doc:"Version of mcphub." example:"1.4.2"`
+	Commit  string `json:"git_commit" doc:"Commit that it was built from." example:"5f2c9a1"`
+	Built   string `json:"build_time" doc:"Always empty, since builds are reproducible." example:""`
 }
 
 type officialTokenIn struct {
-	Method string `path:"method" example:"none" maxLength:"50"`
+	Method string `path:"method" example:"none" maxLength:"50" doc:"Login method. This hub supports only none."`
 }
 
-type officialTokenOut struct {
-	Token   string `json:"registry_token"`
-	Expires int64  `json:"expires_at" doc:"Unix seconds."`
+type registryToken struct {
+	Token   string `json:"registry_token" doc:"Send it in the header Authorization: Bearer." example:"eyJhbGciOiJFZERTQSJ9.e30.c2ln"`
+	Expires int64  `json:"expires_at" doc:"When the token expires, in Unix seconds." example:"1767225600"`
 }
 
-func (s *server) officialToken(_ context.Context, in *officialTokenIn) (*jsonOut[officialTokenOut], error) {
+func (s *server) officialToken(_ context.Context, in *officialTokenIn) (*jsonOut[registryToken], error) {
 	if in.Method != "none" {
 		p := wire.NewProblem(hub.Errorf(hub.Conflict, "this hub does not support the login method %s", strings.ToValidUTF8(in.Method, "")).
 			WithHint("create an API key with the publish scope and use it as the registry token"), "")
@@ -334,5 +345,5 @@ func (s *server) officialToken(_ context.Context, in *officialTokenIn) (*jsonOut
 		return nil, err
 	}
 
-	return &jsonOut[officialTokenOut]{Body: officialTokenOut{Token: token, Expires: expires.Unix()}}, nil
+	return &jsonOut[registryToken]{Body: registryToken{Token: token, Expires: expires.Unix()}}, nil
 }

@@ -1,12 +1,9 @@
 package api
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
-	"io"
 	"net/http"
 	"reflect"
 	"strings"
@@ -15,9 +12,12 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humagin"
 	"github.com/gin-gonic/gin"
-	"github.com/mcphub/mcphub/internal/input"
+	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/wire"
 )
+
+// kindInternal is the kind of errors whose cause is only logged.
+const kindInternal hub.Kind = "internal"
 
 // statusError adapts a Problem for Huma.
 type statusError struct{ *wire.Problem }
@@ -55,11 +55,15 @@ var useProblems = sync.OnceFunc(func() {
 })
 
 func newStatusError(requestID string, status int, msg string, errs []error) *statusError {
-	kind := wire.KindOf(status)
+	p := &wire.Problem{Status: status, Title: http.StatusText(status), Kind: wire.KindOf(status), Detail: msg, RequestID: requestID}
 
-	p := &wire.Problem{Status: status, Title: http.StatusText(status), Kind: kind, Detail: msg, RequestID: requestID}
-	if kind == "" {
-		p.Kind = "internal"
+	switch {
+	case status == http.StatusUnsupportedMediaType:
+		p.Kind, p.Hint = hub.Malformed, "send JSON with Content-Type: application/json"
+	case p.Kind == "" && status < 500:
+		p.Kind = hub.Malformed
+	case p.Kind == "":
+		p.Kind = kindInternal
 	}
 
 	for _, err := range errs {
@@ -113,12 +117,21 @@ func (s *server) fail(ctx context.Context, requestID string, err error) error {
 		return err
 	}
 
-	p := wire.NewProblem(err, requestID)
-	if p.Status >= 500 && !errors.Is(err, context.Canceled) {
-		s.Log.ErrorContext(ctx, "request failed", "request_id", requestID, "error", err, "cause", errors.Unwrap(err))
+	s.logFailure(ctx, requestID, err)
+
+	p := &statusError{wire.NewProblem(err, requestID)}
+	if p.Status == http.StatusUnauthorized {
+		return huma.ErrorWithHeaders(p, http.Header{"Www-Authenticate": {"Bearer"}})
 	}
 
-	return &statusError{p}
+	return p
+}
+
+// logFailure logs an error that is not the fault of the client.
+func (s *server) logFailure(ctx context.Context, requestID string, err error) {
+	if wire.Status(hub.KindOf(err)) >= 500 && !errors.Is(err, context.Canceled) {
+		s.Log.ErrorContext(ctx, "request failed", "request_id", requestID, "error", err, "cause", errors.Unwrap(err))
+	}
 }
 
 // problem sends an error for a request that Huma does not handle.
@@ -133,92 +146,12 @@ func writeProblem(c *gin.Context, p *wire.Problem) {
 		return
 	}
 
+	if p.Status == http.StatusUnauthorized && c.Writer.Header().Get("WWW-Authenticate") == "" {
+		c.Header("WWW-Authenticate", "Bearer")
+	}
+
 	c.Abort()
 	c.Data(p.Status, "application/problem+json", body)
-}
-
-// maxDepth is the maximum nesting depth of JSON in requests.
-const maxDepth = 64
-
-// jsonFormat decodes JSON in UTF-8 with limited nesting, and encodes it without HTML escapes such as \u003c.
-var jsonFormat = huma.Format{
-	Marshal: func(w io.Writer, v any) error {
-		enc := json.NewEncoder(w)
-		enc.SetEscapeHTML(false)
-
-		return enc.Encode(v)
-	},
-	Unmarshal: func(data []byte, v any) error {
-		data, err := input.Text(data)
-		if err != nil {
-			return fmt.Errorf("the JSON %w", err)
-		}
-
-		if err := checkDepth(data); err != nil {
-			return err
-		}
-
-		if hasNUL(data) {
-			return errors.New("the JSON contains a NUL character")
-		}
-
-		return json.Unmarshal(data, v)
-	},
-}
-
-// hasNUL reports whether a string in the JSON contains a NUL character, which PostgreSQL cannot store.
-func hasNUL(data []byte) bool {
-	nul := []byte(`\u0000`)
-	return bytes.Contains(data, nul) && bytes.Contains(bytes.ReplaceAll(data, []byte(`\\`), nil), nul) // ignore escaped backslashes
-}
-
-// checkDepth returns an error if the JSON nests deeper than maxDepth. It does not validate the JSON.
-func checkDepth(data []byte) error {
-	depth, inString := 0, false
-
-	for i := 0; i < len(data); i++ {
-		switch b := data[i]; {
-		case inString && b == '\\':
-			i++
-		case b == '"':
-			inString = !inString
-		case inString:
-		case b == '{' || b == '[':
-			if depth++; depth > maxDepth {
-				return errors.New("the JSON has more than 64 levels of nesting")
-			}
-		case b == '}' || b == ']':
-			depth--
-		}
-	}
-
-	return nil
-}
-
-// compactJSON returns JSON without whitespace. Invalid JSON is returned unchanged.
-func compactJSON(data []byte) []byte {
-	var buf bytes.Buffer
-	if json.Compact(&buf, data) != nil {
-		return data
-	}
-
-	return buf.Bytes()
-}
-
-// register adds an operation with the errors of the registry.
-func register[I, O any](s *server, api huma.API, op huma.Operation, fn func(context.Context, *I) (*O, error)) {
-	if op.OperationID == "" {
-		op.OperationID = strings.ToLower(op.Method) + strings.NewReplacer("/", "-", "{", "", "}", "", ".", "").Replace(op.Path)
-	}
-
-	huma.Register(api, op, func(ctx context.Context, in *I) (*O, error) {
-		out, err := fn(ctx, in)
-		if err != nil {
-			return nil, s.fail(ctx, contextRequestID(ctx), err)
-		}
-
-		return out, nil
-	})
 }
 
 var problemType = reflect.TypeFor[wire.Problem]()

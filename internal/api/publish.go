@@ -15,6 +15,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humagin"
+	"github.com/google/uuid"
 	"github.com/mcphub/mcphub/internal/digest"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/registry"
@@ -28,33 +29,64 @@ const (
 )
 
 func (s *server) publishRoutes(api huma.API) {
-	op := func(method, path, summary string) huma.Operation {
-		return huma.Operation{Method: method, Path: "/api/v1" + path, Summary: summary, Tags: []string{"publish"},
-			Security: []map[string][]string{{"bearer": {}}}}
+	op := func(id, route, summary, description string, failures ...int) huma.Operation {
+		return secured(operation("publish", id, route, summary, description, failures...))
 	}
-	put := op(http.MethodPut, "/servers/{id}", "Create or update a server")
-	put.Description = "Updates the details shown for a server. If you send a manifest, that version is published first, which creates the server."
+
+	put := op("updateServer", "PUT /api/v1/servers/{id}", "Create or update a server",
+		"Updates the details shown for a server. If you send a manifest, that version is published first, which creates the server.", http.StatusConflict, http.StatusGone)
 	put.MaxBodyBytes = 2 * maxManifest
 	register(s, api, put, s.putServer)
 
-	post := op(http.MethodPost, "/servers/{id}/versions", "Publish a version")
-	post.Description = "Send a multipart form: first `manifest` (mcp.json), then optionally `bundle` (.tgz). " +
-		"A `Content-Digest` header on the bundle part (RFC 9530, sha-256) is verified. 201 means published; 202 means still processing, see the Location header. " +
-		"Repeated requests with the same `Idempotency-Key` return the first result."
-	register(s, api, post, s.postVersion)
-	// documented after registration: Huma would read the body, which must be streamed
-	api.OpenAPI().Paths[post.Path].Post.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{"multipart/form-data": {Schema: &huma.Schema{
-		Type: "object", Required: []string{"manifest"}, Properties: map[string]*huma.Schema{
-			"manifest": {Type: "string", Format: "binary", Description: "mcp.json, up to 1 MiB"},
-			"bundle":   {Type: "string", Format: "binary", Description: ".tgz created by mcpm publish"},
-		}}}}}
-	register(s, api, op(http.MethodGet, "/servers/{id}/versions/{version}/publication", "Get the status of a publish"), s.publication)
+	s.publishRoute(api, op("publishVersion", "POST /api/v1/servers/{id}/versions", "Publish a version",
+		"Send a multipart form: first `manifest` (mcp.json), then optionally `bundle` (.tgz). "+
+			"A `Content-Digest` header on the bundle part (RFC 9530, sha-256) is verified. "+
+			"Repeated requests with the same `Idempotency-Key` return the first result.", http.StatusConflict, http.StatusGone, http.StatusRequestEntityTooLarge))
+	register(s, api, op("getPublication", "GET /api/v1/servers/{id}/versions/{version}/publication", "Get the status of a publish",
+		"Poll this after a 202 until `state` is `published` or `rejected`. `message` has the reason for a rejection."), s.publication)
 
-	del := op(http.MethodDelete, "/servers/{id}/versions/{version}", "Deprecate, yank or unpublish a version")
-	del.Description = "Deprecates the version. With yank=true, new installs skip it and existing lockfiles keep working. With unpublish=true, it is removed; this works within 24 hours of publishing, if no other server depends on it."
-	register(s, api, del, s.deleteVersion)
-	register(s, api, op(http.MethodPut, "/servers/{id}/tags/{tag}", "Set a dist-tag"), s.putTag)
-	register(s, api, op(http.MethodDelete, "/servers/{id}/tags/{tag}", "Remove a dist-tag"), s.deleteTag)
+	register(s, api, op("withdrawVersion", "DELETE /api/v1/servers/{id}/versions/{version}", "Deprecate, yank or unpublish a version",
+		"Deprecates the version. With yank=true, new installs skip it and existing lockfiles keep working. "+
+			"With unpublish=true, it is removed; this works within 24 hours of publishing, if no other server depends on it.", http.StatusConflict, http.StatusGone), s.deleteVersion)
+	register(s, api, op("setTag", "PUT /api/v1/servers/{id}/tags/{tag}", "Set a dist-tag",
+		"Points a dist-tag such as `beta` to a version. The hub sets `latest` itself.", http.StatusConflict, http.StatusGone), s.putTag)
+	register(s, api, op("deleteTag", "DELETE /api/v1/servers/{id}/tags/{tag}", "Remove a dist-tag",
+		"Removes the dist-tag and keeps its version.", http.StatusConflict), s.deleteTag)
+}
+
+// formParts are the properties of the form. They are JSON because clients send them in this order, and Huma sorts them.
+const formParts = `{
+	"manifest": {"type": "string", "format": "binary", "description": "mcp.json, up to 1 MiB. It must be the first part."},
+	"bundle": {"type": "string", "format": "binary", "description": "A .tgz with mcp.json and the files of the server."}
+}`
+
+// publishRoute registers the upload of a version.
+func (s *server) publishRoute(api huma.API, op huma.Operation) {
+	op.DefaultStatus = http.StatusCreated
+	op = returns[wire.Publication](api, op, http.StatusCreated, "The checks are finished; see state.")
+	op = returns[wire.Publication](api, op, http.StatusAccepted, "The version is being checked. Poll the URL in Location.")
+	register(s, api, op, s.postVersion)
+
+	// documented after registration: Huma would read the body, which must be streamed
+	registered := api.OpenAPI().Paths[op.Path].Post
+	registered.Responses["202"].Headers = registered.Responses["201"].Headers
+	registered.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{"multipart/form-data": {Schema: &huma.Schema{
+		Type: huma.TypeObject, Required: []string{"manifest"}, Extensions: map[string]any{"properties": json.RawMessage(formParts)},
+	}}}}
+}
+
+// nameOf returns the name of a server without @, for a name or a UUID. A name need not exist yet.
+func (s *server) nameOf(ctx context.Context, ref string) (string, error) {
+	if uuid.Validate(ref) != nil {
+		return stripAt(ref), nil
+	}
+
+	srv, err := s.Registry.Server(ctx, ref)
+	if err != nil {
+		return "", err
+	}
+
+	return string(srv.Name), nil
 }
 
 type putServerIn struct {
@@ -70,7 +102,12 @@ func (s *server) putServer(ctx context.Context, in *putServerIn) (*jsonOut[wire.
 
 	b := in.Body
 	if len(b.Manifest) > 0 {
-		_, err := s.Registry.Publish(ctx, actor, registry.Publish{Format: hub.FormatMCP, Manifest: b.Manifest, Name: stripAt(in.ID), Retry: true})
+		name, err := s.nameOf(ctx, in.ID)
+		if err != nil {
+			return nil, err
+		}
+
+		_, err = s.Registry.Publish(ctx, actor, registry.Publish{Format: hub.FormatMCP, Manifest: b.Manifest, Name: name, Retry: true})
 		if err != nil {
 			return nil, err
 		}
@@ -94,7 +131,7 @@ func stripAt(ref string) string { return strings.TrimPrefix(ref, "@") }
 // postVersionIn gives access to the body, which is streamed.
 type postVersionIn struct {
 	ServerRef
-	Key  string `header:"Idempotency-Key" maxLength:"200" doc:"Any unique string. Use the same one when you retry."`
+	Key  string `header:"Idempotency-Key" maxLength:"200" doc:"Any unique string. Use the same one when you retry." example:"release-2.3.1"`
 	body io.Reader
 	mime string
 	wait func(time.Time) error
@@ -110,20 +147,15 @@ func (in *postVersionIn) Resolve(ctx huma.Context) []error {
 }
 
 type publicationOut struct {
-	Status      int
-	ContentType string `header:"Content-Type"`
-	Location    string `header:"Location"`
-	Body        []byte
+	Status   int
+	Location string `header:"Location" doc:"URL of the status of this publish." example:"https://hub.acme.example/api/v1/servers/@acme%2Fpostgres/versions/2.3.1/publication"`
+	Body     wire.Publication
 }
 
 func (s *server) postVersion(ctx context.Context, in *postVersionIn) (*publicationOut, error) {
 	actor, err := actorOf(ctx)
 	if err != nil {
 		return nil, err
-	}
-
-	if actor.Anonymous() { // before reading an anonymous upload of up to 64 MiB
-		return nil, hub.Errorf(hub.Unauthenticated, "publishing requires an account").WithHint("sign in: mcpm login")
 	}
 
 	_ = in.wait(time.Now().Add(uploadTimeout)) // connections without deadline support use those of the server
@@ -133,7 +165,10 @@ func (s *server) postVersion(ctx context.Context, in *postVersionIn) (*publicati
 		return nil, err
 	}
 
-	p.Name = stripAt(in.ID)
+	if p.Name, err = s.nameOf(ctx, in.ID); err != nil {
+		return nil, err
+	}
+
 	publish := func(again bool) (int, []byte, error) {
 		p.Retry = again
 
@@ -150,20 +185,22 @@ func (s *server) postVersion(ctx context.Context, in *postVersionIn) (*publicati
 		return http.StatusCreated, body, err
 	}
 
-	out := &publicationOut{ContentType: "application/json"}
+	var body []byte
+
+	out := &publicationOut{}
 	if in.Key == "" {
-		out.Status, out.Body, err = publish(false)
+		out.Status, body, err = publish(false)
 	} else {
 		digest := digest.SHA256([]byte(p.Name + "\n" + p.BundleDigest + "\n" + string(p.Manifest)))
-		out.Status, out.Body, err = s.Registry.Once(ctx, actor, in.Key, digest, publish)
+		out.Status, body, err = s.Registry.Once(ctx, actor, in.Key, digest, publish)
 	}
 
 	if err != nil {
 		return nil, err
 	}
 
-	var done wire.Publication
-	if err := json.Unmarshal(out.Body, &done); err != nil {
+	done := &out.Body
+	if err := json.Unmarshal(body, done); err != nil {
 		return nil, err
 	}
 	// the stored response may say "published" for a version that was unpublished since
@@ -252,7 +289,12 @@ func (s *server) publication(ctx context.Context, in *VersionRef) (*jsonOut[wire
 		return nil, err
 	}
 
-	v, events, err := s.Registry.Stages(ctx, actor, in.ID, in.Version)
+	name, err := s.nameOf(ctx, in.ID)
+	if err != nil {
+		return nil, err
+	}
+
+	v, events, err := s.Registry.Stages(ctx, actor, name, in.Version)
 	if err != nil {
 		return nil, err
 	}
@@ -269,10 +311,10 @@ func (s *server) publication(ctx context.Context, in *VersionRef) (*jsonOut[wire
 
 type deleteIn struct {
 	VersionRef
-	Message     string `query:"message" maxLength:"500" doc:"Reason, shown to users of the version."`
-	Replacement string `query:"replacement" maxLength:"250" doc:"The server to use instead."`
-	Yank        bool   `query:"yank"`
-	Unpublish   bool   `query:"unpublish"`
+	Message     string `query:"message" maxLength:"500" doc:"Reason, shown to users of the version." example:"use 2.3.2, which fixes a crash"`
+	Replacement string `query:"replacement" maxLength:"250" doc:"The server to use instead." example:"@acme/sql"`
+	Yank        bool   `query:"yank" doc:"Yank the version instead of deprecating it."`
+	Unpublish   bool   `query:"unpublish" doc:"Remove the version instead of deprecating it."`
 }
 
 func (s *server) deleteVersion(ctx context.Context, in *deleteIn) (*jsonOut[wire.Version], error) {
@@ -302,14 +344,16 @@ func (s *server) deleteVersion(ctx context.Context, in *deleteIn) (*jsonOut[wire
 // TagIn is a dist-tag in a path.
 type TagIn struct {
 	ServerRef
-	Tag string `path:"tag" maxLength:"64" example:"beta"`
+	Tag string `path:"tag" maxLength:"64" example:"beta" doc:"Name of the dist-tag."`
+}
+
+type tagTarget struct {
+	Version string `json:"version" minLength:"1" maxLength:"255" doc:"The version that the dist-tag points to." example:"3.0.0-beta.1"`
 }
 
 type putTagIn struct {
 	TagIn
-	Body struct {
-		Version string `json:"version" minLength:"1" maxLength:"255"`
-	}
+	Body tagTarget
 }
 
 func (s *server) putTag(ctx context.Context, in *putTagIn) (*jsonOut[wire.Server], error) {

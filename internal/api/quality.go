@@ -12,9 +12,9 @@ func (s *server) quality(ctx context.Context, in *ServerRef) (*jsonOut[wire.Qual
 		return nil, err
 	}
 
-	out := &jsonOut[wire.Quality]{Body: wire.Quality{Name: srv.Name.String(), Total: q.Total}}
+	out := &jsonOut[wire.Quality]{Body: wire.Quality{Name: srv.Name.String(), Total: q.Total, Parts: []wire.QualityPart{}}}
 	for _, p := range q.Parts {
-		w := wire.QualityPart{Name: p.Name}
+		w := wire.QualityPart{Name: p.Name, Evidence: []wire.Evidence{}}
 		if p.Known {
 			w.Points = &p.Points
 		}
@@ -31,7 +31,7 @@ func (s *server) quality(ctx context.Context, in *ServerRef) (*jsonOut[wire.Qual
 
 type installsIn struct {
 	ServerRef
-	Days int `query:"days" minimum:"1" maximum:"730" default:"90"`
+	Days int `query:"days" minimum:"1" maximum:"730" default:"90" doc:"Number of days, up to today."`
 }
 
 func (s *server) installs(ctx context.Context, in *installsIn) (*jsonOut[wire.Installs], error) {

@@ -9,63 +9,24 @@ import (
 	"github.com/mcphub/mcphub/internal/wire"
 )
 
-// searchIn has the parameters of a search. Several values of a filter are alternatives, separated by commas or in
-// repeated parameters.
+// searchIn has the parameters of a search.
 type searchIn struct {
-	Query      string         `query:"q" doc:"Search text, which can include filters. Long texts are cut off." maxLength:"1000" example:"query a postgres database lang:python"`
-	Package    []string       `query:"package,explode" doc:"Package type: npm, pypi, oci, mcpb, nuget, cargo, bundle, remote. Separate alternatives with commas, as in every filter."`
-	Transport  []string       `query:"transport,explode" doc:"stdio, streamable-http or sse."`
-	Runtime    []string       `query:"runtime,explode" doc:"docker, node, python, go, binary or remote."`
-	License    []string       `query:"license,explode" doc:"SPDX expression."`
-	Category   []string       `query:"category,explode" doc:"Category set by the publisher."`
-	Publisher  []string       `query:"publisher,explode" doc:"Namespace, with or without @."`
-	Scope      []string       `query:"scope,explode" doc:"The same as publisher."`
-	Origin     []string       `query:"origin,explode" doc:"here or mirrored."`
-	Mirrored   string         `query:"mirrored" doc:"true: only imported servers. false: only servers published on this hub." enum:"true,false"`
-	Host       []string       `query:"host,explode" doc:"AI application, such as cursor or vscode."`
-	Identifier []string       `query:"identifier,explode" doc:"Package that the server runs, or its address, after its type." example:"npm:@acme/postgres"`
-	Language   []string       `query:"lang,explode" doc:"Programming language."`
-	Tool       []string       `query:"tool,explode" doc:"Exact tool name."`
-	Resource   []string       `query:"resource,explode" doc:"Exact resource name."`
-	Prompt     []string       `query:"prompt,explode" doc:"Exact prompt name."`
-	Permission []string       `query:"permission,explode" doc:"Permission: network, files, environment, secrets or subprocess."`
-	Platform   []string       `query:"platform,explode" doc:"Operating system: linux, darwin (or macos) or windows."`
-	Protocol   []string       `query:"protocol,explode" doc:"MCP protocol version."`
-	Sort       hub.SearchSort `query:"sort" enum:"installs,updated,score,name" doc:"Default: relevance."`
-	Facets     string         `query:"facets" doc:"Facets to count, separated by commas, or all." maxLength:"300" example:"package,transport,license"`
-	Exact      bool           `query:"exact" doc:"Turn off spelling correction."`
-	Limit      int            `query:"limit" minimum:"1" maximum:"100" default:"20"`
-	Cursor     string         `query:"cursor" doc:"nextCursor of the previous page. It includes all parameters except limit and facets."`
-}
-
-// filter returns the filters of the query parameters.
-func (in *searchIn) filter() hub.Labels {
-	given := hub.Labels{hub.FacetPackage: in.Package, hub.FacetTransport: in.Transport, hub.FacetRuntime: in.Runtime, hub.FacetLicense: in.License,
-		hub.FacetCategory: in.Category, hub.FacetPublisher: slices.Concat(in.Publisher, in.Scope), hub.FacetOrigin: in.Origin, hub.FacetHost: in.Host,
-		hub.FacetLanguage: in.Language, hub.FacetTool: in.Tool, hub.FacetResource: in.Resource, hub.FacetPrompt: in.Prompt,
-		hub.FacetPermission: in.Permission, hub.FacetProtocol: in.Protocol, hub.FacetPlatform: in.Platform, hub.FacetIdentifier: in.Identifier}
-	out := hub.Labels{}
-
-	for facet, values := range given {
-		for _, v := range values {
-			search.AddFilter(out, facet, v)
-		}
-	}
-
-	if in.Mirrored != "" {
-		out[hub.FacetOrigin] = []string{map[string]string{"true": "mirrored", "false": "here"}[in.Mirrored]}
-	}
-
-	return out
+	Query string `query:"q" doc:"Search text, which can include filters. Long texts are cut off." maxLength:"1000" example:"query a postgres database lang:python"`
+	Filters
+	Sort   hub.SearchSort `query:"sort" enum:"installs,updated,score,name" doc:"Default: relevance."`
+	Facets string         `query:"facets" doc:"Facets to count, separated by commas, or all." maxLength:"300" example:"package,transport,license"`
+	Exact  bool           `query:"exact" doc:"Turn off spelling correction."`
+	Limit  int            `query:"limit" minimum:"1" maximum:"100" default:"20" doc:"Maximum number of servers on a page."`
+	Cursor string         `query:"cursor" doc:"nextCursor of the previous page. It includes all parameters except limit and facets."`
 }
 
 type searchOut struct {
-	CacheControl string `header:"Cache-Control"`
+	CacheControl string `header:"Cache-Control" hidden:"true"`
 	Body         wire.SearchResult
 }
 
 func (s *server) search(ctx context.Context, in *searchIn) (*searchOut, error) {
-	q := search.Query{Text: in.Query, Filter: in.filter(), Sort: in.Sort, Exact: in.Exact}
+	q := search.Query{Text: in.Query, Filter: in.labels(), Sort: in.Sort, Exact: in.Exact}
 	if in.Cursor != "" {
 		q = search.Query{}
 		if err := decodeCursor(in.Cursor, &q); err != nil {
@@ -145,12 +106,12 @@ func (s *server) suggest(ctx context.Context, in *suggestIn) (*jsonOut[wire.Sugg
 		return nil, err
 	}
 
-	return &jsonOut[wire.SuggestResult]{Body: wire.SuggestResult{Suggestions: append([]hub.Suggestion{}, list...)}}, nil
+	return &jsonOut[wire.SuggestResult]{Body: wire.SuggestResult{Suggestions: orEmpty(list)}}, nil
 }
 
 type relatedIn struct {
 	ServerRef
-	Limit int `query:"limit" minimum:"1" maximum:"20" default:"6"`
+	Limit int `query:"limit" minimum:"1" maximum:"20" default:"6" doc:"Maximum number of servers."`
 }
 
 func (s *server) related(ctx context.Context, in *relatedIn) (*jsonOut[wire.RelatedResult], error) {

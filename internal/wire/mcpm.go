@@ -9,7 +9,7 @@ import (
 // Mcpm is the version of mcpm that a hub was released with.
 type Mcpm struct {
 	Version string `json:"version" doc:"SemVer, without a v." example:"1.4.2"`
-	Page    string `json:"page" doc:"Page with install instructions." format:"uri"`
+	Page    string `json:"page" doc:"Page with install instructions." format:"uri" example:"https://hub.acme.example/start"`
 }
 
 // Mcpm asks which version of mcpm people should have. It is asked once, without a token. NotFound when the hub does not

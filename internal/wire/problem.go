@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 
@@ -10,23 +11,23 @@ import (
 // Problem is the body of every error answer: RFC 9457 problem details with our kind and hint, and an
 // "error" member as in the generic MCP registry API, so that clients of either form read it.
 type Problem struct {
-	Type      string         `json:"type,omitempty" doc:"Always about:blank. Use kind to tell errors apart."`
-	Title     string         `json:"title" doc:"HTTP status text."`
-	Status    int            `json:"status" doc:"HTTP status code."`
-	Detail    string         `json:"detail" doc:"Error message."`
+	Type      string         `json:"type,omitempty" doc:"Always about:blank. Use kind to tell errors apart." example:"about:blank"`
+	Title     string         `json:"title" doc:"HTTP status text." example:"Not Found"`
+	Status    int            `json:"status" doc:"HTTP status code." example:"404"`
+	Detail    string         `json:"detail" doc:"Error message." example:"@acme/postgres has no version 9.0.0"`
 	Kind      hub.Kind       `json:"kind" doc:"Stable error code." example:"not_found"`
-	Hint      string         `json:"hint,omitempty" doc:"What to do next."`
-	RequestID string         `json:"requestId,omitempty" doc:"Include this when you contact the operator."`
+	Hint      string         `json:"hint,omitempty" doc:"What to do next." example:"its latest version is 2.3.1"`
+	RequestID string         `json:"requestId,omitempty" doc:"Include this when you contact the operator." example:"7K2M9QH4T1VB3N8D"`
 	Errors    []ProblemIssue `json:"errors,omitempty" doc:"Individual errors."`
-	Error     string         `json:"error" doc:"Same as detail, for clients of the official registry API."`
+	Error     string         `json:"error" doc:"Same as detail, for clients of the official registry API." example:"@acme/postgres has no version 9.0.0"`
 }
 
 // ProblemIssue is one finding of a Problem.
 type ProblemIssue struct {
-	Message  string `json:"message"`
-	Location string `json:"location,omitempty"`
-	Value    any    `json:"value,omitempty"`
-	Line     int    `json:"line,omitempty"`
+	Message  string `json:"message" doc:"What is wrong." example:"expected number <= 100"`
+	Location string `json:"location,omitempty" doc:"The parameter, or the path in the body or manifest." example:"query.limit"`
+	Value    any    `json:"value,omitempty" doc:"The rejected value, if it is short and not secret."`
+	Line     int    `json:"line,omitempty" doc:"Line in the manifest." example:"12"`
 }
 
 var statusOf = map[hub.Kind]int{
@@ -83,7 +84,7 @@ func NewProblem(err error, requestID string) *Problem {
 		p.Detail = "internal error"
 		p.Hint = "try again; if the problem persists, contact the operator and include the request ID"
 	} else {
-		p.Detail, p.Hint = e.Message, e.Hint
+		p.Kind, p.Detail, p.Hint = cmp.Or(p.Kind, "internal"), e.Message, e.Hint
 		for _, i := range e.Issues {
 			p.Errors = append(p.Errors, ProblemIssue{Message: i.Message, Location: i.Path, Line: i.Line})
 		}

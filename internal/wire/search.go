@@ -4,14 +4,14 @@ import "github.com/mcphub/mcphub/internal/hub"
 
 // SearchResult is one page of search results.
 type SearchResult struct {
-	Query      string      `json:"query" doc:"Search text without filters."`
-	Corrected  string      `json:"corrected,omitempty" doc:"Corrected search text, if a word of the query is unknown."`
+	Query      string      `json:"query" doc:"Search text without filters." example:"postgress"`
+	Corrected  string      `json:"corrected,omitempty" doc:"Corrected search text, if a word of the query is unknown." example:"postgres"`
 	Filters    []Filter    `json:"filters,omitempty" doc:"Active filters, from the search text and the parameters."`
-	Total      int64       `json:"total" doc:"Total number of matching servers."`
+	Total      int64       `json:"total" doc:"Total number of matching servers." example:"42"`
 	Servers    []SearchHit `json:"servers" doc:"Best first."`
 	Facets     []Facet     `json:"facets,omitempty" doc:"Counts of the requested facets."`
-	NextCursor string      `json:"nextCursor,omitempty" doc:"Send this as cursor to get the next page. Missing on the last page."`
-	Notice     string      `json:"notice,omitempty" doc:"Explains incomplete results, for example while the search engine is down."`
+	NextCursor string      `json:"nextCursor,omitempty" doc:"Send this as cursor to get the next page. Missing on the last page." example:"eyJrIjoyMH0"`
+	Notice     string      `json:"notice,omitempty" doc:"Explains incomplete results, for example while the search engine is down." example:"the search index is being built; some servers may be missing"`
 }
 
 // SearchHit is a server and why it was found.
@@ -23,26 +23,26 @@ type SearchHit struct {
 
 // Listing is another entry for the package of a server.
 type Listing struct {
-	Name   string `json:"name" example:"com.docker.mcp/stripe"`
+	Name   string `json:"name" example:"com.docker.mcp/stripe" doc:"Server name."`
 	Origin string `json:"origin,omitempty" doc:"Catalog that it was imported from." example:"docker/mcp-registry"`
 }
 
 // Filter is a facet and the values of it that are let through.
 type Filter struct {
-	Name   string   `json:"name" example:"transport"`
-	Values []string `json:"values"`
+	Name   string   `json:"name" example:"transport" doc:"Name of the facet."`
+	Values []string `json:"values" doc:"Results have at least one of these values." example:"stdio"`
 }
 
 // Facet is a kind of fact and how many results have which value of it.
 type Facet struct {
-	Name   string       `json:"name" example:"transport"`
+	Name   string       `json:"name" example:"transport" doc:"Name of the facet."`
 	Values []FacetValue `json:"values" doc:"Most frequent first."`
 }
 
 // FacetValue is one value and its count.
 type FacetValue struct {
-	Value    string `json:"value" example:"stdio"`
-	Count    int    `json:"count"`
+	Value    string `json:"value" example:"stdio" doc:"Value to use in a filter."`
+	Count    int    `json:"count" doc:"Number of results with this value." example:"31"`
 	Selected bool   `json:"selected,omitempty" doc:"Whether this value is an active filter."`
 }
 

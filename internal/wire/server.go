@@ -11,29 +11,29 @@ import (
 type Server struct {
 	ID          string            `json:"id" doc:"UUIDv7. Can be used instead of the name." format:"uuid"`
 	Name        string            `json:"name" doc:"Server name." example:"@acme/postgres"`
-	Title       string            `json:"title,omitempty"`
-	Description string            `json:"description" doc:"Full description. The official API may shorten it."`
+	Title       string            `json:"title,omitempty" doc:"Display name." example:"Postgres"`
+	Description string            `json:"description" doc:"Full description. The official API may shorten it." example:"Runs SQL queries on PostgreSQL."`
 	Version     string            `json:"version" doc:"Latest version." example:"2.3.1"`
 	State       hub.State         `json:"state" doc:"Status of the latest version." example:"published"`
-	License     string            `json:"license,omitempty" example:"Apache-2.0"`
-	Homepage    string            `json:"homepage,omitempty"`
-	Repository  string            `json:"repository,omitempty"`
-	Keywords    []string          `json:"keywords,omitempty"`
-	Categories  []string          `json:"categories,omitempty"`
-	Icon        string            `json:"icon,omitempty"`
-	Packages    []string          `json:"packageTypes,omitempty" doc:"npm, pypi, oci, mcpb, nuget, cargo, bundle, remote."`
-	Transports  []string          `json:"transports,omitempty" doc:"stdio, streamable-http, sse."`
-	Runtime     string            `json:"runtime,omitempty"`
-	Tools       int               `json:"tools" doc:"Number of tools in the latest version."`
-	Resources   int               `json:"resources"`
-	Prompts     int               `json:"prompts"`
-	Installs    int64             `json:"installs" doc:"Number of installs from this hub."`
-	Score       int               `json:"score" doc:"Metadata score, 0 to 100: how complete the description of the server is. Halved for deprecated servers. Not a security score."`
+	License     string            `json:"license,omitempty" example:"Apache-2.0" doc:"SPDX expression."`
+	Homepage    string            `json:"homepage,omitempty" doc:"URL of the project's site." example:"https://acme.example/postgres"`
+	Repository  string            `json:"repository,omitempty" doc:"URL of the source code." example:"https://github.com/acme/postgres"`
+	Keywords    []string          `json:"keywords,omitempty" doc:"Keywords set by the publisher." example:"sql"`
+	Categories  []string          `json:"categories,omitempty" doc:"Categories set by the publisher." example:"databases"`
+	Icon        string            `json:"icon,omitempty" doc:"Location of the icon, as the publisher gave it." example:"https://acme.example/icon.png"`
+	Packages    []string          `json:"packageTypes,omitempty" doc:"How the latest version is distributed." enum:"npm,pypi,oci,mcpb,nuget,cargo,bundle,remote"`
+	Transports  []string          `json:"transports,omitempty" doc:"Transports of the latest version." enum:"stdio,streamable-http,sse"`
+	Runtime     string            `json:"runtime,omitempty" doc:"What the latest version needs to run." enum:"docker,node,python,go,binary,remote"`
+	Tools       int               `json:"tools" doc:"Number of tools in the latest version." example:"12"`
+	Resources   int               `json:"resources" doc:"Number of resources in the latest version." example:"2"`
+	Prompts     int               `json:"prompts" doc:"Number of prompts in the latest version." example:"1"`
+	Installs    int64             `json:"installs" doc:"Number of installs from this hub." example:"1280"`
+	Score       int               `json:"score" doc:"Metadata score, 0 to 100: how complete the description of the server is. Halved for deprecated servers. Not a security score." example:"85"`
 	Mirrored    bool              `json:"mirrored" doc:"True if the server was imported from another catalog or registry."`
-	Origin      string            `json:"origin,omitempty" doc:"Catalog or registry that the server was imported from."`
-	DistTags    map[string]string `json:"distTags,omitempty"`
-	CreatedAt   time.Time         `json:"createdAt"`
-	UpdatedAt   time.Time         `json:"updatedAt"`
+	Origin      string            `json:"origin,omitempty" doc:"Catalog or registry that the server was imported from." example:"docker/mcp-registry"`
+	DistTags    map[string]string `json:"distTags,omitempty" doc:"Versions by dist-tag." example:"{\"beta\":\"3.0.0-beta.1\"}"`
+	CreatedAt   time.Time         `json:"createdAt" doc:"When the server was added to this hub."`
+	UpdatedAt   time.Time         `json:"updatedAt" doc:"When the server or one of its versions last changed."`
 }
 
 // NewServer renders a server.
@@ -51,38 +51,38 @@ func NewServer(s *hub.Server) Server {
 
 // ServerList is one page of servers.
 type ServerList struct {
-	Servers    []Server `json:"servers"`
-	NextCursor string   `json:"nextCursor,omitempty" doc:"Send this as cursor to get the next page. Missing on the last page."`
+	Servers    []Server `json:"servers" doc:"Servers in the requested order."`
+	NextCursor string   `json:"nextCursor,omitempty" doc:"Send this as cursor to get the next page. Missing on the last page." example:"eyJvIjoibmFtZSJ9"`
 }
 
 // Version is a version without its manifest, as in lists of versions.
 type Version struct {
-	ID             string     `json:"id" format:"uuid"`
-	Name           string     `json:"name" example:"@acme/postgres"`
-	Version        string     `json:"version" example:"2.3.1"`
-	State          hub.State  `json:"state" example:"published"`
-	Message        string     `json:"message,omitempty" doc:"Reason for the deprecation, yank or rejection."`
-	Replacement    string     `json:"replacement,omitempty" doc:"The server to use instead."`
-	Latest         bool       `json:"latest"`
-	Mirrored       bool       `json:"mirrored"`
+	ID             string     `json:"id" format:"uuid" doc:"ID of the version."`
+	Name           string     `json:"name" example:"@acme/postgres" doc:"Server name."`
+	Version        string     `json:"version" example:"2.3.1" doc:"Version number."`
+	State          hub.State  `json:"state" example:"published" doc:"Status of the version."`
+	Message        string     `json:"message,omitempty" doc:"Reason for the deprecation, yank or rejection." example:"use 2.3.2, which fixes a crash"`
+	Replacement    string     `json:"replacement,omitempty" doc:"The server to use instead." example:"@acme/sql"`
+	Latest         bool       `json:"latest" doc:"Whether this is the latest version of the server."`
+	Mirrored       bool       `json:"mirrored" doc:"Whether the version was imported from another catalog or registry."`
 	ManifestDigest string     `json:"manifestDigest" doc:"SHA-256 of the manifest." example:"sha256:9f86d081884c7d65..."`
-	Bundle         *Bundle    `json:"bundle,omitempty"`
-	PackageTypes   []string   `json:"packageTypes,omitempty"`
-	Transports     []string   `json:"transports,omitempty"`
-	Runtime        string     `json:"runtime,omitempty"`
-	Tools          int        `json:"tools"`
-	Resources      int        `json:"resources"`
-	Prompts        int        `json:"prompts"`
-	CreatedAt      time.Time  `json:"createdAt"`
-	PublishedAt    *time.Time `json:"publishedAt,omitempty"`
+	Bundle         *Bundle    `json:"bundle,omitempty" doc:"The files of the version. Missing for packages and remote servers."`
+	PackageTypes   []string   `json:"packageTypes,omitempty" doc:"How the version is distributed." enum:"npm,pypi,oci,mcpb,nuget,cargo,bundle,remote"`
+	Transports     []string   `json:"transports,omitempty" doc:"Transports of the version." enum:"stdio,streamable-http,sse"`
+	Runtime        string     `json:"runtime,omitempty" doc:"What the version needs to run." enum:"docker,node,python,go,binary,remote"`
+	Tools          int        `json:"tools" doc:"Number of tools." example:"12"`
+	Resources      int        `json:"resources" doc:"Number of resources." example:"2"`
+	Prompts        int        `json:"prompts" doc:"Number of prompts." example:"1"`
+	CreatedAt      time.Time  `json:"createdAt" doc:"When the version was submitted."`
+	PublishedAt    *time.Time `json:"publishedAt,omitempty" doc:"When the version was published. Missing until then."`
 }
 
 // Bundle is an archive this hub keeps for a version.
 type Bundle struct {
-	Digest    string `json:"digest" example:"sha256:9f86d081884c7d65..."`
+	Digest    string `json:"digest" example:"sha256:9f86d081884c7d65..." doc:"SHA-256 of the .tgz."`
 	Integrity string `json:"integrity" doc:"Subresource Integrity." example:"sha512-..."`
-	Size      int64  `json:"size" doc:"Size of the .tgz in bytes."`
-	Files     int    `json:"files"`
+	Size      int64  `json:"size" doc:"Size of the .tgz in bytes." example:"272384"`
+	Files     int    `json:"files" doc:"Number of files in it." example:"9"`
 }
 
 // VersionDetail is a version with all that was published with it.
@@ -90,10 +90,10 @@ type VersionDetail struct {
 	Version
 	Manifest     json.RawMessage  `json:"manifest" doc:"The mcp.json in canonical form. manifestDigest is the digest of these exact bytes."`
 	ServerJSON   json.RawMessage  `json:"server" doc:"The server.json of the official registry format."`
-	Capabilities []hub.Capability `json:"capabilities,omitempty"`
-	Readme       string           `json:"readme,omitempty" doc:"Markdown written by the publisher. Sanitize it before you show it."`
-	Description  string           `json:"description,omitempty" doc:"Full description of this version."`
-	PublishedBy  string           `json:"publishedBy,omitempty" doc:"Account that published this version. Missing for imported versions."`
+	Capabilities []hub.Capability `json:"capabilities,omitempty" doc:"Declared tools, resources, and prompts."`
+	Readme       string           `json:"readme,omitempty" doc:"Markdown written by the publisher. Sanitize it before you show it." example:"# Postgres"`
+	Description  string           `json:"description,omitempty" doc:"Full description of this version." example:"Runs SQL queries on PostgreSQL."`
+	PublishedBy  string           `json:"publishedBy,omitempty" doc:"Account that published this version. Missing for imported versions." example:"acme"`
 }
 
 // NewVersion renders a version.
@@ -126,26 +126,26 @@ func NewVersionDetail(v *hub.Version) VersionDetail {
 
 // VersionList is all versions of a server, newest publication first.
 type VersionList struct {
-	Name     string            `json:"name"`
-	DistTags map[string]string `json:"distTags,omitempty"`
-	Versions []Version         `json:"versions"`
+	Name     string            `json:"name" doc:"Server name." example:"@acme/postgres"`
+	DistTags map[string]string `json:"distTags,omitempty" doc:"Versions by dist-tag." example:"{\"beta\":\"3.0.0-beta.1\"}"`
+	Versions []Version         `json:"versions" doc:"Newest publication first."`
 }
 
 // ServerDetail is a server with its latest version.
 type ServerDetail struct {
 	Server
-	LatestVersion *VersionDetail `json:"latestVersion,omitempty"`
+	LatestVersion *VersionDetail `json:"latestVersion,omitempty" doc:"The latest version. Missing if it was unpublished."`
 }
 
 // CapabilityList is one page of capability names.
 type CapabilityList struct {
-	Capabilities []hub.CapabilityCount `json:"capabilities"`
-	NextCursor   string                `json:"nextCursor,omitempty"`
+	Capabilities []hub.CapabilityCount `json:"capabilities" doc:"Names, and how many servers declare each."`
+	NextCursor   string                `json:"nextCursor,omitempty" doc:"Send this as cursor to get the next page. Missing on the last page." example:"eyJ0IjoidG9vbCJ9"`
 }
 
 // ServerCapabilities is what one version declares.
 type ServerCapabilities struct {
-	Name         string           `json:"name"`
-	Version      string           `json:"version"`
-	Capabilities []hub.Capability `json:"capabilities"`
+	Name         string           `json:"name" doc:"Server name." example:"@acme/postgres"`
+	Version      string           `json:"version" doc:"Version number." example:"2.3.1"`
+	Capabilities []hub.Capability `json:"capabilities" doc:"Declared tools, resources, and prompts."`
 }

@@ -15,7 +15,10 @@ type Document struct {
 	Info       struct{ Description string }
 	Tags       []struct{ Name, Description string }
 	Paths      map[string]map[string]*Operation
-	Components struct{ Schemas map[string]*Schema }
+	Components struct {
+		Schemas   map[string]*Schema
+		Responses map[string]*Content
+	}
 }
 
 // Operation is a method of a path.
@@ -42,6 +45,7 @@ type Parameter struct {
 
 // Content is the body of a request or a response, by its type.
 type Content struct {
+	Ref         string `json:"$ref"`
 	Description string
 	Content     map[string]struct{ Schema *Schema }
 }
@@ -69,6 +73,12 @@ func Parse(b []byte) (*Document, error) {
 	for path, methods := range d.Paths {
 		for method, o := range methods {
 			o.Method, o.Path = strings.ToUpper(method), path
+
+			for status, r := range o.Responses {
+				if shared := d.Components.Responses[strings.TrimPrefix(r.Ref, "#/components/responses/")]; shared != nil {
+					o.Responses[status] = shared
+				}
+			}
 		}
 	}
 
@@ -94,13 +104,18 @@ func (d *Document) Operations(tag string) []*Operation {
 func (d *Document) Operation(id string) *Operation {
 	for _, methods := range d.Paths {
 		for _, o := range methods {
-			if o.ID == id {
+			if o.ID == id || o.formerID() == id {
 				return o
 			}
 		}
 	}
 
 	return nil
+}
+
+// formerID is the address that the page of an operation had before operations had names, such as get-api-v1-servers-id.
+func (o *Operation) formerID() string {
+	return strings.ToLower(o.Method) + strings.NewReplacer("/", "-", "{", "", "}", "", ".", "").Replace(o.Path)
 }
 
 // kind is the type of a schema, without null.

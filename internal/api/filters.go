@@ -1,0 +1,67 @@
+package api
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/search"
+)
+
+// Filters are the filters of lists and searches. Several values of a filter are alternatives, separated by commas or in
+// repeated parameters.
+type Filters struct {
+	Package    []string `query:"package,explode" doc:"Package type: npm, pypi, oci, mcpb, nuget, cargo, bundle, remote. Separate alternatives with commas, as in every filter." example:"npm"`
+	Transport  []string `query:"transport,explode" doc:"stdio, streamable-http or sse." example:"stdio"`
+	Runtime    []string `query:"runtime,explode" doc:"docker, node, python, go, binary or remote." example:"node"`
+	License    []string `query:"license,explode" doc:"SPDX expression." example:"MIT"`
+	Category   []string `query:"category,explode" doc:"Category set by the publisher." example:"databases"`
+	Publisher  []string `query:"publisher,explode" doc:"Namespace, with or without @." example:"acme"`
+	Scope      []string `query:"scope,explode" doc:"The same as publisher." example:"acme"`
+	Origin     []string `query:"origin,explode" doc:"here or mirrored." example:"here"`
+	Mirrored   string   `query:"mirrored" doc:"true: only imported servers. false: only servers published on this hub." enum:"true,false"`
+	Host       []string `query:"host,explode" doc:"AI application, such as cursor or vscode." example:"cursor"`
+	Identifier []string `query:"identifier,explode" doc:"Package that the server runs, or its address, after its type." example:"npm:@acme/postgres"`
+	Language   []string `query:"lang,explode" doc:"Programming language." example:"python"`
+	Tool       []string `query:"tool,explode" doc:"Exact tool name." example:"query"`
+	Resource   []string `query:"resource,explode" doc:"Exact resource name." example:"schema"`
+	Prompt     []string `query:"prompt,explode" doc:"Exact prompt name." example:"explain"`
+	Permission []string `query:"permission,explode" doc:"Permission: network, files, environment, secrets or subprocess." example:"network"`
+	Platform   []string `query:"platform,explode" doc:"Operating system: linux, darwin (or macos) or windows." example:"linux"`
+	Protocol   []string `query:"protocol,explode" doc:"MCP protocol version." example:"2025-11-25"`
+}
+
+// origins are the values of the origin facet for those of the mirrored parameter.
+var origins = map[string]string{"true": "mirrored", "false": "here"}
+
+// labels returns the filters in their stored form.
+func (in *Filters) labels() hub.Labels {
+	given := hub.Labels{hub.FacetPackage: in.Package, hub.FacetTransport: in.Transport, hub.FacetRuntime: in.Runtime, hub.FacetLicense: in.License,
+		hub.FacetCategory: in.Category, hub.FacetPublisher: slices.Concat(in.Publisher, in.Scope), hub.FacetOrigin: in.Origin, hub.FacetHost: in.Host,
+		hub.FacetLanguage: in.Language, hub.FacetTool: in.Tool, hub.FacetResource: in.Resource, hub.FacetPrompt: in.Prompt,
+		hub.FacetPermission: in.Permission, hub.FacetProtocol: in.Protocol, hub.FacetPlatform: in.Platform, hub.FacetIdentifier: in.Identifier}
+	out := hub.Labels{}
+
+	for facet, values := range given {
+		for _, v := range values {
+			search.AddFilter(out, facet, v)
+		}
+	}
+
+	if in.Mirrored != "" {
+		out[hub.FacetOrigin] = []string{origins[in.Mirrored]}
+	}
+
+	return out
+}
+
+// spelling returns a value of the publisher facet with the capital letters of the request.
+func (in *Filters) spelling(publisher string) string {
+	for _, v := range slices.Concat(in.Publisher, in.Scope) {
+		if v = stripAt(v); strings.EqualFold(v, publisher) {
+			return v
+		}
+	}
+
+	return publisher
+}

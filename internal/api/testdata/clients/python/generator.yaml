@@ -1,0 +1,1 @@
+post_hooks: [] # formatting the generated code only takes time
