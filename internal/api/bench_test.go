@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http/httptest"
 	"testing"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/api"
 	"github.com/mcphub/mcphub/internal/hub"
@@ -51,6 +52,40 @@ func BenchmarkKeptAnswer(b *testing.B) {
 
 		if w.Code != 200 {
 			b.Fatal(w.Code)
+		}
+	}
+}
+
+// BenchmarkRead lists and searches 30 servers without the network, from the cache and past it.
+func BenchmarkRead(b *testing.B) {
+	h := newHub(b, nil)
+
+	token := h.anonymousToken()
+	for i := range 30 {
+		h.do("POST", "/v0.1/publish", token, serverJSON(fmt.Sprintf("%sweather-%d", anonymous, i), "1.0.0")).want(b, 200)
+	}
+
+	for h.do("GET", "/readyz", "", nil).json(b)["index_lag_events"] != 0.0 {
+		time.Sleep(50 * time.Millisecond)
+	}
+
+	for name, path := range map[string]string{"list": "/api/v1/servers?package=npm", "search": "/api/v1/search?q=weather"} {
+		for _, encoding := range []string{"identity", "gzip"} {
+			for _, step := range []int{0, 1} {
+				b.Run(fmt.Sprintf("%s/%s/cached=%t", name, encoding, step == 0), func(b *testing.B) {
+					b.ReportAllocs()
+
+					for i := 0; b.Loop(); i += step {
+						req, w := httptest.NewRequest("GET", fmt.Sprintf("%s&%s=%d", path, encoding, i), nil), httptest.NewRecorder()
+						req.Header.Set("Accept-Encoding", encoding)
+						h.server.Config.Handler.ServeHTTP(w, req)
+
+						if w.Code != 200 {
+							b.Fatal(w.Code)
+						}
+					}
+				})
+			}
 		}
 	}
 }

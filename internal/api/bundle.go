@@ -26,6 +26,11 @@ func (s *server) bundle(ctx context.Context, in *VersionRef) (*huma.StreamRespon
 		h.Set("Content-Disposition", "attachment")
 		h.Set("Cache-Control", "public, max-age=60")
 
+		if c.GetHeader("Accept") == "application/octet-stream" {
+			h.Set("Content-Type", "application/octet-stream")
+			h.Set("Vary", "Accept")
+		}
+
 		if in.Version == v.Version { // dist-tags can change; version numbers cannot
 			h.Set("Cache-Control", "public, max-age=31536000, immutable")
 		}

@@ -101,6 +101,21 @@ func TestETagWithKey(t *testing.T) {
 	h.do("GET", "/api/v1/servers", token, nil, "If-None-Match", etag).want(t, 200)
 }
 
+func TestBundleAsOctetStream(t *testing.T) {
+	h := newHub(t, nil)
+	token := h.account("acme", hub.RoleUser, hub.ScopePublish)
+	manifest := mcpJSON("@acme/weather", "1.0.0")
+	h.publish("@acme/weather", token, manifest, targz(t, map[string]string{"mcp.json": manifest, "bin/weather": "x"}), "").want(t, 202)
+	h.settled("@acme/weather", "1.0.0", token)
+
+	for accept, want := range map[string]string{"*/*": "application/gzip", "application/octet-stream": "application/octet-stream"} {
+		r := h.do("GET", "/api/v1/servers/@acme%2Fweather/bundle/1.0.0", token, nil, "Accept", accept, "Accept-Encoding", "gzip").want(t, 200)
+		if r.Header.Get("Content-Type") != want || r.Header.Get("Content-Encoding") != "" {
+			t.Errorf("%s: %v", accept, r.Header)
+		}
+	}
+}
+
 // TestPanicWhileBuffering: a handler that panics gives 500, not an empty 200.
 func TestPanicWhileBuffering(t *testing.T) {
 	h := newHub(t, func(c *api.Config) { c.Now = nil })

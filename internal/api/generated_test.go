@@ -85,7 +85,7 @@ func (w *workshop) run(program string, args ...string) string {
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Dir = w.dir
 	cmd.Env = append(cmd.Environ(), "HUB="+w.server.URL, "KEY="+w.key, "NO_PROXY=127.0.0.1", "no_proxy=127.0.0.1", "NO_COLOR=1", "GOWORK=off",
-		"REDOCLY_TELEMETRY=off", "REDOCLY_SUPPRESS_UPDATE_NOTICE=true", "SCHEMATHESIS_TELEMETRY=false")
+		"REDOCLY_TELEMETRY=off", "REDOCLY_SUPPRESS_UPDATE_NOTICE=true")
 
 	out, err := cmd.CombinedOutput()
 	if err != nil {
@@ -156,7 +156,7 @@ func TestLinters(t *testing.T) {
 }
 
 // TestSchemathesis sends generated requests to all operations, and compares the responses with the document. The seed and
-// the limits are in schemathesis.toml.
+// the number of requests are in schemathesis.toml; toolTimeout is the time limit.
 func TestSchemathesis(t *testing.T) {
 	w := newWorkshop(t, "python", "python3", ownAddress)
 
@@ -166,6 +166,8 @@ func TestSchemathesis(t *testing.T) {
 		w.publish("@acme/postgres", w.key, manifest, targz(t, map[string]string{"mcp.json": manifest, "bin/weather": "x"}), "").want(t, 202)
 		w.settled("@acme/postgres", version, w.key)
 	}
+
+	until(t, "the index is built", func() bool { return w.do("GET", "/api/v1/servers?lang=go", "", nil).StatusCode == 200 })
 
 	// An administrator with a session may call every operation.
 	w.account("root", hub.RoleAdmin, hub.ScopeAdmin)

@@ -128,7 +128,7 @@ func (s *server) duplicate(ctx context.Context, sj *apiv0.ServerJSON, err error)
 }
 
 type statusChange struct {
-	Status  hub.Status `json:"status" enum:"active,deprecated,deleted" doc:"The new status."`
+	Status  hub.Status `json:"status" enum:"active,deprecated,deleted" doc:"The new status." example:"deprecated"`
 	Message *string    `json:"statusMessage,omitempty" maxLength:"500" doc:"Reason, shown to users. Not allowed with the status active." example:"use 2.0.0"`
 }
 
@@ -326,10 +326,10 @@ type registryToken struct {
 	Expires int64  `json:"expires_at" doc:"When the token expires, in Unix seconds." example:"1767225600"`
 }
 
-func (s *server) officialToken(_ context.Context, in *officialTokenIn) (*jsonOut[registryToken], error) {
+func (s *server) officialToken(ctx context.Context, in *officialTokenIn) (*jsonOut[registryToken], error) {
 	if in.Method != "none" {
 		p := wire.NewProblem(hub.Errorf(hub.Conflict, "this hub does not support the login method %s", strings.ToValidUTF8(in.Method, "")).
-			WithHint("create an API key with the publish scope and use it as the registry token"), "")
+			WithHint("create an API key with the publish scope and use it as the registry token"), contextRequestID(ctx))
 		p.Status, p.Title = http.StatusNotImplemented, http.StatusText(http.StatusNotImplemented)
 
 		return nil, &statusError{p}

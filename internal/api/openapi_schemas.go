@@ -12,6 +12,9 @@ import (
 
 const schemaPrefix = "#/components/schemas/"
 
+// serverIDPattern matches names and UUIDs. It is only documented: requests for other IDs give 404.
+const serverIDPattern = `^(@?[A-Za-z0-9._-]+/[A-Za-z0-9._-]+|[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12})$`
+
 // enum is a Go type with a fixed set of values, which generated clients get as a type.
 type enum struct {
 	name, description string
@@ -94,6 +97,10 @@ func describeSchemas(doc *huma.OpenAPI) {
 	for _, op := range operationsOf(doc) {
 		for _, p := range op.Parameters {
 			describeValue(p.Schema)
+
+			if p.Name == "id" && strings.HasPrefix(op.Path, "/api/v1/servers/") {
+				p.Schema.Pattern = serverIDPattern
+			}
 		}
 
 		if op.RequestBody != nil && op.RequestBody.Content["application/json"] != nil {

@@ -52,13 +52,15 @@ func (s *server) serverRoutes(api huma.API) {
 	register(s, api, get("listCapabilities", "/capabilities", "List the tools, resources, and prompts of all servers",
 		"Returns each name once, with the number of servers that declare it."), s.capabilities)
 
+	// Some generators leave out a response unless it can be application/octet-stream.
 	bundle := get("downloadBundle", "/servers/{id}/bundle/{version}", "Download the bundle of a version",
-		"Returns the .tgz archive. The ETag is its digest. Supports range requests.", http.StatusForbidden, http.StatusGone)
+		"Returns the .tgz archive, as `application/gzip` unless you accept only `application/octet-stream`. The ETag is its digest. Supports range requests.",
+		http.StatusForbidden, http.StatusGone)
 	bundle.Parameters = []*huma.Param{{Name: "Range", In: "header", Description: "The bytes to return, to resume a download.",
 		Schema: &huma.Schema{Type: huma.TypeString, Examples: []any{"bytes=100-"}}}}
 	bundle.Responses = map[string]*huma.Response{
-		"200": fileResponse("The archive.", "application/gzip"),
-		"206": fileResponse("The requested bytes of the archive.", "application/gzip", "multipart/byteranges"),
+		"200": fileResponse("The archive.", "application/gzip", "application/octet-stream"),
+		"206": fileResponse("The requested bytes of the archive.", "application/gzip", "application/octet-stream", "multipart/byteranges"),
 		"304": {},
 		"416": fileResponse("The range is invalid, or starts after the end of the archive.", "text/plain"),
 	}

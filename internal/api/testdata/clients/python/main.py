@@ -46,7 +46,7 @@ print("list:", *(s.name for s in list_servers.sync(client=hub, sort=models.ListS
 found = until(lambda: search.sync(client=hub, q="forecast", transport=["stdio", "sse"]), lambda page: page.total > 0)
 print("search:", *(s.name for s in found.servers))
 
-bundle = download_bundle.sync_detailed(NAME, VERSION, client=hub).content
+bundle = download_bundle.sync(NAME, VERSION, client=hub).payload.read()
 print("bundle:", "the same bytes" if bundle == Path("bundle.tgz").read_bytes() else "other bytes")
 
 unknown = get_server.sync("@acme/unknown", client=hub)
