@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -34,11 +35,13 @@ type hubUnderTest struct {
 	registry *registry.Service
 	store    *sqlstore.Store
 	document func() ([]byte, error) // nil if the hub has no API
+	contract func() (*contract, error)
 }
 
 func newHub(t testing.TB, change func(*api.Config)) *hubUnderTest {
 	t.Helper()
 	h := &hubUnderTest{t: t}
+	h.contract = sync.OnceValues(h.loadContract)
 	clock := func() time.Time { return time.Now().UTC() }
 	log := slog.New(slog.NewTextHandler(io.Discard, nil))
 	store, err := sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(t.TempDir(), "hub.db"), sqlstore.Options{Now: clock, Log: log})

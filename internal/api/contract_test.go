@@ -86,19 +86,23 @@ func (h *hubUnderTest) checkContract(r *reply) {
 		return
 	}
 
-	document, err := h.document()
+	c, err := h.contract()
 	must(h.t, err)
 
-	c, ok := contracts.Load(string(document))
-	if !ok {
-		c, err = newContract(document)
-		must(h.t, err)
-		contracts.Store(string(document), c)
-	}
-
-	if err := c.(*contract).check(r); err != nil {
+	if err := c.check(r); err != nil {
 		h.t.Errorf("the OpenAPI document does not describe %s %s: %v", r.Request.Method, path, err)
 	}
+}
+
+func (h *hubUnderTest) loadContract() (*contract, error) {
+	document, err := h.document()
+	if err != nil {
+		return nil, err
+	}
+
+	load, _ := contracts.LoadOrStore(string(document), sync.OnceValues(func() (*contract, error) { return newContract(document) }))
+
+	return load.(func() (*contract, error))()
 }
 
 func (c *contract) check(r *reply) error {
@@ -183,9 +187,7 @@ func (h *hubUnderTest) openAPI() object {
 
 // TestContractNotices: the check that all tests rely on finds wrong responses.
 func TestContractNotices(t *testing.T) {
-	document, err := newHub(t, nil).document()
-	must(t, err)
-	c, err := newContract(document)
+	c, err := newHub(t, nil).contract()
 	must(t, err)
 
 	for _, wrong := range []struct {

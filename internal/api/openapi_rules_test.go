@@ -7,7 +7,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/api"
 	"github.com/mcphub/mcphub/internal/download"
-	"github.com/mcphub/mcphub/internal/web/explorer"
+	"github.com/mcphub/mcphub/internal/hub"
 )
 
 // withAllOperations turns on the optional operations, for tests that read the document without calling them.
@@ -150,39 +150,16 @@ func checkValue(t *testing.T, where string, s object, needsExample bool) {
 	}
 }
 
-// TestExplorerLinks: pages of operations keep the addresses that they had before operations had names, and show shared
-// responses.
-func TestExplorerLinks(t *testing.T) {
-	document, err := newHub(t, nil).document()
-	must(t, err)
-	doc, err := explorer.Parse(document)
-	must(t, err)
-
-	for former, name := range map[string]string{
-		"get-api-v1-search": "search", "get-api-v1-servers-id": "getServer", "post-api-v1-servers-id-versions": "publishVersion",
-		"patch-v01-servers-serverName-status": "registrySetServerStatus", "getServer": "getServer",
-	} {
-		if op := doc.Operation(former); op == nil || op.ID != name || op.Responses["429"].Description == "" {
-			t.Errorf("%s leads to %+v, want %s", former, op, name)
-		}
-	}
-}
-
-// TestExamplesWork: the examples of the two ways to publish JSON are accepted as they are.
+// TestExamplesWork: the examples of mcp.json and server.json are accepted as they are.
 func TestExamplesWork(t *testing.T) {
 	h := newHub(t, nil)
-	token := h.account("acme", "admin", "admin")
-	document, err := h.document()
-	must(t, err)
-	doc, err := explorer.Parse(document)
-	must(t, err)
+	token := h.account("acme", hub.RoleUser, hub.ScopePublish)
+	schemas := h.openAPI().at("components", "schemas")
 
-	example := func(id string) string {
-		return doc.Example(doc.Operation(id).RequestBody.Content["application/json"].Schema)
-	}
-	h.do("PUT", "/api/v1/servers/@acme%2Fpostgres", token, example("updateServer")).want(t, 200)
+	manifest := schemas.at("PutServer", "properties", "manifest")["examples"].([]any)[0]
+	h.do("PUT", "/api/v1/servers/@acme%2Fpostgres", token, map[string]any{"manifest": manifest}).want(t, 200)
 
-	if m := h.do("POST", "/v0.1/validate", "", example("registryPublish")).want(t, 200).json(t); m["valid"] != true {
+	if m := h.do("POST", "/v0.1/validate", "", schemas.at("ServerJSON")["examples"].([]any)[0]).want(t, 200).json(t); m["valid"] != true {
 		t.Errorf("the example of server.json: %v", m)
 	}
 }
