@@ -14,8 +14,8 @@ import (
 	"github.com/mcphub/mcphub/internal/hub"
 )
 
-// toolTimeout ends a tool that hangs. Each needs seconds.
-const toolTimeout = 5 * time.Minute
+// toolTimeout ends a tool that hangs. The slowest needs about a minute of processor time.
+const toolTimeout = 10 * time.Minute
 
 // workshop is a directory in which the tools of a language work with the document of a running hub.
 type workshop struct {
