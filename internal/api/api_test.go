@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -33,11 +34,14 @@ type hubUnderTest struct {
 	auth     *auth.Service
 	registry *registry.Service
 	store    *sqlstore.Store
+	document func() ([]byte, error) // nil if the hub has no API
+	contract func() (*contract, error)
 }
 
 func newHub(t testing.TB, change func(*api.Config)) *hubUnderTest {
 	t.Helper()
 	h := &hubUnderTest{t: t}
+	h.contract = sync.OnceValues(h.loadContract)
 	clock := func() time.Time { return time.Now().UTC() }
 	log := slog.New(slog.NewTextHandler(io.Discard, nil))
 	store, err := sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(t.TempDir(), "hub.db"), sqlstore.Options{Now: clock, Log: log})
@@ -58,14 +62,24 @@ func newHub(t testing.TB, change func(*api.Config)) *hubUnderTest {
 		ImageUsage: func(_ context.Context, actor hub.Actor, namespace string) (*wire.ImageUsage, error) {
 			return &wire.ImageUsage{Namespace: namespace, Bytes: 7, Quota: 10}, h.registry.MayPushImages(actor, namespace)
 		}}
+
+	c.Describe = func(document func() ([]byte, error)) { h.document = document }
+
 	if change != nil {
 		change(&c)
+	}
+
+	h.server = httptest.NewUnstartedServer(nil)
+	if c.BaseURL == "" {
+		c.BaseURL = "http://" + h.server.Listener.Addr().String()
 	}
 
 	handler, err := api.New(c)
 	must(t, err)
 
-	h.server = httptest.NewServer(handler)
+	h.server.Config.Handler = handler
+	h.server.Start()
+
 	done, found := make(chan struct{}), make(chan struct{})
 
 	ctx, stop := contextWithCancel(t)
@@ -112,7 +126,8 @@ func (r *reply) json(t testing.TB) map[string]any {
 	return m
 }
 
-// do sends a request. body may be nil, a string, or a value to marshal.
+// do sends a request, and fails the test if the OpenAPI document does not describe the response. body may be nil, a
+// string, or a value to marshal.
 func (h *hubUnderTest) do(method, path, token string, body any, header ...string) *reply {
 	h.t.Helper()
 
@@ -155,7 +170,10 @@ func (h *hubUnderTest) do(method, path, token string, body any, header ...string
 	data, err := io.ReadAll(resp.Body)
 	must(h.t, err)
 
-	return &reply{resp, data}
+	r := &reply{resp, data}
+	h.checkContract(r)
+
+	return r
 }
 
 // want fails unless the status is the expected one.

@@ -6,27 +6,22 @@ import (
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
+	"github.com/danielgtaylor/huma/v2/adapters/humagin"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/wire"
 )
 
 func (s *server) feedbackRoutes(api huma.API) {
-	bearer := []map[string][]string{{"bearer": {}}}
+	report := operation("servers", "createReport", "POST /api/v1/servers/{id}/reports", "Report a problem",
+		"Tells the publisher of a server about a problem. It needs no account. The hub keeps the latest 200 reports of each kind for a server.", http.StatusGone)
+	report.DefaultStatus, report.MaxBodyBytes = http.StatusNoContent, 32<<10
+	register(s, api, report, s.createReport)
 
-	register(s, api, huma.Operation{
-		OperationID: "createReport", Method: http.MethodPost, Path: "/api/v1/servers/{id}/reports", Tags: []string{"servers"}, DefaultStatus: http.StatusNoContent,
-		Summary:     "Report a problem",
-		Description: "Tells the publisher of a server about a problem. It needs no account. The hub keeps the latest 200 reports of each kind for a server.",
-	}, s.createReport)
-	register(s, api, huma.Operation{
-		OperationID: "getFeedback", Method: http.MethodGet, Path: "/api/v1/servers/{id}/feedback", Tags: []string{"publish"}, Security: bearer,
-		Summary: "Get downloads and reports", Description: "Only for those who can publish the server.",
-	}, s.getFeedback)
-	register(s, api, huma.Operation{
-		OperationID: "restoreVersion", Method: http.MethodPost, Path: "/api/v1/servers/{id}/versions/{version}/restore", Tags: []string{"publish"}, Security: bearer,
-		Summary: "Restore a version", Description: "Makes a deprecated or yanked version a published one again.",
-	}, s.restoreVersion)
+	register(s, api, secured(operation("publish", "getFeedback", "GET /api/v1/servers/{id}/feedback", "Get downloads and reports",
+		"Returns how often mcpm fetched a server, and what its users reported. Only for those who can publish it.")), s.getFeedback)
+	register(s, api, secured(operation("publish", "restoreVersion", "POST /api/v1/servers/{id}/versions/{version}/restore", "Restore a version",
+		"Makes a deprecated or yanked version a published one again.", http.StatusConflict, http.StatusGone)), s.restoreVersion)
 }
 
 type reportIn struct {
@@ -37,17 +32,13 @@ type reportIn struct {
 
 // Resolve implements huma.Resolver.
 func (in *reportIn) Resolve(hc huma.Context) []error {
-	var login loginIn
-
-	errs := login.Resolve(hc)
-	in.client = login.client
-
-	return errs
+	in.client = humagin.Unwrap(hc).GetString(keyClient)
+	return nil
 }
 
 func (s *server) createReport(ctx context.Context, in *reportIn) (*struct{}, error) {
 	if a := s.Limiter.Allow(ctx, "report:"+in.client, registry.ReportRate); !a.OK {
-		return nil, hub.Errorf(hub.RateLimited, "too many reports from your address").WithHint("try again in %d seconds", max(1, seconds(a.Retry)))
+		return nil, s.tooMany(ctx, "reports from your address", a)
 	}
 
 	r := hub.Report{Kind: hub.ReportKind(in.Body.Kind), Version: in.Body.Version, Platform: in.Body.Platform, Message: in.Body.Message}

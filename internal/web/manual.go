@@ -52,6 +52,7 @@ var manualFiles = []struct{ name, lede string }{
 	{"workspaces.md", "Several servers in one repository."},
 	{"mcp-json.md", "Every field of mcp.json, with an example."},
 	{"cli.md", "Every command of mcpm, with its flags."},
+	{"http-api.md", "Generate a client, publish, and read with the JSON API."},
 	{"hub.md", "Settings, search engines, monitoring, imports, and backups."},
 	{"glossary.md", "The terms of this manual."},
 	{"ARCHITECTURE.md", "How the programs are built."},

@@ -29,7 +29,7 @@ type Feedback struct {
 	Days      int      `json:"days" example:"30" doc:"Period of the downloads, up to today."`
 	Downloads int64    `json:"downloads" example:"412" doc:"How often mcpm fetched a version in this period, also in CI."`
 	Installs  int64    `json:"installs" example:"37" doc:"All installs by users who enable analytics."`
-	Reports   []Report `json:"reports" nullable:"false" doc:"The latest reports, newest first."`
+	Reports   []Report `json:"reports" doc:"The latest reports, newest first."`
 }
 
 // Report sends a report about a server to its publisher.
