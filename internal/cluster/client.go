@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/neterr"
 )
 
 const (
@@ -291,10 +292,19 @@ func Failed(what, setting string, err error) error {
 		out.RetryAfter = max(refused.RetryAfter, longestWait)
 		return out.WithHint("the engine in %s is overloaded; if this continues, give it more memory or processors", setting)
 	case errors.As(err, new(*unavailableError)):
+		if reason, _ := neterr.Explain(err); reason != "" {
+			out.Message += ": " + reason
+		}
+
+		if _, hint := neterr.Certificate(err); hint != "" {
+			return out.WithHint("%s", hint)
+		}
+
 		return out.WithHint("check that a node in %s is reachable", setting)
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded), hub.KindOf(err) != "":
 		return err
 	case Is(err, http.StatusUnauthorized), Is(err, http.StatusForbidden):
+		out.Message += ": access denied"
 		return out.WithHint("set a user or key in %s that may create, write, and delete the index", setting)
 	case Is(err, http.StatusNotFound):
 		return out.WithHint("the index does not exist; create it with: mcphub admin reindex")

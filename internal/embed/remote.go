@@ -16,6 +16,7 @@ import (
 	"unicode"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/neterr"
 )
 
 // Limits of requests and responses.
@@ -237,6 +238,9 @@ func (r *Remote) ask(ctx context.Context, body []byte, n int) ([][]float32, *fai
 		}
 
 		f := r.fail(true, "check that it is running and that this hub can reach it", "is not responding")
+		if reason, hint := neterr.Certificate(err); reason != "" {
+			f = r.fail(true, hint, "is not trusted: %s", reason)
+		}
 
 		var outer *url.Error
 		if errors.As(err, &outer) {

@@ -19,6 +19,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/hub/neterr"
 )
 
 const (
@@ -203,6 +204,24 @@ func (s *Store) List(ctx context.Context, fn func(digest string) error) error {
 	}
 }
 
+// Ping fails with Unavailable if blobs cannot be read. Unlike Check, it passes on a full disk.
+func (s *Store) Ping(ctx context.Context) error {
+	if s.dir != "" {
+		if _, err := os.Stat(s.stage); err != nil { // a volume that is no longer mounted looks like an empty one otherwise
+			return failed("read", err)
+		}
+	}
+
+	if _, err := s.bucket.Exists(ctx, checkKey); err != nil {
+		return failed("read", err)
+	}
+
+	return nil
+}
+
+// Dir returns the directory that needs space for new blobs: that of the store, or where uploads to a bucket wait.
+func (s *Store) Dir() string { return s.stage }
+
 // Check implements hub.Blobs.
 func (s *Store) Check(ctx context.Context) error {
 	if err := s.bucket.WriteAll(ctx, checkKey, []byte(checkKey), nil); err != nil {
@@ -241,11 +260,17 @@ func failed(what string, err error) error {
 	switch {
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return err
-	case errors.Is(err, syscall.ENOSPC):
+	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
 		return hub.Errorf(hub.Unavailable, "the disk of the blob storage is full").WithHint("free some space and try again").WithCause(err)
+	case errors.Is(err, syscall.EROFS):
+		return hub.Errorf(hub.Unavailable, "blobs cannot be %s: the file system is read-only", what).WithCause(err)
 	case errors.Is(err, fs.ErrPermission):
 		return hub.Errorf(hub.Unavailable, "blobs cannot be %s: permission denied", what).
 			WithHint("check that this user can write to the blob directory").WithCause(err)
+	}
+
+	if reason, hint := neterr.Explain(err); reason != "" {
+		return hub.Errorf(hub.Unavailable, "blobs cannot be %s: %s", what, reason).WithHint("%s", hint).WithCause(err)
 	}
 
 	return hub.Errorf(hub.Unavailable, "blobs cannot be %s", what).WithCause(err)

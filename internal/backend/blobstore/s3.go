@@ -10,6 +10,7 @@ import (
 	_ "gocloud.dev/blob/s3blob" // registers s3://
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/neterr"
 )
 
 // bucketTime limits the access check of a bucket.
@@ -35,6 +36,10 @@ func openS3(ctx context.Context, address string) (*Store, error) {
 
 	if ok, err := b.IsAccessible(ctx); !ok || err != nil {
 		b.Close()
+
+		if reason, hint := neterr.Explain(err); reason != "" {
+			return nil, hub.Errorf(hub.Unavailable, "cannot access the bucket %s: %s", u.Host, reason).WithHint("%s", hint).WithCause(err)
+		}
 
 		return nil, hub.Errorf(hub.Unavailable, "cannot access the bucket %s", u.Host).
 			WithHint("check region, endpoint, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and that the bucket exists").WithCause(err)
