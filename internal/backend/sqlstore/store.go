@@ -2,6 +2,7 @@ package sqlstore
 
 import (
 	"context"
+	"database/sql"
 	"embed"
 	"log/slog"
 	"time"
@@ -71,6 +72,9 @@ func (s *Store) Close() error { return s.db.Close() }
 
 // Ping returns an Unavailable error if the database does not respond.
 func (s *Store) Ping(ctx context.Context) error { return s.db.Ping(ctx) }
+
+// Connections returns the statistics of the connections that serve reads.
+func (s *Store) Connections() sql.DBStats { return s.db.Read.DB.Stats() }
 
 // Schema returns the number of the last migration of the database.
 func (s *Store) Schema(ctx context.Context) (int64, error) { return s.db.Schema(ctx) }

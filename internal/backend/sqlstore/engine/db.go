@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -23,6 +24,8 @@ type DB struct {
 	log    *slog.Logger
 	hot    sync.Map // query text -> *sql.Stmt (SQLite) or rebound text (PostgreSQL)
 	pooled bool     // each transaction may get another connection of PostgreSQL
+
+	connector *connector // nil for SQLite
 }
 
 // Open opens the database at url, "sqlite:PATH" or "postgres://...", and applies the pending migrations in files. It
@@ -62,9 +65,13 @@ func Open(ctx context.Context, url string, files fs.FS, log *slog.Logger, relaxe
 
 // redact removes possible passwords from a database URL.
 func redact(url string) string {
-	if _, host, ok := strings.Cut(url, "@"); ok {
+	if at := strings.LastIndex(url, "@"); at >= 0 {
 		scheme, _, _ := strings.Cut(url, ":")
-		return scheme + "://...@" + host
+		url = scheme + "://...@" + url[at+1:]
+	}
+
+	if before, _, ok := strings.Cut(url, "password="); ok {
+		return before + "password=..."
 	}
 
 	return url
@@ -94,10 +101,12 @@ func (db *DB) Close() error {
 func (db *DB) Ping(ctx context.Context) error {
 	var one int
 
-	err := db.Read.DB.QueryRowContext(ctx, "SELECT 1").Scan(&one)
+	err := db.Read.DB.QueryRowContext(context.WithValue(ctx, noWait{}, true), "SELECT 1").Scan(&one)
 	switch {
 	case err == nil:
 		return nil
+	case db.connector != nil && db.connector.outage() != nil: // also if all connections are taken by requests that wait
+		err = cmp.Or(db.connector.outage(), err)
 	case ctx.Err() != nil:
 		err = ctx.Err()
 	default:
@@ -106,7 +115,7 @@ func (db *DB) Ping(ctx context.Context) error {
 		}
 	}
 
-	return hub.Errorf(hub.Unavailable, "the database (%s) does not answer", db.Name).WithCause(err)
+	return db.down(err)
 }
 
 // Tx runs fn in one write transaction and converts its errors. fn must not access the database in other ways: SQLite

@@ -45,6 +45,7 @@ const (
 	faultBusy            // timeout while waiting for another writer
 	faultFull            // disk full
 	faultReadOnly        // no write permission
+	faultStandby         // a write on a standby
 )
 
 // rebind replaces each "?" outside of quotes with "$1", "$2" and so on. A question mark outside of quotes is always a

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/jackc/pgx/v5/pgconn"
+
 	"github.com/mcphub/mcphub/internal/hub"
 )
 
@@ -16,7 +18,9 @@ import (
 func (db *DB) Fail(err error) error {
 	var known *hub.Error
 	switch {
-	case err == nil, errors.As(err, &known), errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
+	case err == nil, errors.As(err, &known), errors.Is(err, context.Canceled):
+		return err
+	case errors.Is(err, context.DeadlineExceeded) && !errors.As(err, new(*pgconn.ConnectError)):
 		return err
 	case errors.Is(err, driver.ErrBadConn), errors.Is(err, sql.ErrConnDone), errors.Is(err, io.ErrUnexpectedEOF):
 		return db.down(err)
@@ -41,6 +45,9 @@ func (db *DB) Fail(err error) error {
 	case faultFull:
 		return hub.Errorf(hub.Unavailable, "the disk of the database (%s) is full", db.Name).
 			WithHint("free some space; nothing was changed").WithCause(err)
+	case faultStandby:
+		return hub.Errorf(hub.Unavailable, "the database (%s) is read-only, because no primary is available", db.Name).
+			WithHint("try again in a moment").WithCause(err)
 	case faultReadOnly:
 		return hub.Errorf(hub.Unavailable, "cannot write to the database (%s)", db.Name).
 			WithHint("check the permissions of the database's file or user").WithCause(err)
@@ -50,6 +57,10 @@ func (db *DB) Fail(err error) error {
 }
 
 func (db *DB) down(err error) error {
+	if reason, hint := whyDown(err); reason != "" {
+		return hub.Errorf(hub.Unavailable, "cannot connect to the database (%s): %s", db.Name, reason).WithHint("%s", hint).WithCause(err)
+	}
+
 	return hub.Errorf(hub.Unavailable, "the database (%s) does not answer", db.Name).
 		WithHint("try again in a moment").WithCause(err)
 }

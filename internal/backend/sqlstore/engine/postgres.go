@@ -2,19 +2,21 @@ package engine
 
 import (
 	"context"
+	"crypto/x509"
 	"database/sql"
 	"errors"
 	"net"
+	"strconv"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/pgx/v5/stdlib"
 	"github.com/pressly/goose/v3"
 	"github.com/uptrace/bun"
 	"github.com/uptrace/bun/dialect/pgdialect"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/neterr"
 )
 
 // postgresConns is the maximum number of connections per hub.
@@ -83,7 +85,8 @@ func (db *DB) openPostgres(url string, relaxed bool) error {
 		cfg.RuntimeParams["synchronous_commit"] = "off"
 	}
 
-	pool := stdlib.OpenDB(*cfg)
+	db.connector = newConnector(cfg)
+	pool := sql.OpenDB(db.connector)
 	pool.SetMaxOpenConns(postgresConns)
 	pool.SetMaxIdleConns(postgresConns)
 	pool.SetConnMaxIdleTime(idleAfter)
@@ -103,7 +106,7 @@ func (db *DB) pipeline(ctx context.Context, steps []step) error {
 	defer conn.Close()
 
 	return conn.Raw(func(driver any) error {
-		pg := driver.(*stdlib.Conn).Conn()
+		pg := driver.(retryingConn).Conn.Conn()
 		batch := new(pgconn.Batch)
 
 		for _, s := range steps {
@@ -141,11 +144,13 @@ func postgresFault(err error) (fault, bool) {
 			return faultText, true
 		case e.Code == "53100":
 			return faultFull, true
-		case e.Code == "25006" || e.Code == "42501":
+		case e.Code == "25006":
+			return faultStandby, true
+		case e.Code == "42501" && !errors.As(err, new(*pgconn.ConnectError)):
 			return faultReadOnly, true
 		case e.Code == "40001" || e.Code == "40P01" || e.Code == "55P03":
 			return faultBusy, true
-		case strings.HasPrefix(e.Code, "08"), strings.HasPrefix(e.Code, "53"), strings.HasPrefix(e.Code, "57P"):
+		case strings.HasPrefix(e.Code, "08"), strings.HasPrefix(e.Code, "53"), strings.HasPrefix(e.Code, "57P"), errors.As(err, new(*pgconn.ConnectError)):
 			return faultDown, true
 		}
 
@@ -156,9 +161,44 @@ func postgresFault(err error) (fault, bool) {
 		connect *pgconn.ConnectError
 		network net.Error
 	)
-	if errors.As(err, &connect) || errors.As(err, &network) {
+	if errors.As(err, &connect) || errors.As(err, &network) || errors.Is(err, pgconn.ErrConnClosed) {
 		return faultDown, true
 	}
 
 	return faultUnknown, false
+}
+
+// whyDown returns the reason for a failed connection and what to do, or empty strings. The reason is public, so it
+// names no user, database, or address.
+func whyDown(err error) (reason, hint string) {
+	var refusal *pgconn.PgError
+	if !errors.As(err, &refusal) {
+		if errors.Is(err, pgconn.ErrReadOnlyConnection) || errors.Is(err, pgconn.ErrStandbyConnection) {
+			return "no host is a primary", "promote a standby, or start the primary"
+		}
+
+		if errors.As(err, new(x509.UnknownAuthorityError)) {
+			reason, _ = neterr.Certificate(err)
+			return reason, "add sslrootcert=FILE to the URL, with the certificate of your certificate authority"
+		}
+
+		return neterr.Explain(err)
+	}
+
+	switch refusal.Code {
+	case "28P01":
+		return "wrong user or password", "check both in --database; special characters need percent-encoding"
+	case "28000":
+		return "the user is unknown or not allowed to connect", "check the user in --database, sslmode, and pg_hba.conf"
+	case "3D000":
+		return "the database does not exist", "check its name in --database, or create it with createdb"
+	case "42501":
+		return "the user lacks the CONNECT privilege", "grant it, or use another user"
+	case "53300":
+		return "too many connections", "raise max_connections; each hub uses up to " + strconv.Itoa(postgresConns)
+	case "57P01", "57P02", "57P03":
+		return "the server is starting or shutting down", "try again in a moment"
+	}
+
+	return "", ""
 }
