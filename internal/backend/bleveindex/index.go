@@ -7,7 +7,9 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
+	"syscall"
 
 	"github.com/blevesearch/bleve/v2"
 	"github.com/blevesearch/bleve/v2/index/scorch"
@@ -90,7 +92,7 @@ func (x *Index) openExisting() (err error) {
 		}
 	}()
 
-	idx, err := bleve.OpenUsing(x.dir, map[string]any{"bolt_timeout": "3s"})
+	idx, err := bleve.OpenUsing(x.dir, engineConfig())
 	if err != nil {
 		return err
 	}
@@ -142,12 +144,15 @@ func (x *Index) create() error {
 	m.ScoringModel = index.BM25Scoring
 	m.DefaultMapping = mapping.NewDocumentDisabledMapping() // newDocument provides all fields
 
-	idx, err := bleve.NewUsing(x.dir, m, scorch.Name, scorch.Name, map[string]any{"bolt_timeout": "3s"})
+	idx, err := bleve.NewUsing(x.dir, m, scorch.Name, scorch.Name, engineConfig())
 	if err != nil {
 		return failed("created", err)
 	}
 
-	if err := idx.SetInternal([]byte(schemaKey), []byte(schema)); err != nil {
+	b := idx.NewBatch()
+	b.SetInternal([]byte(schemaKey), []byte(schema))
+
+	if err := persist(context.Background(), idx, x.dir, b); err != nil {
 		idx.Close()
 		return failed("created", err)
 	}
@@ -226,7 +231,7 @@ func (x *Index) batch(ctx context.Context, fill func(*bleve.Batch) error) error 
 		return failed("changed", err)
 	}
 
-	if err := x.index.Batch(b); err != nil {
+	if err := persist(ctx, x.index, x.dir, b); err != nil {
 		return failed("changed", err)
 	}
 
@@ -307,6 +312,10 @@ func (x *Index) Count(context.Context) (int64, error) {
 func failed(what string, err error) error {
 	if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
 		return err
+	}
+
+	if strings.Contains(err.Error(), syscall.ENOSPC.Error()) { // Bleve keeps only the text of the cause
+		return hub.Errorf(hub.Unavailable, "the search index cannot be %s: the disk is full", what).WithCause(err)
 	}
 
 	return hub.Errorf(hub.Unavailable, "the search index cannot be %s", what).WithCause(err)
