@@ -29,6 +29,16 @@ func TestPingAsksForAToken(t *testing.T) {
 	f.want("POST", f.do(http.MethodPost, "/v2/", "", nil), http.StatusMethodNotAllowed, "UNSUPPORTED")
 }
 
+// TestChallengeBehindAProxy: a proxy on the same machine does not make clients send their password without TLS.
+func TestChallengeBehindAProxy(t *testing.T) {
+	f := newFixture(t, "", func(c *oci.Config) { c.BaseURL = "https://hub.example.com" })
+
+	a := f.do(http.MethodGet, "/v2/", "", nil, "X-Forwarded-For", "192.0.2.1")
+	if got := a.header.Get("WWW-Authenticate"); !strings.Contains(got, `realm="https://hub.example.com/v2/token"`) {
+		t.Error(got)
+	}
+}
+
 // granted returns what a token grants, as "acme/db:pull,push".
 func granted(t *testing.T, token string) string {
 	t.Helper()

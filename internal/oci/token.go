@@ -164,9 +164,10 @@ func (s *Service) challenge(r *http.Request, scope, reason string) string {
 }
 
 // realm returns the URL of TokenPath: on the hub's public address, or for local clients on the address that they used.
-// Other host names in requests are ignored.
+// Other host names in requests are ignored. Behind a proxy, a loopback address says nothing about the client or TLS.
 func (s *Service) realm(r *http.Request) string {
-	if hub.Loopback(r.Host) {
+	proxied := r.Header["X-Forwarded-For"] != nil || r.Header["X-Forwarded-Proto"] != nil || r.Header["Forwarded"] != nil
+	if hub.Loopback(r.Host) && !proxied && r.Host != s.base.Host {
 		return "http://" + r.Host + TokenPath
 	}
 
