@@ -36,6 +36,11 @@ type Entry struct {
 	Version  *hub.Version
 	Warnings []string // changed or skipped values, and problems
 	Refused  string   // reason why it was not imported; empty if it was
+
+	// Original is set if the list is from a hub that has more of this version than its server.json: the mcp.json, and
+	// the bundle with the digest Bundle unless that is empty. See Mirror.Original.
+	Original bool
+	Bundle   string
 }
 
 func (e *Entry) warn(format string, args ...any) {

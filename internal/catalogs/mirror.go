@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net/http"
 	"net/url"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/neterr"
 	"github.com/mcphub/mcphub/internal/safehttp"
 )
 
@@ -98,6 +100,27 @@ func (m *Mirror) page(ctx context.Context, base *url.URL, since time.Time, curso
 	at.RawQuery = q.Encode()
 	seen, known := m.Seen[at.String()]
 
+	header := http.Header{"Accept": {"application/json"}}
+	if known && seen.ETag != "" {
+		header.Set("If-None-Match", seen.ETag)
+	}
+
+	var page Page
+
+	err := m.retry(ctx, base.Host, func() (err error) {
+		page, err = m.fetch(ctx, at, header, base)
+		return err
+	})
+
+	if page.Unchanged {
+		page.Next = seen.Next
+	}
+
+	return page, err
+}
+
+// retry repeats a request while it fails with a retryable error.
+func (m *Mirror) retry(ctx context.Context, host string, request func() error) error {
 	attempts := m.Attempts
 	if attempts <= 0 {
 		attempts = 6
@@ -108,69 +131,71 @@ func (m *Mirror) page(ctx context.Context, base *url.URL, since time.Time, curso
 	for try := range attempts {
 		if try > 0 {
 			if err := m.sleep(ctx, m.delay(try, last)); err != nil {
-				return Page{}, err
+				return err
 			}
 		}
 
-		header := http.Header{"Accept": {"application/json"}}
-		if known && seen.ETag != "" {
-			header.Set("If-None-Match", seen.ETag)
-		}
-
-		page, err := m.fetch(ctx, at, header, base)
-
-		var again *retryable
-		switch {
-		case err == nil && page.Unchanged:
-			page.Next = seen.Next
-			return page, nil
-		case err == nil:
-			return page, nil
+		switch last = request(); {
+		case last == nil:
+			return nil
 		case ctx.Err() != nil:
-			return Page{}, ctx.Err()
-		case !errors.As(err, &again):
-			return Page{}, err
+			return ctx.Err()
+		case !errors.As(last, new(*retryable)):
+			return last
 		}
-
-		last = err
 	}
 
-	return Page{}, hub.Errorf(hub.Unavailable, "%s does not answer: %v (%d tries)", base.Host, last, attempts).
+	return hub.Errorf(hub.Unavailable, "%s does not answer: %v (%d tries)", host, last, attempts).
 		WithHint("try again later; the import continues where it stopped").WithCause(last)
+}
+
+// get sends a request. Failures that may pass, including 429 and 5xx, are retryable.
+func (m *Mirror) get(ctx context.Context, at *url.URL, header http.Header) (*http.Response, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, at.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	maps.Copy(req.Header, header)
+
+	resp, err := m.client().Do(req)
+	if reason, hint := neterr.Certificate(err); reason != "" {
+		return nil, hub.Errorf(hub.Unavailable, "cannot connect to %s: %s", at.Host, reason).WithHint("%s", hint).WithCause(err)
+	}
+
+	switch {
+	case hub.KindOf(err) != "":
+		return nil, errorOf(err)
+	case err != nil:
+		return nil, &retryable{err: errors.Unwrap(err)}
+	case resp.StatusCode == http.StatusTooManyRequests || resp.StatusCode >= 500:
+		resp.Body.Close()
+		return nil, &retryable{after: m.retryAfter(resp.Header.Get("Retry-After")), status: resp.StatusCode, err: fmt.Errorf("it answered %s", resp.Status)}
+	}
+
+	return resp, nil
 }
 
 // retryable is a temporary failure. After is the delay that the registry asked for, or 0.
 type retryable struct {
-	after time.Duration
-	err   error
+	after  time.Duration
+	status int // 0 without a response
+	err    error
 }
 
 func (r *retryable) Error() string { return r.err.Error() }
 func (r *retryable) Unwrap() error { return r.err }
 
 func (m *Mirror) fetch(ctx context.Context, at *url.URL, header http.Header, base *url.URL) (Page, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, at.String(), nil)
+	resp, err := m.get(ctx, at, header)
 	if err != nil {
 		return Page{}, err
-	}
-
-	req.Header = header
-
-	resp, err := m.client().Do(req)
-	if err != nil {
-		if hub.KindOf(err) != "" {
-			return Page{}, errorOf(err)
-		}
-
-		return Page{}, &retryable{err: errors.Unwrap(err)}
 	}
 	defer resp.Body.Close()
 
 	switch code := resp.StatusCode; {
 	case code == http.StatusNotModified && header.Get("If-None-Match") != "":
 		return Page{Unchanged: true, Date: dateOf(resp)}, nil
-	case code == http.StatusTooManyRequests || code >= 500:
-		return Page{}, &retryable{after: m.retryAfter(resp.Header.Get("Retry-After")), err: fmt.Errorf("it answered %s", resp.Status)}
 	case code != http.StatusOK:
 		return Page{}, hub.Errorf(hub.Unavailable, "%s answered %s", at.Redacted(), resp.Status).
 			WithHint("check that this is a registry URL without /v0.1")

@@ -88,6 +88,7 @@ func readOfficial(source, origin string, data []byte) Entry {
 
 	if e.Refused == "" {
 		e.status(text(meta["status"]), text(meta["statusMessage"]), e.time("publishedAt", meta), e.time("updatedAt", meta), e.time("statusChangedAt", meta))
+		e.hubMeta(envelope["_meta"])
 	}
 
 	return e

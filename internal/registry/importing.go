@@ -3,38 +3,44 @@ package registry
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/mcphub/mcphub/internal/catalogs"
 	"github.com/mcphub/mcphub/internal/hub"
 )
 
-// ImportReport counts the results of importing a catalog. Imported, Updated, Unchanged and Refused add up to the number
-// of entries.
+// ImportReport counts the results of importing a catalog. Imported, Updated, Unchanged, Refused and Blocked add up to
+// the number of entries.
 type ImportReport struct {
 	Imported  int           `json:"imported"`
 	Updated   int           `json:"updated"`
 	Unchanged int           `json:"unchanged"`
 	Refused   int           `json:"refused"`
-	Removed   int           `json:"keptRemoved"` // included in Unchanged: removed by an administrator, though the source still has them
+	Blocked   int           `json:"blocked,omitempty"` // by the blocklist or the allowlist
+	Removed   int           `json:"keptRemoved"`       // included in Unchanged: removed by an administrator, though the source still has them
 	Entries   []ImportEntry `json:"entries"`
 }
+
+// Blocked is the status of an entry that the blocklist or the allowlist excludes.
+const Blocked = "blocked"
 
 // ImportEntry is one entry of a report.
 type ImportEntry struct {
 	Source   string   `json:"source"` // file and position
 	Name     string   `json:"name"`
 	Version  string   `json:"version,omitempty"`
-	Status   string   `json:"status"` // imported, updated, unchanged, refused
+	Status   string   `json:"status"` // imported, updated, unchanged, refused, blocked
 	Removed  bool     `json:"keptRemoved,omitempty"`
 	Reason   string   `json:"reason,omitempty"`
 	Warnings []string `json:"warnings"`
 }
 
-// Import stores entries of other catalogs as mirrored servers. It skips invalid entries and only fails if the store
-// does. Importing the same entries again changes nothing.
+// Import stores entries of other catalogs as mirrored servers. It skips invalid and blocked entries, and only fails if
+// the store does. Importing the same entries again changes nothing.
 func (s *Service) Import(ctx context.Context, actor hub.Actor, entries []catalogs.Entry) (*ImportReport, error) {
-	if !actor.Admin() {
-		return nil, hub.Errorf(hub.Forbidden, "only administrators can import catalogs")
+	lists, err := s.Lists(ctx, actor) // only for administrators
+	if err != nil {
+		return nil, err
 	}
 
 	report := &ImportReport{Entries: make([]ImportEntry, 0, len(entries))}
@@ -42,7 +48,7 @@ func (s *Service) Import(ctx context.Context, actor hub.Actor, entries []catalog
 	defer s.Changed()
 
 	for i := range entries {
-		row, err := s.importOne(ctx, actor, &entries[i])
+		row, err := s.importOne(ctx, actor, &entries[i], lists)
 		if err != nil {
 			return report, err
 		}
@@ -53,7 +59,7 @@ func (s *Service) Import(ctx context.Context, actor hub.Actor, entries []catalog
 	return report, nil
 }
 
-func (s *Service) importOne(ctx context.Context, actor hub.Actor, e *catalogs.Entry) (ImportEntry, error) {
+func (s *Service) importOne(ctx context.Context, actor hub.Actor, e *catalogs.Entry, lists *Lists) (ImportEntry, error) {
 	row := ImportEntry{Source: e.Source, Name: e.Name, Status: "refused", Reason: e.Refused, Warnings: e.Warnings}
 	if row.Warnings == nil {
 		row.Warnings = []string{}
@@ -65,6 +71,16 @@ func (s *Service) importOne(ctx context.Context, actor hub.Actor, e *catalogs.En
 
 	srv, v := *e.Server, *e.Version
 	row.Name, row.Version = srv.Name.String(), v.Version
+
+	if why := lists.Excludes(srv.Name); why != "" {
+		row.Status, row.Reason = Blocked, why
+		return row, nil
+	}
+
+	if e.Bundle != "" && v.Bundle == nil {
+		row.Warnings = append(slices.Clip(row.Warnings), "the list does not include the bundle; mcphub sync copies it")
+	}
+
 	now := s.now()
 	srv.ID, v.ID = hub.NewID(), hub.NewID()
 
@@ -114,6 +130,8 @@ func (r *ImportReport) add(row ImportEntry) {
 		r.Updated++
 	case string(hub.Unchanged):
 		r.Unchanged++
+	case Blocked:
+		r.Blocked++
 	default:
 		r.Refused++
 	}

@@ -83,6 +83,15 @@ func (s *Service) Allow(ctx context.Context, actor hub.Actor, ref string) ([]str
 		return nil, err
 	}
 
+	lists, err := s.Lists(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
+
+	if why := lists.Excludes(srv.Name); why != "" && srv.Mirrored() {
+		return nil, hub.Errorf(hub.Conflict, "%s is %s", srv.Name, why).WithHint("see mcphub admin blocklist list and mcphub admin allowlist list")
+	}
+
 	var allowed []string
 	if srv.Mirrored() {
 		allowed, err = s.store.Allow(ctx, srv.ID, s.event(actor, "", "", ""))

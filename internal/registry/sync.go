@@ -28,6 +28,8 @@ type mirrorState struct {
 	Began   time.Time                    `json:"began,omitzero"`   // the registry's clock at the start of that sync
 	Highest time.Time                    `json:"highest,omitzero"` // latest change in that sync
 	Seen    map[string]catalogs.SeenPage `json:"seen,omitempty"`
+	Lists   int                          `json:"lists,omitempty"` // revision of the blocklist and allowlist at the last sync
+	Retry   bool                         `json:"retry,omitempty"` // a download failed in this sync, so the next one reads everything
 }
 
 // begin starts a sync, unless an interrupted one continues. It reports whether the sync is new.
@@ -72,6 +74,10 @@ func (st *mirrorState) end(now time.Time) {
 		st.Since, st.Seen = next, nil // the next sync requests other pages
 	}
 
+	if st.Retry {
+		st.FullAt, st.Retry = time.Time{}, false
+	}
+
 	st.Cursor, st.Full, st.Began, st.Highest = "", false, time.Time{}, time.Time{}
 }
 
@@ -79,6 +85,7 @@ func (st *mirrorState) end(now time.Time) {
 type SyncReport struct {
 	ImportReport
 	Pages    int  `json:"pages"`
+	Bundles  int  `json:"bundles"`  // copied from another hub
 	Full     bool `json:"full"`     // read the whole list, not only changes
 	Vanished int  `json:"vanished"` // versions removed here because the registry no longer lists them
 	Doubtful int  `json:"doubtful"` // such versions that were kept because there were suspiciously many
@@ -89,14 +96,14 @@ type SyncReport struct {
 // imported, and the next sync continues after the last complete page.
 func (s *Service) Sync(ctx context.Context, actor hub.Actor, m *catalogs.Mirror, base string, full bool) (*SyncReport, error) {
 	key := "mirror." + base
-	st := mirrorState{}
 
-	data, err := s.store.Setting(ctx, key)
-	if err == nil {
-		err = json.Unmarshal(data, &st)
+	lists, err := s.Lists(ctx, actor)
+	if err != nil {
+		return nil, err
 	}
 
-	if err != nil && hub.KindOf(err) != hub.NotFound {
+	st, err := s.mirrorState(ctx, key, lists)
+	if err != nil {
 		return nil, err
 	}
 
@@ -115,6 +122,7 @@ func (s *Service) Sync(ctx context.Context, actor hub.Actor, m *catalogs.Mirror,
 	total := &SyncReport{Full: st.Full}
 	total.Entries = []ImportEntry{}
 	found := listed{}
+	copier := &copier{Service: s, mirror: m, base: base, lists: lists}
 	save := func() error {
 		data, err := json.Marshal(st)
 		if err != nil {
@@ -132,15 +140,12 @@ func (s *Service) Sync(ctx context.Context, actor hub.Actor, m *catalogs.Mirror,
 		}
 
 		for i := range p.Entries {
-			e := &p.Entries[i]
-			found.add(e)
+			found.add(&p.Entries[i])
+			st.note(&p.Entries[i], origin)
+		}
 
-			if e.Refused == "" {
-				e.Server.Origin = origin
-				if e.Version.UpdatedAt.After(st.Highest) {
-					st.Highest = e.Version.UpdatedAt
-				}
-			}
+		if err := copier.complete(ctx, p.Entries); err != nil {
+			return err
 		}
 
 		report, err := s.Import(ctx, actor, p.Entries)
@@ -150,7 +155,8 @@ func (s *Service) Sync(ctx context.Context, actor hub.Actor, m *catalogs.Mirror,
 
 		total.merge(report)
 
-		st.Cursor, st.Seen = p.Next, m.Seen
+		total.Bundles = copier.bundles
+		st.Cursor, st.Seen, st.Retry = p.Next, m.Seen, st.Retry || copier.retry
 
 		return save()
 	})
@@ -169,11 +175,44 @@ func (s *Service) Sync(ctx context.Context, actor hub.Actor, m *catalogs.Mirror,
 	return total, save()
 }
 
+// mirrorState reads the progress of a mirror. After a change of the lists, the next sync reads everything, to find the
+// servers that they excluded before.
+func (s *Service) mirrorState(ctx context.Context, key string, lists *Lists) (*mirrorState, error) {
+	st := &mirrorState{}
+
+	data, err := s.store.Setting(ctx, key)
+	if err == nil {
+		err = json.Unmarshal(data, st)
+	}
+
+	if err != nil && hub.KindOf(err) != hub.NotFound {
+		return nil, err
+	}
+
+	if st.Lists != lists.Revision {
+		st.Lists, st.FullAt, st.Cursor = lists.Revision, time.Time{}, ""
+	}
+
+	return st, nil
+}
+
+// note sets the origin of an entry, and records the time of its change.
+func (st *mirrorState) note(e *catalogs.Entry, origin string) {
+	if e.Refused != "" {
+		return
+	}
+
+	e.Server.Origin = origin
+	if e.Version.UpdatedAt.After(st.Highest) {
+		st.Highest = e.Version.UpdatedAt
+	}
+}
+
 func (t *SyncReport) merge(r *ImportReport) {
 	t.Pages++
 	t.Imported, t.Updated, t.Unchanged, t.Refused = t.Imported+r.Imported, t.Updated+r.Updated, t.Unchanged+r.Unchanged, t.Refused+r.Refused
 
-	t.Removed += r.Removed
+	t.Removed, t.Blocked = t.Removed+r.Removed, t.Blocked+r.Blocked
 	for _, e := range r.Entries {
 		if e.Status == "refused" {
 			t.Entries = append(t.Entries, e)

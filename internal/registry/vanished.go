@@ -73,48 +73,61 @@ type goneVersion struct {
 
 // vanished returns the installable versions from a registry that its list lacks, and the number of those that it has.
 func (s *Service) vanished(ctx context.Context, w vanishing) (gone []goneVersion, stay int, err error) {
+	err = s.eachMirrored(ctx, func(srv *hub.Server) error {
+		if srv.Origin != w.origin {
+			return nil
+		}
+
+		versions, err := s.store.Versions(ctx, srv.ID)
+		if err != nil {
+			return err
+		}
+
+		for _, v := range versions {
+			if !v.State.Resolvable() || !v.CreatedAt.Before(w.before) {
+				continue
+			}
+
+			if w.listed.has(v) {
+				stay++
+				continue
+			}
+
+			ours, err := s.cameFrom(ctx, v, w.origin)
+			if err != nil {
+				return err
+			}
+
+			if ours {
+				gone = append(gone, goneVersion{srv, v})
+			}
+		}
+
+		return nil
+	})
+
+	return gone, stay, err
+}
+
+// eachMirrored calls fn for each imported server, by name, until it fails.
+func (s *Service) eachMirrored(ctx context.Context, fn func(*hub.Server) error) error {
 	mirrored := true
 
 	q := hub.ServerQuery{Sort: hub.SortName, Limit: 100, Mirrored: &mirrored}
 	for {
 		page, err := s.store.List(ctx, q)
 		if err != nil {
-			return nil, 0, err
+			return err
 		}
 
 		for _, srv := range page {
-			if srv.Origin != w.origin {
-				continue
-			}
-
-			versions, err := s.store.Versions(ctx, srv.ID)
-			if err != nil {
-				return nil, 0, err
-			}
-
-			for _, v := range versions {
-				if !v.State.Resolvable() || !v.CreatedAt.Before(w.before) {
-					continue
-				}
-
-				if w.listed.has(v) {
-					stay++
-					continue
-				}
-
-				ours, err := s.cameFrom(ctx, v, w.origin)
-				if err != nil {
-					return nil, 0, err
-				}
-
-				if ours {
-					gone = append(gone, goneVersion{srv, v})
-				}
+			if err := fn(srv); err != nil {
+				return err
 			}
 		}
 
 		if len(page) < q.Limit {
-			return gone, stay, nil
+			return nil
 		}
 
 		q.After = &hub.ServerAfter{Name: page[len(page)-1].Name}

@@ -2,6 +2,7 @@ package registry
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/hub"
@@ -57,6 +58,8 @@ func (s *Service) work(ctx context.Context) {
 	tick := time.NewTicker(jobPoll)
 	defer tick.Stop()
 
+	var failure repeatedError
+
 	for ctx.Err() == nil {
 		if s.holdsLost.Load() && s.store.ReleaseJobs(ctx, s.worker) == nil {
 			s.holdsLost.Store(false)
@@ -74,7 +77,7 @@ func (s *Service) work(ctx context.Context) {
 			s.holdsLost.Store(true) // the claim may be stored even if the response was lost
 		}
 
-		if hub.KindOf(err) != hub.NotFound && ctx.Err() == nil {
+		if failure.changed(err) && hub.KindOf(err) != hub.NotFound && ctx.Err() == nil {
 			s.log.Error("could not claim a job", "error", err)
 		}
 
@@ -116,12 +119,14 @@ func (s *Service) follow(ctx context.Context) {
 	tick := time.NewTicker(newsPoll)
 	defer tick.Stop()
 
+	var failure repeatedError
+
 	for {
 		last, err := s.store.LastEvent(ctx)
-		switch {
+		switch changed := failure.changed(err); {
 		case err == nil:
 			s.seen.Store(last)
-		case ctx.Err() == nil:
+		case changed && ctx.Err() == nil:
 			s.log.Error("could not read the event log", "error", err)
 		}
 
@@ -131,4 +136,15 @@ func (s *Service) follow(ctx context.Context) {
 		case <-tick.C:
 		}
 	}
+}
+
+// repeatedError keeps a loop from logging the same error at every turn.
+type repeatedError struct{ last string }
+
+// changed records the result of a turn, and reports whether it differs from the previous one.
+func (r *repeatedError) changed(err error) bool {
+	before := r.last
+	r.last = fmt.Sprint(err)
+
+	return r.last != before
 }

@@ -1,6 +1,7 @@
 package sqlstore
 
 import (
+	"bytes"
 	"context"
 	"database/sql"
 	"encoding/json"
@@ -62,7 +63,8 @@ func (s *Store) importInto(ctx context.Context, tx bun.Tx, srv *hub.Server, v *v
 		return "", err
 	}
 
-	if !insert && old.ManifestDigest != v.ManifestDigest {
+	completed := !insert && completes(v, old)
+	if !insert && !completed && old.ManifestDigest != v.ManifestDigest {
 		return "", hub.Errorf(hub.Exists, "%s %s already exists with different content: %s, not %s", hub.Name(row.Name), v.Version, old.ManifestDigest, v.ManifestDigest).
 			WithHint("published versions cannot change; the source catalog must use a new version number")
 	}
@@ -87,11 +89,18 @@ func (s *Store) importInto(ctx context.Context, tx bun.Tx, srv *hub.Server, v *v
 		}
 	case before == hub.Quarantined:
 		return hub.Kept, nil
-	case old.State == v.State:
+	case old.State == v.State && !completed:
 		return keptResult(hub.Unchanged, kept, v), nil
 	default:
 		prior = versionEvent{VersionID: old.ID, Version: old.Version, State: before, Message: old.Message, Replacement: old.Replacement}.json()
 		old.State, old.Message, old.Replacement, old.StatusChangedAt = v.State, v.Message, v.Replacement, c.now
+
+		if completed {
+			if err := c.complete(old, v); err != nil {
+				return "", err
+			}
+		}
+
 		v = old
 	}
 
@@ -112,6 +121,29 @@ func (s *Store) importInto(ctx context.Context, tx bun.Tx, srv *hub.Server, v *v
 	}
 
 	return keptResult(hub.Updated, kept, v), nil
+}
+
+// completes reports whether v is the stored version together with its bundle. Versions never change otherwise; this one
+// had nothing to start, so no project depends on it.
+func completes(v, stored *versionRow) bool {
+	return v.BundleDigest != "" && stored.BundleDigest == "" && len(stored.Facts.PackageTypes) == 0 && bytes.Equal(v.ServerJSON, stored.ServerJSON)
+}
+
+// complete gives a stored version the manifest and the bundle of v.
+func (c *change) complete(stored, v *versionRow) error {
+	stored.Format, stored.ManifestDigest, stored.Facts = v.Format, v.ManifestDigest, v.Facts
+	stored.BundleDigest, stored.BundleIntegrity, stored.BundleSize, stored.BundleFiles = v.BundleDigest, v.BundleIntegrity, v.BundleSize, v.BundleFiles
+	stored.FullText, stored.Manifest, stored.Capabilities, stored.Readme = v.FullText, v.Manifest, v.Capabilities, v.Readme
+
+	c.b.Add(c.tx.NewUpdate().Model(stored).Column("format", "manifest_digest", "bundle_digest", "bundle_integrity", "bundle_size", "bundle_files",
+		"package_types", "transports", "runtime", "tools", "resources", "prompts").WherePK())
+	c.b.Add(c.tx.NewUpdate().Model(stored.texts()).WherePK())
+
+	if !stored.Latest {
+		return nil
+	}
+
+	return c.facts(stored, "") // adds its capabilities; it had none
 }
 
 // keptResult returns Kept for a version that stays removed, or else the result.
