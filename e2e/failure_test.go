@@ -147,6 +147,19 @@ func TestFullDisk(t *testing.T) {
 		t.Fatal("the disk never got full")
 	}
 
+	// The refused upload has freed its space.
+	if err := os.WriteFile(ballast, make([]byte, 12<<20), 0o600); err == nil {
+		t.Fatal("the disk has room")
+	}
+
+	poll(t, "the hub is ready for reads, and names the disk", func() bool {
+		var ready struct {
+			Degraded map[string]struct{ Error string }
+		}
+
+		return getJSON(h.url+"/readyz", &ready) == http.StatusOK && strings.Contains(ready.Degraded["disk"].Error, "is full")
+	})
+
 	if err := os.Remove(ballast); err != nil {
 		t.Fatal(err)
 	}
@@ -233,7 +246,6 @@ func TestLostDatabase(t *testing.T) {
 
 		time.Sleep(time.Duration(100+rand.IntN(200)) * time.Millisecond)
 		line.cut(true)
-		wg.Wait()
 
 		status := 0
 		for range 100 { // the response is cached
@@ -249,6 +261,7 @@ func TestLostDatabase(t *testing.T) {
 		}
 
 		line.cut(false)
+		wg.Wait() // requests wait for the database
 	}
 
 	again := 0

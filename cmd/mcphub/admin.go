@@ -27,7 +27,7 @@ func newAdmin() *cobra.Command {
 	cmd.RunE = needsVerb
 
 	user.AddCommand(newUserAdd(), newUserList(), newUserSwitch("disable", true), newUserSwitch("enable", false), newUserPassword())
-	cmd.AddCommand(user, newAdminKey(), newAdminNamespace(), newAdminServer(), newAdminReindex(), newAdminImages(), newAdminClient(), newBackup(), newRestore())
+	cmd.AddCommand(user, newAdminKey(), newAdminNamespace(), newAdminServer(), newAdminList(false), newAdminList(true), newAdminJobs(), newAdminReindex(), newAdminImages(), newAdminClient(), newBackup(), newRestore())
 
 	return cmd
 }

@@ -53,6 +53,7 @@ type config struct {
 	McpmVersion    string   `koanf:"mcpm-version"`
 	Playground     string   `koanf:"playground"`
 	RemoteImages   bool     `koanf:"remote-images"`
+	CheckCert      bool     `koanf:"check-certificate"`
 
 	prefix string            // path of BaseURL
 	quota  int64             // bytes of ImageQuota
@@ -87,6 +88,7 @@ func addConfigFlags(f *pflag.FlagSet) {
 	f.String("mcpm-version", "", "latest mcpm version to announce to clients, such as 1.4.2, or none (default this release)")
 	f.Bool("remote-images", true, "fetch icons and readme images from the hosts that publishers name, for pages of this hub")
 	f.String("playground", "off", "who can run tools on server pages: off, accounts, or everyone")
+	f.Bool("check-certificate", false, "connect to base-url every minute, and report a certificate that is invalid or expires soon")
 	f.Bool("access-log", false, "log all requests, not only changes and errors")
 }
 
@@ -94,6 +96,10 @@ func addConfigFlags(f *pflag.FlagSet) {
 func loadConfig(cmd *cobra.Command) (*config, error) {
 	k := koanf.New("\x00") // a delimiter no key contains: names are flat
 	flags := cmd.Flags()
+
+	if err := checkVariables(os.Environ(), cmd.Root().PersistentFlags()); err != nil {
+		return nil, err
+	}
 
 	path, err := loadFile(k, flags)
 	if err != nil {
@@ -137,7 +143,7 @@ func origins(flags *pflag.FlagSet, path string, inFile []string) map[string]stri
 	from := map[string]string{}
 
 	flags.VisitAll(func(f *pflag.Flag) {
-		variable := envPrefix + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))
+		variable := variableOf(f.Name)
 
 		_, set := os.LookupEnv(variable)
 		switch {
@@ -231,6 +237,10 @@ func (c *config) complete() error {
 		return hub.Errorf(hub.Invalid, "base-url %q is not an http or https URL", c.BaseURL).WithHint("for example https://hub.example.com or https://example.com/mcp")
 	}
 
+	if c.CheckCert && u.Scheme != "https" {
+		return hub.Errorf(hub.Invalid, "check-certificate requires an https base-url, not %q", c.BaseURL).WithHint("set --base-url to the public address")
+	}
+
 	c.BaseURL = strings.TrimRight(c.BaseURL, "/")
 
 	c.prefix = strings.TrimRight(u.EscapedPath(), "/")
@@ -321,8 +331,11 @@ func newConfigCmd() *cobra.Command {
 	}
 }
 
-// passwordRE finds the password of an address with several hosts, which url.Parse does not read.
-var passwordRE = regexp.MustCompile(`://([^:@/]*):[^/]*@`)
+// These find the password of an address with several hosts, which url.Parse does not read.
+var (
+	passwordRE  = regexp.MustCompile(`://([^:@/]*):[^/]*@`)
+	parameterRE = regexp.MustCompile(`(password=)[^&]*`)
+)
 
 // shown renders a setting as YAML, with the password of an address masked.
 func shown(v any) string {
@@ -349,7 +362,7 @@ func shown(v any) string {
 			v = u.String()
 		}
 
-		return fmt.Sprintf("%q", passwordRE.ReplaceAllString(v, "://${1}:MASKED@"))
+		return fmt.Sprintf("%q", parameterRE.ReplaceAllString(passwordRE.ReplaceAllString(v, "://${1}:MASKED@"), "${1}MASKED"))
 	case []string:
 		return fmt.Sprintf("%q", v)
 	}

@@ -55,7 +55,7 @@ listed with the reason; the exit code is 1 if a PATH has no valid entry. Importi
 				ends[i] = len(entries)
 			}
 
-			s, done, err := storeOnly(cmd, c, log)
+			s, done, err := storeOnly(cmd, c, log, nil)
 			if err != nil {
 				return err
 			}
@@ -122,13 +122,13 @@ func allRefused(paths []string, ends []int, r *registry.ImportReport) []string {
 
 // storeOnly opens what changes the catalog without serving it: no index, no jobs. A hub that runs
 // next to it follows the events.
-func storeOnly(cmd *cobra.Command, c *config, log *slog.Logger) (*registry.Service, func(), error) {
+func storeOnly(cmd *cobra.Command, c *config, log *slog.Logger, blobs hub.Blobs) (*registry.Service, func(), error) {
 	store, err := openStore(cmd.Context(), c, log, true)
 	if err != nil {
 		return nil, nil, err
 	}
 
-	s := registry.New(registry.Config{Store: store, Log: log, Now: now, Worker: "command"})
+	s := registry.New(registry.Config{Store: store, Blobs: blobs, MaxBytes: c.MaxBundle, Log: log, Now: now, Worker: "command"})
 
 	return s, func() {
 		if err := store.Close(); err != nil {
@@ -143,6 +143,7 @@ func printReport(out io.Writer, r *registry.ImportReport) error {
 
 	for _, e := range r.Entries {
 		switch {
+		case e.Status == registry.Blocked: // an allowlist may block thousands
 		case e.Reason != "":
 			fmt.Fprintf(w, "%s\t%s\t%s\n", e.Status, report.Clean(e.Name), report.Clean(e.Reason))
 		case len(e.Warnings) > 0 && e.Status != string(hub.Unchanged):
@@ -164,7 +165,7 @@ func printReport(out io.Writer, r *registry.ImportReport) error {
 
 	_, err := fmt.Fprintf(out, "%d entries: %d imported, %d updated, %d unchanged, %d refused; %d with warnings (--json shows all).\n",
 		len(r.Entries), r.Imported, r.Updated, r.Unchanged, r.Refused, warned)
-	printKept(out, r.Removed)
+	printKept(out, r)
 
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/signal"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -58,6 +59,10 @@ func run(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) 
 			fmt.Fprintf(errs, "  %s: %s\n", report.Clean(issue.Path), report.Clean(issue.Message))
 		}
 
+		if cause := causeOf(e); cause != "" {
+			fmt.Fprintf(errs, "cause: %s\n", printable(cause))
+		}
+
 		if e.Hint != "" {
 			fmt.Fprintf(errs, "hint: %s\n", printable(e.Hint))
 		}
@@ -73,6 +78,19 @@ func run(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) 
 	fmt.Fprintf(errs, "hint: %s --help\n", ran.CommandPath())
 
 	return 2
+}
+
+// causeOf returns the details of a failing dependency, such as its address. Visitors never see them, but operators need
+// them.
+func causeOf(err error) string {
+	var e *hub.Error
+	if !errors.As(err, &e) || e.Kind != hub.Unavailable || e.Err == nil || strings.Contains(err.Error(), e.Err.Error()) {
+		return ""
+	}
+
+	lines := strings.Split(e.Err.Error(), "\n\t") // pgx has a line for each attempt, with and without TLS
+
+	return strings.Join(slices.Compact(lines), " ")
 }
 
 // printable removes control characters from each line. Errors may contain text from catalogs and other registries.

@@ -231,7 +231,7 @@ func newLog(c *config) (*slog.Logger, error) {
 		return nil, hub.Errorf(hub.Invalid, "unknown log-level %q: use debug, info, warn or error", c.LogLevel)
 	}
 
-	opts := &slog.HandlerOptions{Level: level}
+	opts := &slog.HandlerOptions{Level: level, ReplaceAttr: withCause}
 
 	switch c.LogFormat {
 	case "text":
@@ -241,4 +241,17 @@ func newLog(c *config) (*slog.Logger, error) {
 	}
 
 	return nil, hub.Errorf(hub.Invalid, "unknown log-format %q: use text or json", c.LogFormat)
+}
+
+// withCause adds the cause to the errors in the log.
+func withCause(_ []string, a slog.Attr) slog.Attr {
+	if a.Key != "error" {
+		return a
+	}
+
+	if err, ok := a.Value.Any().(error); ok && causeOf(err) != "" {
+		return slog.String(a.Key, err.Error()+": "+causeOf(err))
+	}
+
+	return a
 }

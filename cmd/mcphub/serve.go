@@ -37,6 +37,9 @@ import (
 
 const anonymousHelp = auth.AnonymousNamespace
 
+// acceptedGrace is how long a hub that stops waits for the requests of connections that it has just accepted.
+const acceptedGrace = 100 * time.Millisecond
+
 func newServe() *cobra.Command {
 	return &cobra.Command{
 		Use: "serve", Short: "Start the hub", Args: cobra.NoArgs,
@@ -69,7 +72,8 @@ type hubProgram struct {
 	auth      *auth.Service
 	blobs     *blobstore.Store
 	images    *oci.Service
-	bundles   bundleWatch
+	instance  string
+	health    *health
 	closers   []io.Closer
 }
 
@@ -88,6 +92,8 @@ func serve(ctx context.Context, c *config, out io.Writer) error {
 		return err
 	}
 	defer p.close()
+
+	defer markRunning(c.Data, log)()
 
 	listener, err := net.Listen("tcp", c.Addr)
 	if err != nil {
@@ -109,7 +115,7 @@ func serve(ctx context.Context, c *config, out io.Writer) error {
 	var wg sync.WaitGroup
 	wg.Go(func() { p.registry.Run(work, c.Role != "web") })
 	wg.Go(func() { p.search.Run(work) })
-	wg.Go(func() { p.bundles.run(work, p) })
+	wg.Go(func() { p.health.run(work) })
 	wg.Go(func() { p.warnOfReturned(work) })
 
 	if c.Role != "web" {
@@ -135,6 +141,11 @@ func serve(ctx context.Context, c *config, out io.Writer) error {
 	}
 
 	log.Info("shutting down; finishing open requests")
+
+	// Shutdown drops connections whose request it has not read yet, and a proxy cannot repeat those that write.
+	listener.Close()
+	<-failed
+	time.Sleep(acceptedGrace)
 
 	end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 20*time.Second)
 	defer cancel()
@@ -190,7 +201,8 @@ func (p *hubProgram) openParts(ctx context.Context) error {
 		return err
 	}
 
-	p.checks = map[string]hub.Pinger{"database": p.store, "blobs": blobPing{p.blobs}}
+	p.checks = map[string]hub.Pinger{"database": p.store, "blobs": p.blobs}
+	p.instance = instance
 
 	p.registry = registry.New(registry.Config{Store: p.store, Blobs: p.blobs, Log: p.log, Now: now, Worker: instance, MaxBytes: c.MaxBundle})
 	if err := p.openSearch(instance); err != nil {
@@ -303,6 +315,8 @@ func (p *hubProgram) handler(ctx context.Context) (http.Handler, error) {
 	reg := prometheus.NewRegistry()
 	reg.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 
+	p.health = newHealth(p, reg)
+
 	client, err := api.ClientOf(c.TrustedProxies)
 	if err != nil {
 		return nil, err
@@ -330,7 +344,7 @@ func (p *hubProgram) handler(ctx context.Context) (http.Handler, error) {
 
 	return api.New(api.Config{
 		Registry: p.registry, Search: p.search, Auth: p.auth, Cache: cache, Searches: searches, Limiter: limiter, Log: p.log, Now: now, Metrics: reg,
-		Checks: p.checks, Degraded: p.bundles.degraded,
+		Checks: p.checks, Degraded: p.health.degraded,
 		BaseURL: c.BaseURL, Prefix: c.prefix, Version: programVersion(), Commit: commit, Mcpm: c.mcpm(programVersion()), TrustedProxies: c.TrustedProxies,
 		AllowAnonymous: c.AllowAnonymous, RateLimit: c.RateLimit, KeyRateLimit: c.KeyRateLimit, AccessLog: c.AccessLog,
 		HealthOnly: c.Role == "worker", Images: p.images, ImageUsage: p.imageUsage, Downloads: downloads, Pages: pages, PagePaths: paths, FormPaths: forms, Describe: func(d func() ([]byte, error)) { document = d },
@@ -377,11 +391,6 @@ func where(c *config) string {
 
 	return c.Data
 }
-
-type blobPing struct{ blobs hub.Blobs }
-
-// Ping fails when blobs cannot be read and written.
-func (b blobPing) Ping(ctx context.Context) error { return b.blobs.Check(ctx) }
 
 type countPing struct {
 	count func(context.Context) (int64, error)

@@ -162,9 +162,13 @@ func (p *hubProgram) warnOfReturned(ctx context.Context) {
 	}
 }
 
-// printKept says how many entries stay removed.
-func printKept(out io.Writer, n int) {
-	if n > 0 {
-		fmt.Fprintf(out, "%d kept removed by an administrator. To see them: mcphub admin server list; to allow one again: mcphub admin server allow NAME\n", n)
+// printKept says how many entries stay removed or are blocked.
+func printKept(out io.Writer, r *registry.ImportReport) {
+	if r.Removed > 0 {
+		fmt.Fprintf(out, "%d kept removed by an administrator. To see them: mcphub admin server list; to allow one again: mcphub admin server allow NAME\n", r.Removed)
+	}
+
+	if r.Blocked > 0 {
+		fmt.Fprintf(out, "%d blocked. To see the patterns: mcphub admin blocklist list; mcphub admin allowlist list\n", r.Blocked)
 	}
 }

@@ -5,15 +5,20 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/catalogs"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/registry"
+	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/safehttp"
 	"github.com/spf13/cobra"
 )
+
+// downloadTimeout allows for the largest bundle on a slow line.
+const downloadTimeout = 10 * time.Minute
 
 func newSync() *cobra.Command {
 	var (
@@ -24,7 +29,8 @@ func newSync() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "sync URL", Short: "Mirror another registry", Args: cobra.ExactArgs(1),
 		Long: `Copy all changes since the last sync from a registry that supports the official API, including deleted
-versions. An interrupted sync continues where it stopped. Once a day, or if --full is set, it compares the whole
+versions. From another mcphub, it also copies bundles; use the same --blobs as the hub.
+An interrupted sync continues where it stopped. Once a day, or if --full is set, it compares the whole
 list and removes versions that the registry no longer has. Servers removed by an administrator of this hub
 stay removed. The hub can be running or stopped. Private and loopback addresses require
 --allow-private-networks.`,
@@ -46,13 +52,13 @@ stay removed. The hub can be running or stopped. Private and loopback addresses 
 				return err
 			}
 
-			s, done, err := storeOnly(cmd, c, log)
+			s, done, err := openMirror(cmd, c, log)
 			if err != nil {
 				return err
 			}
 			defer done()
 
-			m := &catalogs.Mirror{HTTP: safehttp.NewClient(safehttp.Options{AllowPrivate: c.AllowPrivate})}
+			m := &catalogs.Mirror{HTTP: safehttp.NewClient(safehttp.Options{AllowPrivate: c.AllowPrivate, Timeout: downloadTimeout})}
 
 			base := strings.TrimRight(args[0], "/")
 			for {
@@ -101,9 +107,36 @@ stay removed. The hub can be running or stopped. Private and loopback addresses 
 	return cmd
 }
 
+// openMirror opens the database and the storage for bundles. It warns if that does not seem to be the storage of the hub.
+func openMirror(cmd *cobra.Command, c *config, log *slog.Logger) (*registry.Service, func(), error) {
+	blobs, err := openBlobs(cmd.Context(), c)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	s, done, err := storeOnly(cmd, c, log, blobs)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	if check, err := s.CheckBundles(cmd.Context(), bundleSample); err == nil && check.Looked > 0 && len(check.Missing) == check.Looked {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s\nhint: use the same --blobs as mcphub serve\n", missing(check.Missing))
+	}
+
+	return s, done, nil
+}
+
 // printSync says what a run did.
 func printSync(out io.Writer, base string, r *registry.SyncReport) {
+	for _, e := range r.Entries[:min(len(r.Entries), mostNamed)] {
+		fmt.Fprintf(out, "refused  %s  %s\n", report.Clean(e.Name), report.Clean(e.Reason))
+	}
+
 	fmt.Fprintf(out, "%s: %d pages, %d imported, %d updated, %d unchanged, %d refused.\n", base, r.Pages, r.Imported, r.Updated, r.Unchanged, r.Refused)
+
+	if r.Bundles > 0 {
+		fmt.Fprintf(out, "Copied %s.\n", hub.Plural(r.Bundles, "bundle"))
+	}
 
 	if r.Vanished > 0 {
 		fmt.Fprintf(out, "%s removed because the registry no longer lists them.\n", hub.Plural(r.Vanished, "version"))
@@ -113,5 +146,5 @@ func printSync(out io.Writer, base string, r *registry.SyncReport) {
 		fmt.Fprintf(out, "The registry no longer lists %s, which is most of them, so they were kept. To remove them, run: mcphub sync %s --full\n", hub.Plural(r.Doubtful, "version"), base)
 	}
 
-	printKept(out, r.Removed)
+	printKept(out, &r.ImportReport)
 }

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/gin-gonic/gin"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/neterr"
 	"github.com/mcphub/mcphub/internal/search"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
@@ -39,10 +41,8 @@ func (s *server) degraded() map[string]Degradation {
 			d.Since = &since
 		}
 
-		if e := (*hub.Error)(nil); errors.As(status.Err, &e) {
-			d.Error = e.Message
-		} else if status.Err != nil {
-			d.Error = "internal error, see the hub's log"
+		if status.Err != nil {
+			d.Error = PublicReason(status.Err)
 		}
 
 		out[engine] = d
@@ -51,31 +51,38 @@ func (s *server) degraded() map[string]Degradation {
 	return out
 }
 
-// readyz checks all dependencies. It returns 200 only if all of them respond, and lists failed and degraded ones.
+// PublicReason returns what /readyz says about an error. Addresses and other details are only logged.
+func PublicReason(err error) string {
+	if e := (*hub.Error)(nil); errors.As(err, &e) {
+		return e.Message
+	}
+
+	reason, _ := neterr.Explain(err)
+
+	return cmp.Or(reason, "internal error, see the hub's log")
+}
+
+// readyz returns 200 if the hub can answer reads. It lists failed parts with the reason, and degraded ones.
 func (s *server) readyz(c *gin.Context) {
-	ctx, cancel := context.WithTimeout(c.Request.Context(), 3*time.Second)
-	defer cancel()
+	failed := s.failedParts(c.Request.Context())
 
-	s.ready.Lock() // check at most four times per second
-	if time.Since(s.ready.at) > 250*time.Millisecond {
-		s.ready.parts, s.ready.status = s.askParts(ctx)
-		s.ready.at = time.Now()
+	parts := map[string]string{}
+	for name := range s.Checks {
+		if parts[name] = "ok"; failed[name] != "" {
+			parts[name] = "down"
+		}
 	}
 
-	status, parts := s.ready.status, s.ready.parts
-	s.ready.Unlock()
-	c.Header("Cache-Control", "no-store")
-
-	word := "ready"
-	if status != http.StatusOK {
-		word = "not ready"
+	status, body := http.StatusOK, gin.H{"status": "ready", "parts": parts, "index_lag_events": behind(s.Search)}
+	if len(failed) > 0 {
+		status, body["status"], body["errors"] = http.StatusServiceUnavailable, "not ready", failed
 	}
 
-	body := gin.H{"status": word, "parts": parts, "index_lag_events": behind(s.Search)}
 	if degraded := s.degraded(); len(degraded) > 0 {
 		body["degraded"] = degraded
 	}
 
+	c.Header("Cache-Control", "no-store")
 	c.JSON(status, body)
 }
 
@@ -83,22 +90,39 @@ func (s *server) readyz(c *gin.Context) {
 type readiness struct {
 	sync.Mutex
 	at     time.Time
-	status int
-	parts  map[string]string
+	failed map[string]string // reasons by part
 }
 
-// askParts checks all dependencies. Details of failures are logged and not returned.
-func (s *server) askParts(ctx context.Context) (map[string]string, int) {
-	status, parts := http.StatusOK, map[string]string{}
+// failedParts checks all dependencies, at most four times a second, and returns the reasons of those that fail.
+func (s *server) failedParts(ctx context.Context) map[string]string {
+	s.ready.Lock()
+	defer s.ready.Unlock()
+
+	if time.Since(s.ready.at) <= 250*time.Millisecond {
+		return s.ready.failed
+	}
+
+	failed := map[string]string{}
+
 	for name, check := range s.Checks {
-		parts[name] = "ok"
-		if err := check.Ping(ctx); err != nil {
+		// Others get the result, too, so it must not depend on this client or on a part that used up the time.
+		limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), 3*time.Second)
+		err := check.Ping(limited)
+
+		cancel()
+
+		if err == nil {
+			continue
+		}
+
+		if failed[name] = PublicReason(err); failed[name] != s.ready.failed[name] {
 			s.Log.WarnContext(ctx, "health check failed", "part", name, "error", err)
-			status, parts[name] = http.StatusServiceUnavailable, "down"
 		}
 	}
 
-	return parts, status
+	s.ready.failed, s.ready.at = failed, time.Now()
+
+	return failed
 }
 
 // metrics are the Prometheus metrics.

@@ -1,0 +1,142 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/registry"
+)
+
+// watched is a hub without background work, whose checks a test runs.
+type watched struct {
+	*hubProgram
+	t       *testing.T
+	handler http.Handler
+	logged  bytes.Buffer
+}
+
+func newWatched(t *testing.T, args ...string) *watched {
+	t.Helper()
+
+	cmd := newRoot()
+	must(t, cmd.ParseFlags(append([]string{"--data", t.TempDir(), "--starter=false", "--vectors=none", "--remote-images=false"}, args...)))
+	c, err := loadConfig(cmd)
+	must(t, err)
+
+	w := &watched{t: t}
+	w.hubProgram, err = open(t.Context(), c, slog.New(slog.NewTextHandler(&w.logged, &slog.HandlerOptions{ReplaceAttr: withCause})))
+	must(t, err)
+	t.Cleanup(w.close)
+
+	w.handler, err = w.hubProgram.handler(t.Context())
+	must(t, err)
+
+	return w
+}
+
+// reports runs all checks, and fails unless /readyz, /metrics, and the log together have all texts.
+func (w *watched) reports(texts ...string) {
+	w.t.Helper()
+
+	for _, c := range w.health.checks {
+		w.health.note(c.part, c.run(w.t.Context()))
+	}
+
+	all := httptest.NewRecorder()
+	for _, path := range []string{"/readyz", "/metrics"} {
+		w.handler.ServeHTTP(all, httptest.NewRequest(http.MethodGet, path, nil))
+	}
+
+	for _, text := range texts {
+		if !strings.Contains(all.Body.String()+w.logged.String(), text) {
+			ready, _, _ := strings.Cut(all.Body.String(), "#")
+			w.t.Errorf("no %q in\n%s\n%s", text, ready, &w.logged)
+		}
+	}
+}
+
+func TestHealthOfJobs(t *testing.T) {
+	ctx, w := t.Context(), newWatched(t, "--role", "web")
+	w.reports(`"status":"ready"`, `"error":"no worker is running, so bundles cannot be published"`, "mcphub_workers 0", `mcphub_degraded{part="jobs"} 1`, "--role worker")
+
+	actor := hub.Actor{AccountID: "acme", Scopes: []hub.Scope{hub.ScopePublish}, Namespaces: []string{"acme"}}
+	_, err := w.registry.Publish(ctx, actor, registry.Publish{Format: hub.FormatMCP, Bundle: strings.NewReader("unchecked"),
+		Manifest: []byte(`{"name": "@acme/db", "version": "1.0.0", "description": "Queries a database.", "license": "MIT", "servers": {"db": {"command": "bin/db"}}}`)})
+	must(t, err)
+	w.reports("no worker is running; 1 publish is waiting, the oldest for ", `mcphub_jobs{state="waiting"} 1`)
+
+	worker := newWatched(t, "--role", "worker", "--database", "sqlite:"+w.config.Data+"/"+databaseFile)
+	worker.reports()
+	w.reports("mcphub_workers 1", `mcphub_degraded{part="jobs"} 0`, "msg=recovered part=jobs")
+
+	job, err := w.store.ClaimJob(ctx, "test", []string{hub.JobPublish}, now(), now().Add(time.Minute))
+	must(t, err)
+	must(t, w.store.ParkJob(ctx, job.ID, "test", "blobs cannot be read"))
+	w.reports(`"error":"1 job failed too often"`, `mcphub_jobs{state="failed"} 1`)
+
+	if got := strings.Join(strings.Fields(said(t, "admin", "jobs", "list", "--data", w.config.Data)), " "); !strings.Contains(got, "@acme/db 1.0.0 failed") || !strings.HasSuffix(got, "1 blobs cannot be read") {
+		t.Error(got)
+	}
+
+	said(t, "admin", "jobs", "retry", "--data", w.config.Data)
+	worker.health.signOff(ctx)
+	w.reports("no worker is running; 1 publish is waiting", `mcphub_jobs{state="failed"} 0`)
+}
+
+func TestHeartbeatsExpire(t *testing.T) {
+	stored := fmt.Appendf(nil, `{"dead": {"at": %q}, "alive": {"at": %q}}`, now().Add(-time.Hour).Format(time.RFC3339), now().Add(time.Minute).Format(time.RFC3339))
+	if all := living(stored); len(all) != 1 || all["alive"].At.IsZero() {
+		t.Error(all)
+	}
+}
+
+func TestHealthOfParts(t *testing.T) {
+	proxy := httptest.NewTLSServer(nil)
+	defer proxy.Close()
+
+	w := newWatched(t, "--base-url", proxy.URL, "--check-certificate")
+	must(t, os.RemoveAll(w.blobs.Dir()))
+	must(t, w.store.Close())
+
+	w.reports(`"status":"not ready"`, `"errors":{"blobs":"blobs cannot be read","database":"the database (sqlite) does not answer"}`,
+		`mcphub_up{part="database"} 0`, `mcphub_up{part="search"} 1`, "sql: database is closed", `mcphub_database_connections{state="busy"} 0`,
+		`"error":"cannot connect to base-url: the certificate is signed by an unknown authority"`, "\nmcphub_certificate_expiry_timestamp_seconds ",
+		`mcphub_disk_free_bytes{directory="data"}`)
+}
+
+func TestDiskState(t *testing.T) {
+	for _, c := range []struct {
+		free, size uint64
+		want       string
+	}{{0, 0, ""}, {4096, 1 << 30, "full"}, {500 << 20, 100 << 30, "almost full"}, {500 << 20, 1 << 30, ""}, {20 << 30, 1000 << 30, ""}} {
+		if got := diskState(c.free, c.size); got != c.want {
+			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}
+
+func TestCrashIsLogged(t *testing.T) {
+	var out bytes.Buffer
+
+	data, log := t.TempDir(), slog.New(slog.NewTextHandler(&out, nil))
+	markRunning(data, log)()
+	markRunning(data, log) // never stops
+
+	if out.Len() > 0 {
+		t.Errorf("after a shutdown: %s", &out)
+	}
+
+	markRunning(data, log)
+
+	if !strings.Contains(out.String(), "crashed or was killed") {
+		t.Errorf("after a crash: %s", &out)
+	}
+}

@@ -1,0 +1,63 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"text/tabwriter"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/report"
+	"github.com/spf13/cobra"
+)
+
+// mostJobs is how many jobs are listed.
+const mostJobs = 1000
+
+func newAdminJobs() *cobra.Command {
+	cmd := &cobra.Command{Use: "jobs", Short: "Show and retry unfinished publishes", RunE: needsVerb}
+	cmd.AddCommand(
+		&cobra.Command{Use: "list", Short: "List versions that wait for their checks", Args: cobra.NoArgs, Example: "  mcphub admin jobs list", RunE: listJobs},
+		&cobra.Command{Use: "retry", Short: "Retry jobs that failed too often", Args: cobra.NoArgs, Example: "  mcphub admin jobs retry", RunE: retryJobs},
+	)
+
+	return cmd
+}
+
+func listJobs(cmd *cobra.Command, _ []string) error {
+	return atDesk(cmd, func(ctx context.Context, d *desk) error {
+		jobs, err := d.store.Queue(ctx, mostJobs)
+		if err != nil {
+			return err
+		}
+
+		w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 4, 2, ' ', 0)
+		fmt.Fprintln(w, "name\tversion\tstate\tage\tattempts\tlast error")
+
+		for _, j := range jobs {
+			state := "waiting"
+			if j.Parked {
+				state = "failed"
+			} else if j.LeaseTill.After(now()) {
+				state = "running"
+			}
+
+			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%d\t%s\n", j.Name, report.Clean(j.Version), state, now().Sub(j.CreatedAt).Round(time.Second), j.Attempts, report.Clean(j.LastError))
+		}
+
+		return w.Flush()
+	})
+}
+
+func retryJobs(cmd *cobra.Command, _ []string) error {
+	return atDesk(cmd, func(ctx context.Context, d *desk) error {
+		n, err := d.store.RetryParked(ctx, now())
+		if err != nil {
+			return err
+		}
+
+		_, err = fmt.Fprintf(cmd.OutOrStdout(), "Queued %s again.\n", hub.Plural(n, "failed job"))
+
+		return err
+	})
+}

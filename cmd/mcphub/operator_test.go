@@ -1,0 +1,85 @@
+package main
+
+import (
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestUnknownVariables(t *testing.T) {
+	settings := newRoot().PersistentFlags()
+
+	for entry, known := range map[string]bool{
+		"MCPHUB_DATABASE=x": true, "MCPHUB_CONFIG=x": true, "MCPHUB_TEST_ALL=1": true, "MCPHUB_POSTGRES_PORT=1": true, "MCPM_OTHER=1": true,
+		"MCPHUB_SERVICE_HOST=10.0.0.1": true, "MCPHUB_SERVICE_PORT_HTTP=80": true, "MCPHUB_PORT=tcp://10.0.0.1:80": true,
+		"MCPHUB_PORT_80_TCP_ADDR=10.0.0.1": true, "MCPHUB_DB_RW_SERVICE_PORT=5432": true, "MCPHUB_DB_PORT_5432_TCP=tcp://10.0.0.2:5432": true,
+		"MCPHUB_PORT=8080": false, "MCPHUB_DATABASE_URL=x": false, "MCPHUB_=x": false,
+	} {
+		if err := checkVariables([]string{entry}, settings); (err == nil) != known {
+			t.Errorf("%s: %v", entry, err)
+		}
+	}
+
+	t.Setenv("MCPHUB_DATABSE", "postgres://hub:secret@db/hub")
+
+	data := filepath.Join(t.TempDir(), "data")
+	code, _, errs := command(t, "serve", "--data", data, "--addr", "127.0.0.1:0")
+
+	if _, err := os.Stat(data); code != 2 || err == nil || errs != "error: unknown environment variable MCPHUB_DATABSE\nhint: did you mean MCPHUB_DATABASE?\n" {
+		t.Errorf("exit %d: %s", code, errs)
+	}
+}
+
+// TestHintsMaskPasswords: restore and import repeat --database in the commands that they suggest.
+func TestHintsMaskPasswords(t *testing.T) {
+	for _, url := range []string{"postgres://hub:secret@db/hub", "postgres://hub:secret@db1:5432,db2/hub", "postgres://hub@db1:5432,db2/hub?password=secret"} {
+		cmd := newRoot()
+		must(t, cmd.ParseFlags([]string{"--database", url}))
+
+		if got := sameStore(cmd); strings.Contains(got, "secret") || !strings.Contains(got, "MASKED") {
+			t.Error(got)
+		}
+	}
+}
+
+func TestConnectionErrors(t *testing.T) {
+	untrusted, closed := httptest.NewTLSServer(nil), httptest.NewServer(nil)
+	defer untrusted.Close()
+
+	closed.Close()
+
+	addr := closed.Listener.Addr().String()
+
+	for args, wants := range map[string][]string{
+		"admin user list --database postgres://hub:secret@" + addr + "/hub": {"(postgres): connection refused\ncause: ", addr, "hint: check the host and the port"},
+		"sync --allow-private-networks " + untrusted.URL:                    {"the certificate is signed by an unknown authority", "hint: set SSL_CERT_FILE"},
+	} {
+		code, _, errs := command(t, append(strings.Fields(args), "--data", t.TempDir())...)
+		for _, want := range wants {
+			if code != 1 || !strings.Contains(errs, want) || strings.Contains(errs, "secret") {
+				t.Errorf("%s: exit %d, no %q in %s", args, code, want, errs)
+			}
+		}
+	}
+}
+
+func TestListCommands(t *testing.T) {
+	data, file := t.TempDir(), filepath.Join(t.TempDir(), "list.json")
+	must(t, os.WriteFile(file, []byte(good), 0o600))
+
+	for _, step := range [][2]string{
+		{"import " + file, "1 imported"},
+		{"admin blocklist add io.github.ACME/* --reason unreviewed", "Removed 1 server:\n  io.github.acme/weather\nSaved the blocklist.\n"},
+		{"admin blocklist list", "unreviewed"},
+		{"import " + file, "1 blocked."},
+		{"admin blocklist remove io.github.acme/*", "The next import or sync can restore 1 server"},
+		{"import " + file, "1 updated"},
+		{"admin allowlist add com.example/* --dry-run", "  io.github.acme/weather\nDry run."},
+	} {
+		if got := said(t, append(strings.Fields(step[0]), "--data", data)...); !strings.Contains(got, step[1]) {
+			t.Errorf("%s: %s", step[0], got)
+		}
+	}
+}
