@@ -150,6 +150,11 @@ start_engines() {
 	command -v gnome-keyring-daemon >/dev/null || install gnome-keyring dbus
 }
 
+# The test of the example in docs/hub.md starts its own nginx.
+start_nginx() {
+	command -v nginx >/dev/null || [ -x /usr/sbin/nginx ] || RUNLEVEL=1 install nginx
+}
+
 # ORAS moves what is no image; Debian does not have it.
 orasdir=$dir/oras
 orasversion=v1.3.6
@@ -223,6 +228,7 @@ start)
 	start_postgres || failed=1
 	start_tools || failed=1
 	start_oras
+	start_nginx
 	start_engines # their tests say why they are skipped
 	wait
 	exit $failed

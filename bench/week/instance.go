@@ -1,0 +1,121 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+)
+
+// instance is one mcphub.
+type instance struct {
+	name, program, addr, log string
+	flags, env               []string
+	process                  *exec.Cmd // nil while it is stopped
+}
+
+func (s *site) newHub(name, data string, flags ...string) (*instance, error) {
+	addr, err := freeAddr()
+	h := &instance{
+		name: name, program: s.program, addr: addr, log: filepath.Join(s.dir, name+".log"), env: []string{"SSL_CERT_FILE=" + s.proxy.authorityFile()},
+		flags: append(flags, "--addr", addr, "--data", data, "--remote-images=false", "--rate-limit=0", "--key-rate-limit=0"),
+	}
+	s.undo = append(s.undo, func() { _ = h.end(syscall.SIGKILL) })
+
+	return h, err
+}
+
+// start starts the hub, and waits until it is ready.
+func (h *instance) start(ctx context.Context, flags ...string) error {
+	log, err := os.OpenFile(h.log, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+
+	cmd := exec.Command(h.program, slices.Concat([]string{"serve"}, h.flags, flags)...)
+
+	cmd.Env, cmd.Stdout, cmd.Stderr = h.env, log, log
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+
+	h.process = cmd
+
+	return await(ctx, func() error { return h.shows(ctx, "/readyz", `"status":"ready"`) })
+}
+
+// end sends a signal, and waits for the hub to exit.
+func (h *instance) end(signal syscall.Signal) error {
+	cmd := h.process
+	if cmd == nil {
+		return nil
+	}
+
+	h.process = nil
+
+	if err := cmd.Process.Signal(signal); err != nil {
+		return err
+	}
+
+	return cmd.Wait()
+}
+
+// command runs another command of mcphub with the settings of this hub.
+func (h *instance) command(ctx context.Context, args ...string) (string, error) {
+	cmd := exec.CommandContext(ctx, h.program, append(args, h.flags...)...)
+	cmd.Env, cmd.Stdin = h.env, strings.NewReader("a password for one week\n")
+
+	return output(cmd)
+}
+
+// read returns the "log" of the hub, or its answer at a path.
+func (h *instance) read(ctx context.Context, where string) (string, error) {
+	if where == "log" {
+		text, err := os.ReadFile(h.log)
+		return string(text), err
+	}
+
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+h.addr+where, nil)
+	if err != nil {
+		return "", err
+	}
+
+	_, body, err := send(http.DefaultClient, req)
+
+	return string(body), err
+}
+
+func (h *instance) shows(ctx context.Context, where string, texts ...string) error {
+	got, err := h.read(ctx, where)
+	if err != nil {
+		return err
+	}
+
+	for _, text := range texts {
+		if !strings.Contains(got, text) {
+			return fmt.Errorf("%s of the %s hub lacks %q: %s", where, h.name, text, got[max(0, len(got)-600):])
+		}
+	}
+
+	return nil
+}
+
+// healthy waits until the hub reports no problem.
+func (h *instance) healthy(ctx context.Context) error {
+	return await(ctx, func() error {
+		got, err := h.read(ctx, "/readyz")
+		if err == nil && (!strings.Contains(got, `"status":"ready"`) || strings.Contains(got, "degraded")) {
+			return fmt.Errorf("the %s hub does not recover: %s", h.name, got)
+		}
+
+		return err
+	})
+}
