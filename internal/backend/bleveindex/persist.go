@@ -22,24 +22,27 @@ const (
 // waiting maps the channel of each batch that is not on disk yet to the directory of its index.
 var waiting sync.Map
 
-func init() {
-	scorch.RegistryAsyncErrorCallbacks[errorCallback] = func(err error, store string) {
-		if errors.Is(err, scorch.ErrPersist) || errors.Is(err, scorch.ErrAsyncPanic) {
-			waiting.Range(func(done, dir any) bool {
-				if dir == filepath.Dir(store) {
-					finish(done.(chan error), err)
-				}
+var registerCallback = sync.OnceFunc(func() { scorch.RegistryAsyncErrorCallbacks[errorCallback] = writeFailed })
 
-				return true
-			})
-		}
+// writeFailed passes an error of Bleve's background work on to the batches that wait for it.
+func writeFailed(err error, store string) {
+	if errors.Is(err, scorch.ErrPersist) || errors.Is(err, scorch.ErrAsyncPanic) {
+		waiting.Range(func(done, dir any) bool {
+			if dir == filepath.Dir(store) {
+				finish(done.(chan error), err)
+			}
 
-		time.Sleep(failurePause)
+			return true
+		})
 	}
+
+	time.Sleep(failurePause)
 }
 
 // engineConfig returns the settings with which Bleve opens an index.
 func engineConfig() map[string]any {
+	registerCallback()
+
 	return map[string]any{"bolt_timeout": "3s", "unsafe_batch": true, "asyncErrorCallbackName": errorCallback}
 }
 
