@@ -55,4 +55,15 @@ func TestRestore(t *testing.T) {
 	if state := h.do("POST", version+"/restore", token, nil).want(t, 200).json(t)["state"]; state != "published" {
 		t.Errorf("the state is %v", state)
 	}
+
+	// The removal by an administrator lasts, on all routes.
+	h.do("DELETE", version+"?yank=true", h.account("root", hub.RoleAdmin, hub.ScopeAdmin), nil).want(t, 200)
+	h.do("POST", version+"/restore", token, nil).want(t, 403)
+	h.do("DELETE", version+"?yank=true&message=mine", token, nil).want(t, 403)
+	h.do("PATCH", "/v0.1/servers/acme%2Fweather/versions/1.0.0/status", token, map[string]string{"status": "active"}).want(t, 403)
+	h.do("PATCH", "/v0.1/servers/acme%2Fweather/status", token, map[string]string{"status": "active"})
+
+	if state := h.do("GET", version, token, nil).json(t)["state"]; state != "yanked" {
+		t.Errorf("after the removal, the state is %v", state)
+	}
 }

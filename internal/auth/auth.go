@@ -89,8 +89,11 @@ func (s *Service) keyActor(ctx context.Context, secret, requestID string) (hub.A
 
 	a.Scopes, a.KeyID = t.Scopes, t.ID
 	if s.now().Sub(t.LastUsed) >= time.Minute {
-		// recording the last use is optional, so errors do not fail the request
-		_ = s.store.TouchToken(ctx, t.ID, s.now())
+		// Recording the last use is optional, so a database that cannot write neither fails nor stalls a read.
+		short, cancel := context.WithTimeout(ctx, 2*time.Second)
+		defer cancel()
+
+		_ = s.store.TouchToken(short, t.ID, s.now())
 	}
 
 	return a, nil

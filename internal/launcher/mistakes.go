@@ -9,8 +9,8 @@ import (
 
 	"github.com/mcphub/mcphub/internal/gateway"
 	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
+	"github.com/mcphub/mcphub/internal/report"
 )
 
 // RunnerOf returns what starts a script in dir that was given as a program: "node" for server.mjs. It is "" for programs, and for

@@ -31,6 +31,10 @@ func (s *Service) ChangeState(ctx context.Context, actor hub.Actor, ref, version
 		return nil, err
 	}
 
+	if err := s.notRemoved(ctx, actor, v, c.To); err != nil {
+		return nil, err
+	}
+
 	if c.To == hub.Unpublished {
 		if err := s.notNeeded(ctx, v); err != nil {
 			return nil, err
@@ -134,7 +138,7 @@ func (s *Service) ChangeAll(ctx context.Context, actor hub.Actor, ref string, c 
 	var transitions []hub.Transition
 
 	for _, v := range versions {
-		if (v.State == c.To && v.Message == c.Message) || s.mayChange(actor, v, c) != nil {
+		if (v.State == c.To && v.Message == c.Message) || s.mayChange(actor, v, c) != nil || s.notRemoved(ctx, actor, v, c.To) != nil {
 			continue
 		}
 

@@ -148,6 +148,24 @@ func (s *Service) allowOwn(ctx context.Context, actor hub.Actor, ref string) ([]
 	return numbers(done), err
 }
 
+// notRemoved fails with Forbidden if a publisher would change a version that an administrator removed.
+func (s *Service) notRemoved(ctx context.Context, actor hub.Actor, v *hub.Version, to hub.State) error {
+	if actor.Admin() || v.State != hub.Yanked || to == hub.Unpublished {
+		return nil
+	}
+
+	events, err := s.store.EventsOf(ctx, v.ID, maxVersions)
+	if err != nil {
+		return err
+	}
+
+	if _, removed := beforeRemoval(events); removed && events[len(events)-1].Actor != actor.AccountID {
+		return hub.Errorf(hub.Forbidden, "an administrator removed %s", label(v.Name, v.Version)).WithHint("ask them to run: mcphub admin server allow %s", v.Name)
+	}
+
+	return nil
+}
+
 // beforeRemoval returns the state of a yanked version before its removal. It returns false if the publisher yanked it.
 func beforeRemoval(events []hub.Event) (hub.Step, bool) {
 	yanked := hub.ActionOf(hub.Yanked)

@@ -55,6 +55,10 @@ func (s *site) problem(w http.ResponseWriter, r *http.Request, err error) error 
 		v.Heading, v.Message = problemHeading[hub.Unavailable], "Something went wrong on this hub. Try again in a minute."
 	}
 
+	if kind == hub.RateLimited {
+		w.Header().Set("Retry-After", "60")
+	}
+
 	if kind == hub.NotFound || kind == hub.Gone {
 		s.suggestInstead(r, v, kind)
 	}

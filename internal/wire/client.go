@@ -20,6 +20,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/certs"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/neterr"
 )
 
 // Limits of the client. A hub that sends more than maxJSON is not believed.
@@ -329,6 +330,8 @@ func (c *Client) unreachable(ctx context.Context, err error) error {
 	hint := "check the URL and that the hub is running, or use another one: --registry URL"
 	if unknown := (x509.UnknownAuthorityError{}); errors.As(err, &unknown) {
 		hint = "if the hub belongs to your company, set NODE_EXTRA_CA_CERTS to the file with the company's certificate"
+	} else if reason, _ := neterr.Certificate(err); reason != "" {
+		why, hint = reason, "check the clock of this machine and the URL, or ask the operator of the hub for a valid certificate"
 	}
 
 	return hub.Errorf(hub.Unavailable, "cannot reach the hub at %s: %s", c.base, why).WithHint("%s", hint).WithCause(&UnreachableError{Hub: c.Base(), Err: err})

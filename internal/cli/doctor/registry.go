@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/neterr"
 )
 
 // The clock may differ from the hub's by this much, because tokens and certificates expire. The Date header has whole
@@ -94,6 +95,10 @@ func (o *doctorOptions) registry(ctx context.Context, base string) []finding {
 
 		if ctx.Err() != nil {
 			return bad("no response within %s", shortly)
+		}
+
+		if reason, _ := neterr.Certificate(err); reason != "" {
+			return bad("cannot connect: %s", reason)
 		}
 
 		return bad("cannot connect: %v", err)

@@ -73,7 +73,7 @@ func (o *publishOptions) follow(ctx context.Context, c *wire.Client, p *parcel, 
 
 		if time.Now().After(deadline) {
 			return hub.Errorf(hub.Unavailable, "%s %s is still %s after %s", p.name, p.manifest.Version, app.StateWord(pub.State), o.timeout).
-				WithHint("the hub continues the checks; to follow them, run mcpm publish again")
+				WithHint("the hub continues the checks; to follow them, run mcpm publish again. If it has no worker, %s/readyz says so", c.Base())
 		}
 
 		select {

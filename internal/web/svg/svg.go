@@ -91,6 +91,7 @@ func PNG(c Card) ([]byte, error) {
 	}
 
 	y = max(y+84, 290)
+
 	for i, l := range (style{regular, 34}).wrap(c.Text, CardWidth-160, 3) {
 		x = 80
 		if directionOf([]rune(c.Text)) == di.DirectionRTL {
