@@ -70,7 +70,7 @@ func run(names []string, compare map[string]func(name, version string) (comparis
 	for _, text := range names {
 		kind, name, version := split(text)
 		if compare[kind] == nil {
-			return fmt.Errorf("%q starts with neither npm: nor pypi:", text)
+			return fmt.Errorf("%q is not of the form npm:NAME or pypi:NAME", text)
 		}
 
 		all.Go(func() error {

@@ -20,7 +20,7 @@ func SetRegistry(userHome, registry string) error {
 
 	text, err := input.Text(old)
 	if err == nil && len(bytes.TrimSpace(text)) == 0 {
-		text = []byte("{\n}\n")
+		text = []byte("{\n  \"registry\": \"\"\n}\n")
 	}
 
 	root, err := input.JSON(text)

@@ -6,6 +6,7 @@ package project
 import (
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/install"
@@ -35,6 +36,21 @@ func Read(dir string) Project {
 	}
 
 	return Project{}
+}
+
+// Unreadable returns the files in a directory that Read ignores because of their syntax or encoding.
+func Unreadable(dir string) (names []string) {
+	var anything map[string]any
+
+	for name, decode := range map[string]func([]byte, any) bool{"package.json": decodeJSON, "pyproject.toml": decodeTOML} {
+		if firstFile(dir, name) != "" && !decode(readText(dir, name), &anything) {
+			names = append(names, name)
+		}
+	}
+
+	slices.Sort(names)
+
+	return names
 }
 
 // Icon returns the file in a directory that is probably the project's icon, or "".

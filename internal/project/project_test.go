@@ -68,7 +68,12 @@ func TestAbout(t *testing.T) {
 		"a license that is a file": {map[string]string{"pyproject.toml": python + `{file = "LICENSE"}`}, "weather 2.0.0"},
 		"a broken pyproject.toml":  {map[string]string{"pyproject.toml": "[project"}, ""},
 	} {
-		about := Read(directory(t, c.files)).About
+		dir := directory(t, c.files)
+		if got := Unreadable(dir); (got != nil) != strings.HasPrefix(name, "a broken") {
+			t.Errorf("%s: unreadable are %v", name, got)
+		}
+
+		about := Read(dir).About
 		if got := strings.TrimSpace(about.Name + " " + about.Version + " " + about.License); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}

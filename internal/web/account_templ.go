@@ -1526,7 +1526,7 @@ func mineTab(v *accountView) templ.Component {
 					return templ_7745c5c3_Err
 				}
 			}
-			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 121, "</tbody></table></div><p class=\"help\">Downloads count how often mcpm fetched a version in the last 30 days. Installs only count users who enable analytics.</p>")
+			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 121, "</tbody></table></div><p class=\"help mt-2\">Downloads count how often mcpm fetched a version in the last 30 days. Installs only count users who enable analytics.</p>")
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}

@@ -26,6 +26,10 @@ func (o *initOptions) defaults() {
 		o.found.About = *o.described
 	} else {
 		o.found = project.Read(o.Dir)
+
+		for _, name := range project.Unreadable(o.Dir) {
+			o.IO.Warnf("%s is ignored, because its syntax or encoding is invalid", name)
+		}
 	}
 
 	about := o.found.About
