@@ -19,10 +19,10 @@ hub=
 trap '[ -z "$hub" ] || { kill "$hub"; wait "$hub" || true; }; rm -rf "$work"' EXIT
 
 tar -xzf "$dist/mcphub_${version}_linux_$arch.tar.gz" -C "$work" mcphub
-"$work/mcphub" admin client import "$dist" --data "$work/data" >/dev/null
-"$work/mcphub" serve --addr "127.0.0.1:$port" --data "$work/data" --starter=false >"$work/log" 2>&1 &
+"$work/mcphub" serve --addr "127.0.0.1:$port" --base-url "http://127.0.0.1:$port" --data "$work/data" --starter=false >"$work/log" 2>&1 &
 hub=$!
 curl -fs --retry 30 --retry-delay 1 --retry-connrefused -o /dev/null "http://127.0.0.1:$port/readyz"
+"$work/mcphub" admin client import "$dist" --data "$work/data" >/dev/null
 
 # What runs in a container. It must work with the shell of BusyBox.
 cat >"$work/try.sh" <<'END'
@@ -65,4 +65,10 @@ for image in "$@"; do
 	docker run --rm -i --network host -v "$dist:/dist:ro" -e HOME=/root -e "HUB=http://127.0.0.1:$port" -e "VERSION=$version" -e "ARCH=$arch" \
 		"$image" sh -c "$(cat "$work/try.sh")" </dev/null || failed=1
 done
+
+echo "the image of the hub"
+name=$(docker load -qi "$dist/mcphub_${version}_image.tar" | awk -v arch="-$arch" '$NF ~ arch "$" || $NF !~ /-(amd|arm)64$/ { print $NF; exit }')
+container=$(docker run -d --rm --pull never --network host "$name" serve --addr "127.0.0.1:$((port + 1))" --data /data --remote-images=false)
+if curl -fs --retry 30 --retry-delay 1 --retry-all-errors -o /dev/null "http://127.0.0.1:$((port + 1))/readyz"; then echo "  ok      $name"; else echo "  FAILED  $name"; failed=1; fi
+docker stop "$container" >/dev/null
 exit $failed

@@ -18,6 +18,9 @@ import (
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
+// maxPicture is more than the site shows, in bytes. Larger files would only fill the bundle.
+const maxPicture = 8 << 20
+
 var (
 	readmes = []string{"README.md", "readme.md", "Readme.md", "README.markdown", "README", "README.txt"}
 	picture = lazyregexp.New(`(?i)[\w./%-]+\.(png|jpe?g|gif|webp)\b`)
@@ -53,7 +56,7 @@ func (k *Packer) Page(m *manifest.Manifest, in *Installed) ([]bundle.File, error
 
 	all, err := bundle.Pack(k.Dir, bundle.Options{Only: wanted}) // which respects the ignore files
 
-	return append(files, all...), err
+	return append(files, slices.DeleteFunc(all, func(f bundle.File) bool { return f.Size > maxPicture })...), err
 }
 
 // icons returns the icons that are files of the project.

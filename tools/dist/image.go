@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -21,6 +22,8 @@ import (
 func (r *release) image() error {
 	index := mutate.IndexMediaType(empty.Index, types.OCIImageIndex)
 
+	var loadable layers.Manifest
+
 	for _, t := range r.targets {
 		if t.os != "linux" {
 			continue
@@ -32,6 +35,15 @@ func (r *release) image() error {
 		}
 
 		index = mutate.AppendManifests(index, mutate.IndexAddendum{Add: img, Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: t.os, Architecture: t.arch}}})
+
+		m, err := img.Manifest()
+		if err != nil {
+			return err
+		}
+
+		loadable = append(loadable, layers.Descriptor{
+			Config: "blobs/sha256/" + m.Config.Digest.Hex, Layers: []string{"blobs/sha256/" + m.Layers[0].Digest.Hex}, RepoTags: []string{"mcphub:" + r.version + "-" + t.arch},
+		})
 	}
 
 	dir, err := os.MkdirTemp("", "image-*")
@@ -48,7 +60,13 @@ func (r *release) image() error {
 		return err
 	}
 
-	var files []file
+	// Without containerd's image store, docker load only reads this file, which has one image for each architecture.
+	list, err := json.Marshal(loadable)
+	if err != nil {
+		return err
+	}
+
+	files := []file{{name: "manifest.json", mode: 0o644, text: list}}
 
 	err = filepath.WalkDir(dir, func(path string, d os.DirEntry, err error) error {
 		if err != nil || d.IsDir() {

@@ -267,8 +267,13 @@ func (o *testOptions) pack(ctx context.Context, in *launcher.Installed) error {
 		return nil
 	}
 
+	asked, err := o.confined.For(o.App, in)
+	if err != nil {
+		return err
+	}
+
 	packer := o.Packer(in.Project.Dir)
-	if !o.noBuild {
+	if !o.noBuild && !asked.On { // builds have the user's rights, which one who asks for the sandbox does not give the project
 		if _, err := packer.Build(ctx, project.Here(in.Manifest)); err != nil {
 			return err
 		}
@@ -278,7 +283,7 @@ func (o *testOptions) pack(ctx context.Context, in *launcher.Installed) error {
 	if err == nil {
 		in.Bundle, in.Packed = packed.Bundle, packed.Locked
 	} else if ctx.Err() == nil {
-		o.IO.Warnf("testing the files in this directory, because they cannot be packed: %s", report.Clean(err.Error()))
+		o.IO.Warnf("testing the files in this directory as a working copy, because they cannot be packed: %s", report.Clean(err.Error()))
 	}
 
 	return ctx.Err()
