@@ -259,7 +259,7 @@ func TestGatewayFailures(t *testing.T) {
 	a := w.application("gateway")
 
 	for _, c := range [][2]string{
-		{"one__crash", "@acme/one: the server exited with code 7 (stderr: the key [secret MOODY_TOKEN] was rejected)"},
+		{"one__crash", "@acme/one: it ended with exit code 7 (stderr: the key [secret MOODY_TOKEN] was rejected)"},
 		{"one__read", "done"},
 		{"one__flood", "flood of @acme/one was called and may have taken effect, but the server was stopped: it wrote more than 256 MiB without a line break"},
 	} {
@@ -278,7 +278,7 @@ func TestGatewayFailures(t *testing.T) {
 
 	_, log, _ := w.mcpm("log", "--json")
 	for _, want := range []string{
-		`"tool":"crash","decision":"failed","reason":"it was called, but the server exited with code 7"`,
+		`"tool":"crash","decision":"failed","reason":"it was called, but it ended with exit code 7"`,
 		`"tool":"flood","decision":"denied"`,
 		`"tool":"wait","decision":"canceled"`,
 	} {
@@ -292,7 +292,7 @@ func TestGatewayFailures(t *testing.T) {
 func TestRunFailures(t *testing.T) {
 	w := moodyWorld(t)
 
-	for tool, want := range map[string]string{"crash": "exited with code 7", "flood": "without a line break"} {
+	for tool, want := range map[string]string{"crash": "ended with exit code 7", "flood": "without a line break"} {
 		a := w.application("run", "@acme/one")
 		a.use(tool)
 		_ = a.Wait() // until mcpm has ended

@@ -196,7 +196,7 @@ func runBridge(ctx context.Context, b *Bridge, log io.Writer) error {
 
 	code, err := StartAndBridge(ctx, b, says)
 	if err == nil && code != 0 {
-		err = fmt.Errorf("the server exited with code %d", code)
+		err = fmt.Errorf("it ended with exit code %d", code)
 	}
 
 	_ = says.Close()

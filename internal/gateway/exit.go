@@ -11,7 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/report"
 )
 
-// Exit returns how a server whose output has ended failed, such as "the server exited with code 3". It returns "" if
+// Exit returns how a server whose output has ended failed, such as "it ended with exit code 3". It returns "" if
 // Stop ended the server.
 func (c *Conn) Exit() string {
 	if c.stopping.Load() {
@@ -48,9 +48,9 @@ func exitOf(server *spawned, copied <-chan struct{}) string {
 	case server.err != nil:
 		return server.err.Error()
 	case code > signaled && code <= signaled+maxSignal:
-		return fmt.Sprintf("the server exited with code %d (signal %d)", code, code-signaled)
+		return fmt.Sprintf("it ended with exit code %d (signal %d)", code, code-signaled)
 	default:
-		return fmt.Sprintf("the server exited with code %d", code)
+		return fmt.Sprintf("it ended with exit code %d", code)
 	}
 }
 

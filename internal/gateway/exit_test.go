@@ -36,7 +36,7 @@ func TestLocalHTTPServerCrashes(t *testing.T) {
 
 	fmt.Fprintln(c.In, ping)
 
-	if _, err = io.ReadAll(c.Out); err == nil || c.Explain(err.Error()).Error() != "the server exited with code 5 (stderr: out of memory)" {
+	if _, err = io.ReadAll(c.Out); err == nil || c.Explain(err.Error()).Error() != "it ended with exit code 5 (stderr: out of memory)" {
 		t.Error(c.Explain(fmt.Sprint(err)))
 	}
 }

@@ -29,7 +29,7 @@ func silent(called chan<- bool) func(string, json.RawMessage, string) []string {
 func TestUnansweredCallsAreLogged(t *testing.T) {
 	called := make(chan bool, 2)
 	r := newRig(t, t.TempDir(), silent(called), func(c *guard.Config) {
-		c.Policy, c.Exit = policy.Default(), func() string { return "the server exited with code 3" }
+		c.Policy, c.Exit = policy.Default(), func() string { return "it ended with exit code 3" }
 	})
 
 	r.send(callOf(1, "query", "{}"))
@@ -42,7 +42,7 @@ func TestUnansweredCallsAreLogged(t *testing.T) {
 
 	for _, want := range []string{
 		`"tool":"query","decision":"canceled","reason":"it was called, but the client canceled it"`,
-		`"tool":"query","decision":"failed","reason":"it was called, but the server exited with code 3"`,
+		`"tool":"query","decision":"failed","reason":"it was called, but it ended with exit code 3"`,
 	} {
 		if strings.Count(r.log(), want) != 1 || strings.Count(r.log(), `"direction":"call"`) != 2 {
 			t.Errorf("want one %s in\n%s", want, r.log())

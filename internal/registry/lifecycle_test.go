@@ -34,7 +34,12 @@ func TestStateTable(t *testing.T) {
 
 			v := f.publish("@acme/notes", version)
 			if from != hub.Published {
-				_, err := f.ChangeState(t.Context(), admin, "@acme/notes", version, registry.Change{To: from, Message: "before"})
+				by := acme // what an administrator yanks stays removed
+				if from == hub.Quarantined {
+					by = admin
+				}
+
+				_, err := f.ChangeState(t.Context(), by, "@acme/notes", version, registry.Change{To: from, Message: "before"})
 				must(t, err)
 			}
 

@@ -185,7 +185,7 @@ func (g *Guard) Shared() { g.config.Shared = true }
 // Exited tells the guard how the server of Files ended. It works for nil.
 func (g *Guard) Exited(code int) {
 	if g != nil {
-		g.exit = fmt.Sprintf("the server exited with code %d", code)
+		g.exit = fmt.Sprintf("it ended with exit code %d", code)
 	}
 }
 

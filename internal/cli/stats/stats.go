@@ -53,6 +53,10 @@ func show(ctx context.Context, a *app.App, args []string) error {
 	}
 
 	f, err := c.Feedback(ctx, string(name))
+	if hub.KindOf(err) == hub.Unauthenticated {
+		return hub.Errorf(hub.Unauthenticated, "only the publisher of %s can see its reports, and you are not signed in", name).WithHint("mcpm login").WithCause(err)
+	}
+
 	if err != nil {
 		return err
 	}

@@ -122,8 +122,8 @@ func TestCauses(t *testing.T) {
 	s := overLines(t, g, &told{})
 
 	for tool, want := range map[string]string{
-		"broken__x": "@acme/broken: the server exited with code 3 (stderr: cannot open the database)",
-		"one__die":  "@acme/one: the server exited with code 4. The request may have taken effect",
+		"broken__x": "@acme/broken: it ended with exit code 3 (stderr: cannot open the database)",
+		"one__die":  "@acme/one: it ended with exit code 4. The request may have taken effect",
 	} {
 		if got := call(t, s, tool, ""); !strings.Contains(got, want) {
 			t.Errorf("%s: %s", tool, got)
