@@ -33,6 +33,7 @@ func TestStateTable(t *testing.T) {
 			rule := string(from) + " to " + string(to)
 
 			v := f.publish("@acme/notes", version)
+
 			if from != hub.Published {
 				by := acme // what an administrator yanks stays removed
 				if from == hub.Quarantined {
