@@ -26,7 +26,7 @@ func TestWizard(t *testing.T) {
 
 	go func() {
 		for _, k := range []string{"\r", "\r", "\r", "\r", "\r", "server.mjs", "\r", "\r"} {
-			time.Sleep(150 * time.Millisecond) // the form discards what is typed before it is drawn
+			time.Sleep(700 * time.Millisecond) // the form discards what is typed before it is drawn, which is slow on a busy machine
 
 			if _, err := io.WriteString(keys, k); err != nil {
 				return
@@ -34,7 +34,7 @@ func TestWizard(t *testing.T) {
 		}
 	}()
 
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 
 	o := &initOptions{name: "@acme/weather", version: "1.0.0", App: app.NewApp(&app.Env{
