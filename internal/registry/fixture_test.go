@@ -47,6 +47,7 @@ type watchedStore struct {
 	installs atomic.Int64
 	gate     func()      // called before each Submit
 	loses    atomic.Bool // replaces the result of the next claim that finds a job
+	claimed  func()      // runs before the result of such a claim arrives
 }
 
 func (s *watchedStore) ClaimJob(ctx context.Context, worker string, kinds []string, now, till time.Time) (*hub.Job, error) {
@@ -55,6 +56,14 @@ func (s *watchedStore) ClaimJob(ctx context.Context, worker string, kinds []stri
 	job, err := s.Store.ClaimJob(ctx, worker, kinds, now, till)
 	if err == nil && s.loses.CompareAndSwap(true, false) {
 		return nil, hub.Errorf(hub.Unavailable, "the connection broke after the commit")
+	}
+
+	if err == nil && s.claimed != nil {
+		s.claimed()
+
+		if ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
 	}
 
 	return job, err

@@ -65,9 +65,7 @@ func (s *Service) work(ctx context.Context) {
 			s.holdsLost.Store(false)
 		}
 
-		now := s.now()
-
-		job, err := s.store.ClaimJob(ctx, s.worker, []string{hub.JobPublish}, now, now.Add(publishLease))
+		job, err := s.claim(ctx)
 		if err == nil {
 			s.runJob(context.WithoutCancel(ctx), job)
 			continue
@@ -87,6 +85,17 @@ func (s *Service) work(ctx context.Context) {
 		case <-s.wake:
 		}
 	}
+}
+
+// claim leases the next job. A shutdown does not interrupt it, because the database could store an interrupted claim after
+// the leases were released, and the job would wait until its lease ends.
+func (s *Service) claim(ctx context.Context) (*hub.Job, error) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
+	defer cancel()
+
+	now := s.now()
+
+	return s.store.ClaimJob(ctx, s.worker, []string{hub.JobPublish}, now, now.Add(publishLease))
 }
 
 func (s *Service) runJob(ctx context.Context, job *hub.Job) {

@@ -2,6 +2,7 @@ package registry_test
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -131,6 +132,22 @@ func TestLostClaim(t *testing.T) {
 	v := f.submitBundle("1.0.0")
 	f.run(f.Service)
 	f.await("it is published, though no time has passed", func() bool { return f.state(v.ID) == hub.Published })
+}
+
+// TestShutdownDuringClaim: a job that was claimed while the hub stops is finished, and loses none of its attempts.
+func TestShutdownDuringClaim(t *testing.T) {
+	f := newFixture(t)
+	v := f.submitBundle("1.0.0")
+
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+
+	f.store.claimed = cancel
+	f.Run(ctx, true)
+
+	if got := f.state(v.ID); got != hub.Published {
+		t.Errorf("the version is %s; jobs: %s", got, f.jobs())
+	}
 }
 
 // TestPanic: a check that panics counts as failed, and the worker continues with other jobs.
