@@ -20,6 +20,10 @@ func (c *comparison) print(all results, rounds int) {
 			}
 		}
 
+		if len(names) == 1 {
+			continue // nothing to compare with
+		}
+
 		fmt.Printf("\n## %s: seconds with empty and with full caches, median of %d\n\n| server | %s | mcpm / fastest |\n|---|%s---|\n",
 			kind, rounds, strings.Join(names, " | "), strings.Repeat("---|", len(names)))
 
@@ -70,6 +74,10 @@ func (c *comparison) printTogether(all results) {
 				if tool != "mcpm" {
 					fastest = min(fastest, median(u[warm], wall))
 				}
+			}
+
+			if fastest == time.Hour {
+				return // no other tool for this registry
 			}
 
 			others += fastest

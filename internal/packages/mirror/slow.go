@@ -36,12 +36,16 @@ type line struct {
 	free      time.Time
 }
 
+// oversleep is how much of the time that a sender slept too long is made up for. Without it, one response would get a packet
+// for each tick of the timer, whatever the bandwidth.
+const oversleep = 2 * time.Millisecond
+
 // send waits as long as n bytes take.
 func (l *line) send(n int) {
 	l.mu.Lock()
 
-	if now := time.Now(); l.free.Before(now) {
-		l.free = now
+	if earliest := time.Now().Add(-oversleep); l.free.Before(earliest) {
+		l.free = earliest
 	}
 
 	l.free = l.free.Add(time.Duration(int64(n) * int64(time.Second) / l.bandwidth))
