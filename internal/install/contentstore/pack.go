@@ -37,8 +37,10 @@ var ErrGone = errors.New("the files of a package were removed")
 
 // Packer stores the files of an archive while they are read. It is safe for concurrent use.
 type Packer struct {
-	dir  string
-	hash crypto.Hash
+	dir     string
+	hash    crypto.Hash
+	hashing sync.WaitGroup
+
 	mu   sync.Mutex
 	made map[string]bool // directories
 	x    index
@@ -48,9 +50,10 @@ type Packer struct {
 // each other.
 var unpacking = make(chan struct{}, runtime.GOMAXPROCS(0))
 
-// Unpack stores the files that fill adds, and remembers them by ID, such as the hex digest of the archive.
+// Unpack stores the files that fill adds, and remembers them by ID, such as the hex digest of the archive. They have
+// SHA-512 digests, so that a tree has the digest that older lockfiles name.
 func (s Store) Unpack(id string, fill func(*Packer) error) (*Pack, error) {
-	p, err := s.unpack(id, crypto.SHA512, fill)
+	p, err := s.inTurn(id, crypto.SHA512, fill)
 	if err != nil {
 		return nil, err
 	}
@@ -61,14 +64,24 @@ func (s Store) Unpack(id string, fill func(*Packer) error) (*Pack, error) {
 // UnpackNew is like Unpack, but only this process knows the archive, until a tree is complete that contains it, or Keep is
 // called. So its directory can become a part of the tree. Its files have SHA-256 digests, which take a third of the time.
 func (s Store) UnpackNew(id string, fill func(*Packer) error) (*Pack, error) {
+	return s.inTurn(id, crypto.SHA256, fill)
+}
+
+// UnpackArriving is like UnpackNew for an archive that is still being downloaded. It mostly waits, so it keeps no other
+// archive from being unpacked.
+func (s Store) UnpackArriving(id string, fill func(*Packer) error) (*Pack, error) {
 	return s.unpack(id, crypto.SHA256, fill)
 }
 
-func (s Store) unpack(id string, hash crypto.Hash, fill func(*Packer) error) (*Pack, error) {
+func (s Store) inTurn(id string, hash crypto.Hash, fill func(*Packer) error) (*Pack, error) {
 	unpacking <- struct{}{}
 
 	defer func() { <-unpacking }()
 
+	return s.unpack(id, hash, fill)
+}
+
+func (s Store) unpack(id string, hash crypto.Hash, fill func(*Packer) error) (*Pack, error) {
 	dir := s.path("tmp", "pack-"+rand.Text())
 
 	err := os.Mkdir(dir, 0o755) //nolint:gosec // the parent directory keeps other users out
@@ -81,7 +94,9 @@ func (s Store) unpack(id string, hash crypto.Hash, fill func(*Packer) error) (*P
 	}
 
 	to := &Packer{dir: dir, hash: hash, made: map[string]bool{}}
-	if err := fill(to); err != nil {
+
+	err = fill(to)
+	if to.Wait(); err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}
 
@@ -92,8 +107,43 @@ func (s Store) unpack(id string, hash crypto.Hash, fill func(*Packer) error) (*P
 
 // File stores a file of the archive. The path is relative and has slashes. A bytes.Buffer needs no copy.
 func (p *Packer) File(at string, exec bool, r io.Reader) error {
+	_, err := p.add(at, func(to string) (file, error) { return write(to, exec, r, p.hash) })
+	return err
+}
+
+// Borrow is like File, but may hash a bytes.Buffer on another processor. It must stay unchanged until Wait returns.
+func (p *Packer) Borrow(at string, exec bool, r io.Reader) error {
+	const worthIt = 64 << 10 // bytes
+
+	b, ok := r.(*bytes.Buffer)
+	if !ok || b.Len() < worthIt {
+		return p.File(at, exec, r)
+	}
+
+	i, err := p.add(at, func(to string) (file, error) { return writeText(to, exec, b.Bytes(), "") })
+	if err != nil {
+		return err
+	}
+
+	p.hashing.Go(func() {
+		sum := hexSum(p.hash, b.Bytes())
+
+		p.mu.Lock()
+		defer p.mu.Unlock()
+
+		p.x.files[i].sum = sum
+	})
+
+	return nil
+}
+
+// Wait returns when the memory of all files is no longer in use.
+func (p *Packer) Wait() { p.hashing.Wait() }
+
+// add writes a file and returns its position in the list.
+func (p *Packer) add(at string, write func(to string) (file, error)) (int, error) {
 	if !local(at) {
-		return hub.Errorf(hub.Invalid, "%.200q is not a path inside of a package", at)
+		return 0, hub.Errorf(hub.Invalid, "%.200q is not a path inside of a package", at)
 	}
 
 	p.mu.Lock()
@@ -101,12 +151,12 @@ func (p *Packer) File(at string, exec bool, r io.Reader) error {
 	p.mu.Unlock()
 
 	if err != nil {
-		return err
+		return 0, err
 	}
 
-	f, err := write(p.dir+separator+filepath.FromSlash(at), exec, r, p.hash)
+	f, err := write(p.dir + separator + filepath.FromSlash(at))
 	if err != nil {
-		return err
+		return 0, err
 	}
 
 	f.path = at
@@ -115,10 +165,10 @@ func (p *Packer) File(at string, exec bool, r io.Reader) error {
 	defer p.mu.Unlock()
 
 	if p.x.files = append(p.x.files, f); len(p.x.files) > maxFiles {
-		return hub.Errorf(hub.TooLarge, "a package has more than %d files", maxFiles)
+		return 0, hub.Errorf(hub.TooLarge, "a package has more than %d files", maxFiles)
 	}
 
-	return nil
+	return len(p.x.files) - 1, nil
 }
 
 // Keep makes the archive known to later processes, even if no tree contains it.
@@ -245,7 +295,7 @@ var buffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 // write creates a file and describes it. It replaces a file with the same path, because the last one in an archive counts.
 func write(to string, exec bool, r io.Reader, hash crypto.Hash) (file, error) {
 	if b, ok := r.(*bytes.Buffer); ok {
-		return writeText(to, exec, b.Bytes(), hash)
+		return writeText(to, exec, b.Bytes(), hexSum(hash, b.Bytes()))
 	}
 
 	head := buffers.Get().(*bytes.Buffer)
@@ -259,7 +309,7 @@ func write(to string, exec bool, r io.Reader, hash crypto.Hash) (file, error) {
 	}
 
 	if n < inMemory {
-		return writeText(to, exec, head.Bytes(), hash)
+		return writeText(to, exec, head.Bytes(), hexSum(hash, head.Bytes()))
 	}
 
 	f, h := file{exec: exec}, hash.New()
@@ -288,19 +338,8 @@ func write(to string, exec bool, r io.Reader, hash crypto.Hash) (file, error) {
 	return f, errors.Join(out.Chmod(f.mode()), out.Close())
 }
 
-func writeText(to string, exec bool, text []byte, hash crypto.Hash) (file, error) {
-	f := file{exec: exec, size: int64(len(text))}
-
-	var (
-		hashing sync.WaitGroup
-		sum     string
-	)
-
-	if len(text) < inMemory/4 {
-		sum = hexSum(hash, text)
-	} else { // the last large file often keeps everything else waiting
-		hashing.Go(func() { sum = hexSum(hash, text) })
-	}
+func writeText(to string, exec bool, text []byte, sum string) (file, error) {
+	f := file{exec: exec, size: int64(len(text)), sum: sum}
 
 	err := create(to, &f, text)
 	if errors.Is(err, fs.ErrExist) {
@@ -308,10 +347,6 @@ func writeText(to string, exec bool, text []byte, hash crypto.Hash) (file, error
 			err = create(to, &f, text)
 		}
 	}
-
-	hashing.Wait()
-
-	f.sum = sum
 
 	return f, err
 }

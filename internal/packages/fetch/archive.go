@@ -50,9 +50,14 @@ func (c *Client) Download(ctx context.Context, r Request, sum hash.Hash, limit i
 
 	from := io.TeeReader(io.LimitReader(body, limit+1), sum)
 
-	head := bufferFor(body.(*file).size)
+	size := body.(*file).size
+	head, first := bufferFor(size), from
 
-	n, err := io.CopyN(head, from, inMemory)
+	if r.Arrived != nil && size < inMemory {
+		first = watched{from, func() { r.Arrived(head.Bytes(), int(size)) }}
+	}
+
+	n, err := io.CopyN(head, first, inMemory)
 	if errors.Is(err, io.EOF) {
 		return &Archive{ReaderAt: bytes.NewReader(head.Bytes()), Size: n, text: head.Bytes()}, nil
 	}
@@ -73,6 +78,18 @@ func (c *Client) Download(ctx context.Context, r Request, sum hash.Hash, limit i
 	}
 
 	return a, nil
+}
+
+// watched calls a function before each read.
+type watched struct {
+	io.Reader
+	before func()
+}
+
+// Read implements io.Reader.
+func (w watched) Read(b []byte) (int, error) {
+	w.before()
+	return w.Reader.Read(b)
 }
 
 // bufferFor returns a buffer that need not grow for an answer with the announced size.

@@ -32,6 +32,9 @@ type Request struct {
 	URL    string
 	Accept string      // media types, or "" for any
 	Header http.Header // credentials; they are not sent to another host after a redirect
+
+	// Arrived, if not nil, sees what Download has received so far of a file that fits into memory, and its announced size.
+	Arrived func(text []byte, size int)
 }
 
 // Limits of requests.

@@ -1,6 +1,7 @@
 package inflate
 
 import (
+	"bytes"
 	"encoding/binary"
 	"hash/crc32"
 )
@@ -11,25 +12,12 @@ const MaxRatio = 1032
 // Gzip decompresses a file in the gzip format. It uses the memory of space if that is enough. It returns false for what
 // only a general reader understands, such as several files in one, and for everything invalid: the reader explains it.
 func Gzip(space, raw []byte, limit int) ([]byte, bool) {
-	const header, trailer, name = 10, 8, 8
-
-	if len(raw) < header+trailer || raw[0] != 0x1f || raw[1] != 0x8b || raw[2] != 8 || raw[3]&^name != 0 {
+	start, ok := headerSize(raw)
+	if !ok || start > len(raw)-trailerSize {
 		return nil, false
 	}
 
-	body := raw[header : len(raw)-trailer]
-
-	if raw[3]&name != 0 {
-		for len(body) > 0 && body[0] != 0 {
-			body = body[1:]
-		}
-
-		if len(body) == 0 {
-			return nil, false
-		}
-
-		body = body[1:]
-	}
+	body := raw[start : len(raw)-trailerSize]
 
 	sum, size := binary.LittleEndian.Uint32(raw[len(raw)-8:]), int(binary.LittleEndian.Uint32(raw[len(raw)-4:]))
 	if size > limit || size > MaxRatio*len(raw) {
@@ -43,6 +31,26 @@ func Gzip(space, raw []byte, limit int) ([]byte, bool) {
 	}
 
 	return space, true
+}
+
+// trailerSize is the size of the checksum and the length at the end of a gzip file.
+const trailerSize = 8
+
+// headerSize returns where the compressed data start, if the header has at most a file name.
+func headerSize(raw []byte) (int, bool) {
+	const fixed, name = 10, 8
+
+	if len(raw) < fixed || raw[0] != 0x1f || raw[1] != 0x8b || raw[2] != 8 || raw[3]&^name != 0 {
+		return 0, false
+	}
+
+	if raw[3]&name == 0 {
+		return fixed, true
+	}
+
+	end := bytes.IndexByte(raw[fixed:], 0)
+
+	return fixed + end + 1, end >= 0
 }
 
 // Grow returns memory of a size for decompressed data: space if it is large enough.

@@ -3,9 +3,12 @@ package inflate_test
 import (
 	"bytes"
 	"compress/flate"
+	"compress/gzip"
 	"io"
+	"math"
 	"math/rand/v2"
 	"os"
+	"runtime"
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/packages/inflate"
@@ -125,4 +128,51 @@ func BenchmarkInflate(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
+}
+
+// TestStream: the text is the same, however the file is cut and whatever its ratio is.
+func TestStream(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+
+	for _, text := range append(samples(), bytes.Join(samples(), nil), make([]byte, 3<<20)) {
+		for _, level := range []int{gzip.NoCompression, gzip.HuffmanOnly, gzip.BestSpeed, gzip.DefaultCompression} {
+			var b bytes.Buffer
+
+			w, _ := gzip.NewWriterLevel(&b, level)
+			_, _ = w.Write(text)
+			_ = w.Close()
+
+			raw := b.Bytes()
+
+			for _, end := range []int{len(raw), len(raw) - 1, len(raw) / 2} {
+				s := inflate.NewStream(len(raw), 64<<20)
+
+				for n := 0; n < end; n += random.IntN(100_000) {
+					s.Arrived(raw[:n])
+					runtime.Gosched()
+				}
+
+				s.Close(raw[:end])
+
+				if got, ok := s.Text(math.MaxInt); ok != (end == len(raw)) || ok && !bytes.Equal(got, text) {
+					t.Fatalf("level %d, %d of %d bytes: got %d of %d, %v", level, end, len(raw), len(got), len(text), ok)
+				}
+			}
+		}
+	}
+}
+
+func FuzzStream(f *testing.F) {
+	f.Add(compress(f, []byte("abc abc abc"), flate.BestSpeed))
+
+	f.Fuzz(func(t *testing.T, body []byte) {
+		raw := append([]byte{0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0}, body...)
+		s := inflate.NewStream(len(raw), 1<<20)
+		s.Close(raw)
+
+		got, ok := s.Text(math.MaxInt)
+		if want, valid := inflate.Gzip(nil, raw, 1<<20); valid && (!ok || !bytes.Equal(got, want)) {
+			t.Errorf("got %d bytes, want %d", len(got), len(want))
+		}
+	})
 }

@@ -80,18 +80,17 @@ func (e *Engine) load(ctx context.Context, x archive) (*contentstore.Pack, error
 		return p, nil
 	}
 
-	sum := sha512.New()
+	early := &early{store: e.Store, id: id, x: x}
 
-	body, err := e.Fetch.Download(ctx, fetch.Request{URL: x.url, Header: x.header}, sum, maxUnpacked)
+	body, err := e.download(ctx, x, want, early.arrived)
 	if err != nil {
+		early.finish(nil)
 		return nil, err
 	}
 	defer body.Close()
 
-	if got := sum.Sum(nil); !bytes.Equal(got, want) {
-		return nil, hub.Errorf(hub.Integrity, "%s %s is not what was locked", x.name, x.version).WithIssues([]hub.Issue{
-			{Message: "locked    " + x.integrity}, {Message: "received  sha512-" + base64.StdEncoding.EncodeToString(got)},
-		}).WithHint("the files in the registry do not match the lockfile; contact the publisher")
+	if p := early.finish(body.Bytes()); p != nil {
+		return p, nil
 	}
 
 	return e.Store.UnpackNew(id, func(to *contentstore.Packer) error {
@@ -101,6 +100,26 @@ func (e *Engine) load(ctx context.Context, x archive) (*contentstore.Pack, error
 
 		return nil
 	})
+}
+
+// download returns an archive that has the digest.
+func (e *Engine) download(ctx context.Context, x archive, want []byte, arrived func([]byte, int)) (*fetch.Archive, error) {
+	sum := sha512.New()
+
+	body, err := e.Fetch.Download(ctx, fetch.Request{URL: x.url, Header: x.header, Arrived: arrived}, sum, maxUnpacked)
+	if err != nil {
+		return nil, err
+	}
+
+	if got := sum.Sum(nil); !bytes.Equal(got, want) {
+		body.Close()
+
+		return nil, hub.Errorf(hub.Integrity, "%s %s is not what was locked", x.name, x.version).WithIssues([]hub.Issue{
+			{Message: "locked    " + x.integrity}, {Message: "received  sha512-" + base64.StdEncoding.EncodeToString(got)},
+		}).WithHint("the files in the registry do not match the lockfile; contact the publisher")
+	}
+
+	return body, nil
 }
 
 // spaces are reused for the contents of archives.
@@ -115,7 +134,10 @@ func unpack(body *fetch.Archive, to *contentstore.Packer, x archive) error {
 	defer spaces.Put(space)
 
 	if text, ok := inflate.Gzip(*space, body.Bytes(), maxInMemory); ok {
+		defer to.Wait()
+
 		*space = text
+
 		return unpackTar(&tarText{text: text}, to, x)
 	}
 
@@ -187,7 +209,7 @@ func unpackTar(files entries, to *contentstore.Packer, x archive) error {
 			body = unixFirstLine(body)
 		}
 
-		if err := to.File(name, exec, body); err != nil {
+		if err := to.Borrow(name, exec, body); err != nil {
 			return err
 		}
 	}

@@ -3,6 +3,7 @@ package npm
 import (
 	"archive/tar"
 	"bytes"
+	"errors"
 	"io"
 	"strings"
 
@@ -43,16 +44,42 @@ func (l *limited) Read(b []byte) (int, error) {
 // tarText reads an archive in memory. Its files are not copied: each body is a bytes.Buffer.
 type tarText struct {
 	text []byte
+	more func(n int) ([]byte, bool) // returns the first n bytes or more, if the text is still arriving
 	at   int
 	head tar.Header // of a plain entry
 }
 
-const block = 512
+const (
+	block      = 512
+	maxHeaders = 4 << 20 // bytes of all headers of one file; package tar reads at most 1 MiB of each kind
+)
+
+// errCompression reports an archive that only a general reader can decompress or explain.
+var errCompression = errors.New("unusual or invalid compression")
+
+// await waits for the first n bytes, or for the end of the text.
+func (t *tarText) await(n int) (ok bool) {
+	if t.more == nil || n <= len(t.text) {
+		return true
+	}
+
+	t.text, ok = t.more(n)
+
+	return ok
+}
 
 func (t *tarText) next() (*tar.Header, io.Reader, error) {
 	head, from := &t.head, t.at+block
 
+	if !t.await(from) {
+		return nil, nil, errCompression
+	}
+
 	if !t.plain() {
+		if !t.await(from + maxHeaders) {
+			return nil, nil, errCompression
+		}
+
 		r := bytes.NewReader(t.text[min(t.at, len(t.text)):])
 
 		var err error
@@ -69,11 +96,15 @@ func (t *tarText) next() (*tar.Header, io.Reader, error) {
 		from = blocks(len(t.text) - r.Len())
 	}
 
-	size := int(min(head.Size, int64(len(t.text))+1))
+	size := int(min(head.Size, maxInMemory+1))
 
 	switch head.Typeflag {
 	case tar.TypeLink, tar.TypeSymlink, tar.TypeChar, tar.TypeBlock, tar.TypeDir, tar.TypeFifo, tar.TypeXGlobalHeader:
 		size = 0 // whatever the header says
+	}
+
+	if !t.await(from + size) {
+		return nil, nil, errCompression
 	}
 
 	if from+size > len(t.text) {

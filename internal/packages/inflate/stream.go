@@ -1,0 +1,132 @@
+package inflate
+
+import (
+	"encoding/binary"
+	"hash/crc32"
+	"sync"
+)
+
+// Stream decompresses a gzip file while it arrives, so that the start of the text can be used before the download ends.
+// Like Gzip, it fails for what only a general reader understands.
+type Stream struct {
+	limit int
+
+	mu       sync.Mutex
+	changed  sync.Cond
+	raw      []byte // what has arrived
+	complete bool   // nothing more will arrive
+	text     []byte // what is decompressed
+	ended    bool
+	valid    bool
+}
+
+// NewStream starts a stream for a file with size bytes, whose text may have limit bytes. The caller must call Close.
+func NewStream(size, limit int) *Stream {
+	const usualRatio = 6
+
+	s := &Stream{limit: min(limit, MaxRatio*size)}
+	s.changed.L = &s.mu
+
+	go func() {
+		valid := s.run(Grow(nil, min(usualRatio*size, s.limit)))
+		s.update(func() { s.ended, s.valid = true, valid })
+	}()
+
+	return s
+}
+
+// Arrived passes on the file as far as it is known. Its bytes must not change.
+func (s *Stream) Arrived(raw []byte) { s.update(func() { s.raw = raw }) }
+
+// Close passes on the whole file, or nil if there is none.
+func (s *Stream) Close(raw []byte) { s.update(func() { s.raw, s.complete = raw, true }) }
+
+// Text waits for the first n bytes of the text and returns at least those. If there are fewer, it returns the whole text,
+// after comparing its checksum.
+func (s *Stream) Text(n int) (text []byte, ok bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	for !s.ended && len(s.text) < n {
+		s.changed.Wait()
+	}
+
+	return s.text, !s.ended || s.valid
+}
+
+func (s *Stream) update(change func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	change()
+	s.changed.Broadcast()
+}
+
+// input waits for the first n bytes of the file, or for its end.
+func (s *Stream) input(n int) (raw []byte, complete bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	for !s.complete && len(s.raw) < n {
+		s.changed.Wait()
+	}
+
+	return s.raw, s.complete
+}
+
+// usualBlock is more than the compressed size of the blocks that common programs write.
+const usualBlock = 64 << 10
+
+func (s *Stream) run(out []byte) bool {
+	raw, _ := s.input(usualBlock)
+
+	start, ok := headerSize(raw)
+	if !ok {
+		return false
+	}
+
+	d := &decoder{out: out, at: start}
+
+	for last := false; !last; {
+		if last, ok = s.block(d); !ok {
+			return false
+		}
+
+		s.update(func() { s.text = d.out[:d.to:d.to] })
+	}
+
+	end := d.at - int(d.n>>3)
+	raw, _ = s.input(end + trailerSize + 1)
+
+	return len(raw) == end+trailerSize && binary.LittleEndian.Uint32(raw[end:]) == crc32.ChecksumIEEE(d.out[:d.to])
+}
+
+// block decompresses the next block. Its size is unknown, so it tries again with twice as much of whatever was lacking.
+func (s *Stream) block(d *decoder) (last, ok bool) {
+	const longestStep = 1 << 16 // a block that is not compressed
+
+	at, to, bits, n := d.at, d.to, d.bits, d.n
+
+	for ahead := usualBlock; ; d.at, d.to, d.bits, d.n = at, to, bits, n {
+		var complete bool
+
+		d.in, complete = s.input(at + ahead)
+		d.refill()
+
+		last = d.take(1) == 1
+		err := d.next(d.take(2))
+
+		switch {
+		case err == nil && d.at <= len(d.in): // the trailer is longer than what is read ahead
+			return last, true
+		case !complete:
+			ahead = 2 * max(ahead, len(d.in)-at)
+		case d.at <= len(d.in) && d.to+longestStep > len(d.out) && len(d.out) < s.limit:
+			larger := Grow(nil, min(2*len(d.out), s.limit))
+			copy(larger, d.out[:to])
+			d.out = larger
+		default:
+			return false, false
+		}
+	}
+}
