@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"time"
@@ -71,6 +72,7 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 	if err != nil {
 		if e, ok := errors.AsType[*hub.Error](err); ok && e.Kind == hub.Unavailable { // a path in the store means nothing to users
 			e.Message = strings.Replace(e.Message, l.Server.Command, "it", 1)
+			e.Hint = otherRuntime(l.Server.Command) // the hints for mcpm test do not help here
 		}
 
 		return false, in.StartError(l.Server, err)
@@ -79,6 +81,31 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 	_ = install.WriteCache(mark, []byte(values.TextOf(ToolNames(r.Capabilities)))) // otherwise it starts again
 
 	return true, nil
+}
+
+// otherRuntime names the Node.js or Python of a server if it is not the one in the user's PATH. Otherwise, the server may
+// work in their terminal, and they could not tell what differs.
+func otherRuntime(command string) string {
+	usual, name := "node", "Node.js"
+
+	if base := strings.TrimSuffix(filepath.Base(command), ".exe"); strings.HasPrefix(base, "python") {
+		usual, name = "python3", "Python"
+	} else if base != usual {
+		return ""
+	}
+
+	used, err := os.Stat(command)
+	if err != nil {
+		return ""
+	}
+
+	if path, err := exec.LookPath(usual); err == nil {
+		if found, err := os.Stat(path); err == nil && os.SameFile(used, found) {
+			return ""
+		}
+	}
+
+	return "it ran with the " + name + " at " + command
 }
 
 // answeredMark returns the file that says that these exact files have answered on this machine, so that further projects

@@ -83,7 +83,7 @@ func (o *apply) judgeStart(ctx context.Context, a *app.App, pl *plan, st step) e
 		a.IO.Notef("  %s\n", report.Clean(issue.Message))
 	}
 
-	if cause != nil && cause.Kind != hub.Unavailable && cause.Hint != "" { // those for mcpm test do not help here
+	if cause != nil && cause.Hint != "" {
 		a.IO.Notef("hint: %s\n", report.Clean(cause.Hint))
 	}
 
