@@ -8,7 +8,6 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -35,7 +34,7 @@ type config struct {
 	Search         string   `koanf:"search"`
 	Vectors        string   `koanf:"vectors"`
 	Embedding      string   `koanf:"embedding"`
-	EmbeddingKey   string   `koanf:"embedding-key"`
+	EmbeddingKey   string   `koanf:"embedding-key" secret:"true"`
 	Cache          string   `koanf:"cache"`
 	BaseURL        string   `koanf:"base-url"`
 	Role           string   `koanf:"role"`
@@ -54,6 +53,10 @@ type config struct {
 	Playground     string   `koanf:"playground"`
 	RemoteImages   bool     `koanf:"remote-images"`
 	CheckCert      bool     `koanf:"check-certificate"`
+
+	Accounts   accountSettings    `koanf:",squash"`
+	SignIn     signInSettings     `koanf:",squash"`
+	Publishing publishingSettings `koanf:",squash"`
 
 	prefix string            // path of BaseURL
 	quota  int64             // bytes of ImageQuota
@@ -90,6 +93,10 @@ func addConfigFlags(f *pflag.FlagSet) {
 	f.String("playground", "off", "who can run tools on server pages: off, accounts, or everyone")
 	f.Bool("check-certificate", false, "connect to base-url every minute, and report a certificate that is invalid or expires soon")
 	f.Bool("access-log", false, "log all requests, not only changes and errors")
+
+	addAccountFlags(f)
+	addSignInFlags(f)
+	addPublishingFlags(f)
 }
 
 // loadConfig reads the settings in force.
@@ -117,7 +124,7 @@ func loadConfig(cmd *cobra.Command) (*config, error) {
 			return "", nil
 		}
 
-		if name == "trusted-proxies" {
+		if flags.Lookup(name).Value.Type() == "stringSlice" {
 			return name, strings.Split(value, ",")
 		}
 
@@ -287,48 +294,6 @@ func releaseOf(s string) string {
 	}
 
 	return v.String()
-}
-
-func newConfigCmd() *cobra.Command {
-	return &cobra.Command{
-		Use: "config", Short: "Print all settings and where they come from, with secrets masked", Args: cobra.NoArgs,
-		Long: "Prints all current settings in the format of the settings file. Each line shows where the setting comes from:\n" +
-			"a flag, an environment variable, the settings file or the default.",
-		Example: "  mcphub config\n  MCPHUB_DATABASE=postgres://hub:secret@db/hub mcphub config",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := loadConfig(cmd)
-			if err != nil {
-				return err
-			}
-
-			c.Database, c.Blobs, c.Search, c.Vectors = c.targets()
-			notes := map[string]string{"embedding": ": built-in model", "base-url": ": from addr"}
-
-			v := reflect.ValueOf(*c)
-			for i := range v.NumField() {
-				name, ok := v.Type().Field(i).Tag.Lookup("koanf")
-				if !ok {
-					continue
-				}
-
-				value := v.Field(i).Interface()
-				if name == "embedding-key" && value != "" {
-					value = "MASKED"
-				}
-
-				from := c.from[name]
-				if from == "default" {
-					from += notes[name]
-				}
-
-				if _, err := fmt.Fprintf(cmd.OutOrStdout(), "%-46s # %s\n", name+": "+shown(value), from); err != nil {
-					return err
-				}
-			}
-
-			return nil
-		},
-	}
 }
 
 // These find the password of an address with several hosts, which url.Parse does not read.

@@ -75,6 +75,7 @@ type hubProgram struct {
 	instance  string
 	health    *health
 	closers   []io.Closer
+	tasks     []func(context.Context) // run in the background until the hub stops
 }
 
 // serve runs the hub until ctx ends, then finishes what it answers.
@@ -117,6 +118,10 @@ func serve(ctx context.Context, c *config, out io.Writer) error {
 	wg.Go(func() { p.search.Run(work) })
 	wg.Go(func() { p.health.run(work) })
 	wg.Go(func() { p.warnOfReturned(work) })
+
+	for _, task := range p.tasks {
+		wg.Go(func() { task(work) })
+	}
 
 	if c.Role != "web" {
 		wg.Go(func() { p.images.Run(work) })
@@ -338,17 +343,29 @@ func (p *hubProgram) handler(ctx context.Context) (http.Handler, error) {
 
 	var document func() ([]byte, error) // of the API, which is made after the pages
 
-	pages := web.New(web.Config{McpmWays: mcpmWays(downloads, c.BaseURL), OpenAPI: func() ([]byte, error) { return document() }, Playground: play, Pictures: p.openPictures(), TryAnyone: c.Playground == "everyone", Rendering: p.rendering, Registry: p.registry, Search: p.search, Auth: p.auth, Cache: cache, Searches: searches, Limiter: limiter, Client: client, Now: now,
-		BaseURL: c.BaseURL, Prefix: c.prefix, Version: programVersion(), Log: p.log})
+	pages := web.Config{McpmWays: mcpmWays(downloads, c.BaseURL), OpenAPI: func() ([]byte, error) { return document() }, Playground: play, Pictures: p.openPictures(), TryAnyone: c.Playground == "everyone", Rendering: p.rendering, Registry: p.registry, Search: p.search, Auth: p.auth, Cache: cache, Searches: searches, Limiter: limiter, Client: client, Now: now,
+		BaseURL: c.BaseURL, Prefix: c.prefix, Version: programVersion(), Log: p.log}
 	paths, forms := web.Paths()
 
-	return api.New(api.Config{
+	apis := api.Config{
 		Registry: p.registry, Search: p.search, Auth: p.auth, Cache: cache, Searches: searches, Limiter: limiter, Log: p.log, Now: now, Metrics: reg,
 		Checks: p.checks, Degraded: p.health.degraded,
 		BaseURL: c.BaseURL, Prefix: c.prefix, Version: programVersion(), Commit: commit, Mcpm: c.mcpm(programVersion()), TrustedProxies: c.TrustedProxies,
 		AllowAnonymous: c.AllowAnonymous, RateLimit: c.RateLimit, KeyRateLimit: c.KeyRateLimit, AccessLog: c.AccessLog,
-		HealthOnly: c.Role == "worker", Images: p.images, ImageUsage: p.imageUsage, Downloads: downloads, Pages: pages, PagePaths: paths, FormPaths: forms, Describe: func(d func() ([]byte, error)) { document = d },
-	})
+		HealthOnly: c.Role == "worker", Images: p.images, ImageUsage: p.imageUsage, Downloads: downloads, PagePaths: paths, FormPaths: forms, Describe: func(d func() ([]byte, error)) { document = d },
+	}
+
+	for _, open := range []func(context.Context, *web.Config, *api.Config) error{p.openAccounts, p.openSignIn, p.openPublishing} {
+		if err := open(ctx, &pages, &apis); err != nil {
+			return nil, err
+		}
+	}
+
+	p.registry.SetNotifier(p.auth)
+
+	apis.Pages = web.New(pages)
+
+	return api.New(apis)
 }
 
 // greet tells where the hub is, and how to become its first administrator.

@@ -21,13 +21,16 @@ var (
 	loginRateName = hub.Rate{Limit: 100, Window: time.Minute}
 )
 
-func (s *server) accountRoutes(api huma.API) {
-	op := func(id, route, summary, description string, failures ...int) huma.Operation {
-		o := operation("account", id, route, summary, description, failures...)
-		o.MaxBodyBytes = 16 << 10
+// accountOperation declares an operation about accounts, whose input is small.
+func accountOperation(id, route, summary, description string, failures ...int) huma.Operation {
+	o := operation("account", id, route, summary, description, failures...)
+	o.MaxBodyBytes = 16 << 10
 
-		return o
-	}
+	return o
+}
+
+func (s *server) accountRoutes(api huma.API) {
+	op := accountOperation
 
 	register(s, api, op("login", "POST /api/v1/auth/login", "Sign in with a password",
 		"Starts a session with a short-lived access token. Programs should use an API key instead.", http.StatusUnauthorized), s.login)
@@ -41,16 +44,6 @@ func (s *server) accountRoutes(api huma.API) {
 		register(s, api, secured(op("getImageUsage", "GET /api/v1/namespaces/{namespace}/images", "Get the container image storage of a namespace",
 			"Returns how much of its quota a namespace uses. Requires permission to publish to it.")), s.imageUsage)
 	}
-
-	register(s, api, secured(op("listKeys", "GET /api/v1/keys", "List your API keys",
-		"Returns the keys of the account. A request with an API key sees only that key.")), s.listKeys)
-
-	create := secured(op("createKey", "POST /api/v1/keys", "Create an API key",
-		"Requires an access token: an API key can't create keys. Only this response has the secret.", http.StatusConflict))
-	create.DefaultStatus = http.StatusCreated
-	register(s, api, create, s.newKey)
-
-	register(s, api, secured(op("revokeKey", "DELETE /api/v1/keys/{id}", "Revoke an API key", "The key stops working immediately.")), s.revokeKey)
 }
 
 type loginIn struct {
@@ -152,67 +145,4 @@ func (s *server) imageUsage(ctx context.Context, in *namespaceIn) (*jsonOut[wire
 	}
 
 	return &jsonOut[wire.ImageUsage]{Body: *u}, nil
-}
-
-func (s *server) listKeys(ctx context.Context, _ *struct{}) (*jsonOut[wire.KeyList], error) {
-	actor, err := actorOf(ctx)
-	if err != nil {
-		return nil, err
-	}
-
-	tokens, err := s.Auth.Keys(ctx, actor)
-	if err != nil {
-		return nil, err
-	}
-
-	out := &jsonOut[wire.KeyList]{Body: wire.KeyList{Keys: make([]wire.Key, len(tokens))}}
-	for i, t := range tokens {
-		out.Body.Keys[i] = key(t)
-	}
-
-	return out, nil
-}
-
-func key(t *hub.Token) wire.Key {
-	k := wire.Key{ID: t.ID, Name: t.Name, Prefix: t.Prefix, Scopes: orEmpty(t.Scopes), CreatedAt: t.CreatedAt.UTC()}
-	if !t.ExpiresAt.IsZero() {
-		at := t.ExpiresAt.UTC()
-		k.ExpiresAt = &at
-	}
-
-	if !t.LastUsed.IsZero() {
-		at := t.LastUsed.UTC()
-		k.LastUsed = &at
-	}
-
-	return k
-}
-
-type newKeyIn struct{ Body wire.NewKeyRequest }
-
-func (s *server) newKey(ctx context.Context, in *newKeyIn) (*jsonOut[wire.NewKey], error) {
-	actor, err := actorOf(ctx)
-	if err != nil {
-		return nil, err
-	}
-
-	t, secret, err := s.Auth.NewKey(ctx, actor, in.Body.Name, in.Body.Scopes, time.Duration(in.Body.Days)*24*time.Hour)
-	if err != nil {
-		return nil, err
-	}
-
-	return &jsonOut[wire.NewKey]{Body: wire.NewKey{Key: key(t), Secret: secret}}, nil
-}
-
-type keyRef struct {
-	ID string `path:"id" format:"uuid" doc:"ID of the key."`
-}
-
-func (s *server) revokeKey(ctx context.Context, in *keyRef) (*struct{}, error) {
-	actor, err := actorOf(ctx)
-	if err != nil {
-		return nil, err
-	}
-
-	return nil, s.Auth.RevokeKey(ctx, actor, in.ID)
 }

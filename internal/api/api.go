@@ -26,6 +26,9 @@ import (
 
 // Config configures the API.
 type Config struct {
+	OAuthConfig
+	PublishingConfig
+
 	Registry *registry.Service
 	Search   *search.Service
 	Auth     *auth.Service
@@ -95,7 +98,7 @@ func New(c Config) (http.Handler, error) {
 	engine.NoMethod(s.noMethod)
 	s.routes(engine)
 
-	return stripPrefix(c.Prefix, s.withImages(plainRequest(s.serveKept(engine)))), nil
+	return stripPrefix(c.Prefix, s.withImages(plainRequest(s.serveKept(s.withClient(engine))))), nil
 }
 
 // routes lists all routes of the hub.
@@ -111,10 +114,11 @@ func (s *server) routes(engine *gin.Engine) {
 
 	root.GET("/schemas/mcp.json", func(c *gin.Context) { c.Data(http.StatusOK, "application/schema+json", manifest.Schema()) })
 	s.downloadRoutes(root)
+	s.oauthRoutes(root)
 
 	assistants := gin.WrapH(rpcErrors(tools.New(tools.Config{Registry: s.Registry, Search: s.Search, BaseURL: s.BaseURL, Version: s.Version, Log: s.Log})))
 	for _, method := range []string{http.MethodGet, http.MethodPost, http.MethodDelete} {
-		root.Handle(method, "/mcp", assistants)
+		root.Handle(method, "/mcp", s.authorizeMCP, assistants)
 	}
 
 	if s.Pages != nil {
@@ -140,6 +144,8 @@ func (s *server) operations(api huma.API) {
 	s.configRoutes(api)
 	s.mcpmRoutes(api)
 	s.accountRoutes(api)
+	s.keyRoutes(api)
+	s.publisherRoutes(api)
 
 	for _, version := range []string{"/v0.1", "/v0"} {
 		s.officialReads(api, version)

@@ -89,3 +89,17 @@ func network(ip string) string {
 
 	return p.String()
 }
+
+func (s *server) withClient(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { next.ServeHTTP(w, s.ofClient(r)) })
+}
+
+// ofClient adds to the context of a request where it comes from.
+func (s *server) ofClient(r *http.Request) *http.Request {
+	const maxAgent = 200 // bytes
+
+	address, agent := s.proxies.client(r), r.UserAgent()
+	c := hub.Client{Address: address, Network: network(address), UserAgent: strings.ToValidUTF8(agent[:min(len(agent), maxAgent)], "")}
+
+	return r.WithContext(hub.WithClient(r.Context(), c))
+}

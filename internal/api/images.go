@@ -27,7 +27,7 @@ func (s *server) withImages(next http.Handler) http.Handler {
 		start := time.Now()
 		w.Header()[headerRequestID] = []string{newRequestID(r)}
 		out := &statusWriter{ResponseWriter: w}
-		s.serveImages(out, r)
+		s.serveImages(out, s.ofClient(r))
 		s.metrics.observe("/v2/*", r.Method, out.status(), time.Since(start))
 		s.logImages(r, out, time.Since(start))
 	})

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/google/uuid"
 	"github.com/mcphub/mcphub/internal/hub"
 )
 
@@ -146,7 +145,7 @@ func (s *Service) ChangePassword(ctx context.Context, actor hub.Actor, old, pass
 		return nil, err
 	}
 
-	return s.session(ctx, a, uuid.NewString(), actor.RequestID)
+	return s.StartSession(ctx, a, hub.Login{Method: "password", Factor: actor.Login.Factor}, nil, actor.RequestID)
 }
 
 // SetDisabled disables or enables an account. Disabling it revokes all its sessions and keys.

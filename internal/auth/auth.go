@@ -26,7 +26,10 @@ type Store interface {
 	hub.Accounts
 	hub.Namespaces
 	hub.Tokens
+	hub.Sessions
+	hub.Records
 	hub.Settings
+	hub.Events
 }
 
 // Service authenticates requests.
@@ -71,34 +74,6 @@ func (s *Service) Actor(ctx context.Context, header, requestID string) (hub.Acto
 	return s.tokenActor(ctx, secret, requestID)
 }
 
-func (s *Service) keyActor(ctx context.Context, secret, requestID string) (hub.Actor, error) {
-	t, err := s.store.TokenByHash(ctx, hashSecret(secret), s.now())
-	if hub.KindOf(err) == hub.NotFound || (err == nil && t.Kind != hub.TokenAPIKey) {
-		return hub.Actor{}, hub.Errorf(hub.Unauthenticated, "the API key is invalid, revoked or expired").
-			WithHint("create a new API key on your account page")
-	}
-
-	if err != nil {
-		return hub.Actor{}, err
-	}
-
-	a, err := s.accountActor(ctx, t.AccountID, requestID)
-	if err != nil {
-		return hub.Actor{}, err
-	}
-
-	a.Scopes, a.KeyID = t.Scopes, t.ID
-	if s.now().Sub(t.LastUsed) >= time.Minute {
-		// Recording the last use is optional, so a database that cannot write neither fails nor stalls a read.
-		short, cancel := context.WithTimeout(ctx, 2*time.Second)
-		defer cancel()
-
-		_ = s.store.TouchToken(short, t.ID, s.now())
-	}
-
-	return a, nil
-}
-
 func (s *Service) tokenActor(ctx context.Context, text, requestID string) (hub.Actor, error) {
 	c, err := s.signer.verify(text)
 	if err != nil {
@@ -116,6 +91,20 @@ func (s *Service) tokenActor(ctx context.Context, text, requestID string) (hub.A
 	}
 
 	a.Scopes = c.Scopes
+	if c.Session == "" { // issued by an earlier release, at most AccessTTL ago
+		return a, nil
+	}
+
+	t, err := s.store.Session(ctx, c.Session, s.now())
+	if hub.KindOf(err) == hub.NotFound {
+		return hub.Actor{}, hub.Errorf(hub.Unauthenticated, "this session has ended").WithHint("sign in again: mcpm login")
+	}
+
+	if err != nil {
+		return hub.Actor{}, err
+	}
+
+	a.SessionID, a.Login = t.Family, t.Login
 
 	return a, nil
 }
@@ -130,12 +119,12 @@ func (s *Service) accountActor(ctx context.Context, id, requestID string) (hub.A
 		return hub.Actor{}, err
 	}
 
-	spaces, err := s.store.NamespacesOf(ctx, acc.ID)
+	spaces, grants, err := s.store.GrantsOf(ctx, acc.ID)
 	if err != nil {
 		return hub.Actor{}, err
 	}
 
-	return hub.Actor{AccountID: acc.ID, Name: acc.Name, Role: acc.Role, Namespaces: spaces, RequestID: requestID}, nil
+	return hub.Actor{AccountID: acc.ID, Name: acc.Name, Role: acc.Role, Namespaces: spaces, Grants: grants, RequestID: requestID}, nil
 }
 
 // RegistryToken returns a token for the official registry API that can only publish to AnonymousNamespace.
@@ -156,4 +145,7 @@ func (s *Service) Account(ctx context.Context, actor hub.Actor) (*hub.Account, e
 	}
 
 	return s.store.Account(ctx, actor.AccountID)
+}
+func (s *Service) event(action, actor, actorName, subject, name, requestID string) hub.Event {
+	return hub.Event{At: s.now(), Actor: actor, ActorName: actorName, Action: action, Subject: subject, Name: name, RequestID: requestID}
 }

@@ -29,6 +29,7 @@ type claims struct {
 	jwt.RegisteredClaims
 	Name        string       `json:"name,omitempty"`
 	Scopes      []hub.Scope  `json:"scopes,omitempty"`
+	Session     string       `json:"sid,omitempty"`
 	Method      string       `json:"auth_method,omitempty"`
 	MethodSub   string       `json:"auth_method_sub,omitempty"`
 	Permissions []Permission `json:"permissions,omitempty"`

@@ -29,6 +29,8 @@ type Backend interface {
 	hub.Accounts
 	hub.Namespaces
 	hub.Tokens
+	hub.Sessions
+	hub.Records
 	hub.Settings
 	hub.Events
 	hub.Jobs
@@ -53,6 +55,7 @@ func Store(t *testing.T, open func(t *testing.T) Backend) {
 		"servers": servers, "list": lists, "versions": versions, "transition": transitions, "latest": latest,
 		"import": imports, "removals": removals, "bundles": bundles, "catalog": catalog, "capabilities": capabilities, "accounts": accounts,
 		"tokens": tokens, "settings": settings, "events": events, "jobs": jobs, "replays": replays, "dump": dumps,
+		"feedback": feedback,
 	} {
 		t.Run(name, func(t *testing.T) { suite(t, open) })
 	}

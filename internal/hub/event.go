@@ -18,6 +18,7 @@ type Event struct {
 	After     json.RawMessage
 	Reason    string
 	RequestID string
+	Address   string // of the client; the store takes it from the context
 }
 
 // Actions in the event log. The action "version.<state>" is derived from a State.

@@ -95,7 +95,7 @@ func (f Feedback) Count(kind hub.ReportKind) (n int) {
 // Feedback returns the downloads of a server and the reports about it. It fails with Forbidden unless the actor may
 // publish it, since reports can contain private data.
 func (s *Service) Feedback(ctx context.Context, actor hub.Actor, srv *hub.Server) (f Feedback, err error) {
-	if err := mayPublish(actor, srv.Name.Scope()); err != nil {
+	if err := permitted(actor, hub.MayPublish, string(srv.Name)); err != nil {
 		return f, err
 	}
 

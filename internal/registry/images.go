@@ -79,5 +79,5 @@ func ImagesOfVersion(v *hub.Version) []ImageUse {
 // MayPushImages returns an error unless the actor may publish to a namespace and therefore push images to it. It fails
 // with Unauthenticated, or with Forbidden and the actor's namespaces.
 func (s *Service) MayPushImages(actor hub.Actor, namespace string) error {
-	return mayPublish(actor, namespace)
+	return permitted(actor, hub.MayPublish, namespace)
 }

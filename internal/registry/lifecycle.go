@@ -70,7 +70,7 @@ func (s *Service) owned(ctx context.Context, actor hub.Actor, ref, version strin
 		return nil, err
 	}
 
-	if err := mayPublish(actor, srv.Name.Scope()); err != nil {
+	if err := s.Authorize(ctx, actor, hub.MayMaintain, string(srv.Name)); err != nil {
 		return nil, err
 	}
 
@@ -127,7 +127,7 @@ func (s *Service) ChangeAll(ctx context.Context, actor hub.Actor, ref string, c 
 		return nil, err
 	}
 
-	if err := mayPublish(actor, srv.Name.Scope()); err != nil {
+	if err := s.Authorize(ctx, actor, hub.MayMaintain, string(srv.Name)); err != nil {
 		return nil, err
 	}
 
@@ -173,7 +173,7 @@ func (s *Service) Stages(ctx context.Context, actor hub.Actor, ref, version stri
 		return nil, nil, err
 	}
 
-	if err := mayPublish(actor, name.Scope()); err != nil {
+	if err := permitted(actor, hub.MayStage, string(name)); err != nil {
 		return nil, nil, err
 	}
 

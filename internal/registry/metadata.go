@@ -23,7 +23,7 @@ func (s *Service) SetFacts(ctx context.Context, actor hub.Actor, ref string, f F
 		return nil, err
 	}
 
-	if err := mayPublish(actor, srv.Name.Scope()); err != nil {
+	if err := s.Authorize(ctx, actor, hub.MayMaintain, string(srv.Name)); err != nil {
 		return nil, err
 	}
 
@@ -113,7 +113,7 @@ func (s *Service) Tag(ctx context.Context, actor hub.Actor, ref, tag, version st
 		return nil, err
 	}
 
-	if err := mayPublish(actor, srv.Name.Scope()); err != nil {
+	if err := s.Authorize(ctx, actor, hub.MayMaintain, string(srv.Name)); err != nil {
 		return nil, err
 	}
 

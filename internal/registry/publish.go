@@ -22,11 +22,12 @@ const settleWait = 20 * time.Second
 // Publish is a request to publish a version.
 type Publish struct {
 	Format       hub.Format
-	Manifest     []byte    // mcp.json or server.json, as Format says
-	Bundle       io.Reader // archive, or nil
-	BundleDigest string    // "sha256:<hex>" the publisher expects, or ""
-	Name         string    // the name the request was addressed to, or ""
-	Retry        bool      // the client says that this may be a repetition: the same content again is no error
+	Manifest     []byte         // mcp.json or server.json, as Format says
+	Bundle       io.Reader      // archive, or nil
+	BundleDigest string         // "sha256:<hex>" the publisher expects, or ""
+	Name         string         // the name the request was addressed to, or ""
+	Visibility   hub.Visibility // of a new server; "" for the default of its namespace
+	Retry        bool           // the client says that this may be a repetition: the same content again is no error
 }
 
 // Publish takes a version without a bundle through its stages and stores it published; one with a bundle
@@ -40,7 +41,7 @@ func (s *Service) Publish(ctx context.Context, actor hub.Actor, p Publish) (*hub
 	}
 
 	name := draft.version.Name
-	if err := mayPublish(actor, name.Scope()); err != nil {
+	if err := s.Authorize(ctx, actor, hub.MayPublish, string(name)); err != nil {
 		return nil, err
 	}
 
@@ -54,10 +55,8 @@ func (s *Service) Publish(ctx context.Context, actor hub.Actor, p Publish) (*hub
 		return nil, err
 	}
 
-	if srv.UpdatedAt.IsZero() {
-		if err := s.hasOwner(ctx, actor, name); err != nil {
-			return nil, err
-		}
+	if err := s.admit(ctx, actor, srv, p.Visibility); err != nil {
+		return nil, err
 	}
 
 	draft.server, draft.version.ServerID = srv, srv.ID

@@ -29,6 +29,7 @@ type Store interface {
 	hub.Jobs
 	hub.Replays
 	hub.Settings
+	hub.Records
 }
 
 // Config configures a Service.
@@ -46,18 +47,20 @@ const DefaultMaxBundle = 64 << 20
 
 // Service is the registry.
 type Service struct {
-	store    Store
-	blobs    hub.Blobs
-	log      *slog.Logger
-	now      func() time.Time
-	worker   string
-	maxBytes int64
-	stages   []Stage
-	wake     chan struct{} // a job was stored
-	local    atomic.Uint64 // incremented by each write of this process
-	seen     atomic.Int64  // the latest event seen, from any process
-	installs installCounts
-	names    nameList
+	store      Store
+	blobs      hub.Blobs
+	log        *slog.Logger
+	now        func() time.Time
+	worker     string
+	maxBytes   int64
+	stages     []Stage
+	conditions []Condition
+	notifier   hub.Notifier
+	wake       chan struct{} // a job was stored
+	local      atomic.Uint64 // incremented by each write of this process
+	seen       atomic.Int64  // the latest event seen, from any process
+	installs   installCounts
+	names      nameList
 
 	holdsLost atomic.Bool // the store may have a lease of this process that it does not know about
 }
@@ -76,6 +79,25 @@ func New(c Config) *Service {
 	s.stages = s.publishStages()
 
 	return s
+}
+
+// SetNotifier makes the registry send email. Call it before the first request.
+func (s *Service) SetNotifier(n hub.Notifier) { s.notifier = n }
+
+// Notify tells everyone who has a permission for a server or namespace.
+func (s *Service) Notify(ctx context.Context, p hub.Permission, target string, n hub.Notice) {
+	if s.notifier == nil {
+		return
+	}
+
+	ids, err := s.store.HoldersOf(ctx, p, target)
+	if err != nil {
+		s.log.ErrorContext(ctx, "could not find whom to notify", "target", target, "error", err)
+	}
+
+	for _, id := range ids {
+		s.notifier.Notify(ctx, id, n)
+	}
 }
 
 // Generation changes whenever visible data changes: immediately for changes of this process, and within a second for
@@ -105,29 +127,19 @@ func (s *Service) event(actor hub.Actor, action, subject, name string) hub.Event
 // label formats a version for messages: "@acme/db 1.2.0".
 func label(n hub.Name, version string) string { return n.String() + " " + version }
 
-// mayPublish returns an error unless the actor may publish to a namespace.
-func mayPublish(actor hub.Actor, namespace string) error {
-	if actor.Anonymous() {
-		return hub.Errorf(hub.Unauthenticated, "publishing requires an account").WithHint("sign in: mcpm login")
-	}
-
-	if !actor.Can(hub.ScopePublish) {
-		return hub.Errorf(hub.Forbidden, "this API key is read-only; publishing requires the publish scope").
-			WithHint("create an API key with the publish scope on your account page, or ask an administrator for one")
-	}
-
-	if actor.Admin() || actor.Owns(namespace) {
+// admit checks and completes the server to which a version is published.
+func (s *Service) admit(ctx context.Context, actor hub.Actor, srv *hub.Server, _ hub.Visibility) error {
+	if !srv.UpdatedAt.IsZero() {
 		return nil
 	}
 
-	return hub.Errorf(hub.Forbidden, "you can't publish to the namespace %q: it belongs to someone else", namespace).
-		WithHint("you can publish to: %s. For a reverse-DNS namespace, ask an administrator of this hub", spaceList(actor.Namespaces))
+	return s.hasOwner(ctx, actor, srv.Name)
 }
 
 // hasOwner returns an error if the namespace of a new server has no owner. Only administrators can get this far, most
 // likely through a typo. Otherwise, whoever registers that name later would get the server.
 func (s *Service) hasOwner(ctx context.Context, actor hub.Actor, name hub.Name) error {
-	if actor.Owns(name.Scope()) {
+	if !actor.Admin() {
 		return nil
 	}
 
@@ -138,24 +150,6 @@ func (s *Service) hasOwner(ctx context.Context, actor hub.Actor, name hub.Name) 
 
 	return hub.Errorf(hub.Forbidden, "%s can't be published: the namespace %q does not exist on this hub", name, name.Scope()).
 		WithHint("check the spelling, or assign it to an account on the server: mcphub admin namespace %s ACCOUNT", name.Scope())
-}
-
-func spaceList(scopes []string) string {
-	if len(scopes) == 0 {
-		return "nothing"
-	}
-
-	out := ""
-
-	for i, scope := range scopes {
-		if i > 0 {
-			out += ", "
-		}
-
-		out += hub.Name(scope + "/*").String()
-	}
-
-	return out
 }
 
 // ClaimNamespace assigns a scope to an account, in addition to its other scopes. It fails with Forbidden unless the

@@ -2,27 +2,21 @@ package web
 
 import (
 	"net/http"
-	"net/url"
 	"strings"
-	"time"
 
 	"github.com/mcphub/mcphub/internal/auth"
 	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
 
-// maxForm bounds the body of a form, in bytes.
-const maxForm = 16 << 10
-
-// form reads the fields of a form.
-func (s *site) form(w http.ResponseWriter, r *http.Request) (url.Values, error) {
-	r.Body = http.MaxBytesReader(nil, r.Body, maxForm)
-	if err := r.ParseForm(); err != nil {
-		return nil, hub.Errorf(hub.Malformed, "cannot read the form").WithHint("reload the page and try again")
-	}
-
-	return r.PostForm, nil
+func (s *site) accountRoutes(mux router) {
+	mux.HandleFunc("GET /setup", s.page(s.setupForm))
+	mux.HandleFunc("POST /setup", s.page(s.setup))
+	mux.HandleFunc("GET /login", s.page(s.loginForm))
+	mux.HandleFunc("POST /login", s.page(s.login))
+	mux.HandleFunc("POST /logout", s.page(s.logout))
+	mux.HandleFunc("GET /account", s.page(s.account))
+	mux.HandleFunc("POST /account/password", s.page(s.changePassword))
 }
 
 type setupView struct {
@@ -138,48 +132,6 @@ func (s *site) logout(w http.ResponseWriter, r *http.Request) error {
 	return s.redirect(w, http.StatusSeeOther, "/")
 }
 
-type accountView struct {
-	*ui.Frame
-	Who      *hub.Account
-	Scopes   []string // namespaces
-	Admin    bool
-	Tab      string
-	Keys     []*hub.Token
-	Secret   string // of a new key, shown once
-	Problem  string
-	Errors   fieldErrors
-	Grants   []choice // scopes that can be given to a key; URL is the value
-	Name     string   // of the key that was not made
-	Servers  []*hub.Server
-	Feedback []registry.Feedback // for each of them
-	Names    string              // featured, one a line
-	Saved    bool
-}
-
-// mineView starts a page about the account of who is signed in; who is not is asked to.
-func (s *site) mineView(w http.ResponseWriter, r *http.Request, tab, title string) (*accountView, hub.Actor, error) {
-	actor, err := signedIn(r)
-	if err != nil {
-		next := r.URL.Path
-		if r.Method != http.MethodGet {
-			next = "/account"
-		}
-
-		return nil, actor, s.redirect(w, http.StatusSeeOther, "/login?next="+url.QueryEscape(next))
-	}
-
-	v := &accountView{Frame: s.frame(r, title, "", ""), Tab: tab, Admin: actor.Admin()}
-	if v.Who, err = s.Auth.Account(r.Context(), actor); err != nil {
-		return nil, actor, err
-	}
-
-	for _, scope := range actor.Namespaces {
-		v.Scopes = append(v.Scopes, strings.TrimSuffix(hub.Name(scope+"/x").String(), "/x"))
-	}
-
-	return v, actor, nil
-}
-
 func (s *site) account(w http.ResponseWriter, r *http.Request) error {
 	v, _, err := s.mineView(w, r, "", "Your account")
 	if v == nil || err != nil {
@@ -220,155 +172,3 @@ func (s *site) changePassword(w http.ResponseWriter, r *http.Request) error {
 
 	return s.redirect(w, http.StatusSeeOther, "/account?saved")
 }
-
-func (s *site) keys(w http.ResponseWriter, r *http.Request) error {
-	v, actor, err := s.mineView(w, r, "keys", "API keys")
-	if v == nil || err != nil {
-		return err
-	}
-
-	return s.showKeys(w, r, http.StatusOK, v, actor)
-}
-
-func (s *site) showKeys(w http.ResponseWriter, r *http.Request, status int, v *accountView, actor hub.Actor) error {
-	var err error
-	if v.Keys, err = s.Auth.Keys(r.Context(), actor); err != nil {
-		return err
-	}
-
-	for _, c := range []choice{{Label: "Read", URL: "read"}, {Label: "Read and publish", URL: "publish", Selected: true}, {Label: "Full access", URL: "admin"}} {
-		if actor.Can(hub.Scope(c.URL)) {
-			v.Grants = append(v.Grants, c)
-		}
-	}
-
-	return s.show(w, r, status, accountPage(v))
-}
-
-// keyTTLs are the lifetimes to choose from for a new key.
-var keyTTLs = []struct {
-	value, label string
-	ttl          time.Duration
-}{{"30", "30 days", 30 * 24 * time.Hour}, {"90", "90 days", 90 * 24 * time.Hour}, {"365", "1 year", 365 * 24 * time.Hour}, {"0", "No expiration", 0}}
-
-func (s *site) newKey(w http.ResponseWriter, r *http.Request) error {
-	v, actor, err := s.mineView(w, r, "keys", "API keys")
-	if v == nil || err != nil {
-		return err
-	}
-
-	form, err := s.form(w, r)
-	if err != nil {
-		return err
-	}
-
-	ttl := keyTTLs[0].ttl
-	for _, t := range keyTTLs {
-		if t.value == form.Get("ttl") {
-			ttl = t.ttl
-		}
-	}
-
-	v.Name = strings.TrimSpace(form.Get("name"))
-
-	_, secret, err := s.Auth.NewKey(r.Context(), actor, v.Name, []hub.Scope{hub.Scope(form.Get("scope"))}, ttl)
-	switch kind := hub.KindOf(err); {
-	case kind == hub.Invalid || kind == hub.Forbidden:
-		v.Problem = err.Error()
-		return s.showKeys(w, r, problemStatus[kind], v, actor)
-	case err != nil:
-		return err
-	}
-
-	v.Secret, v.Name = secret, ""
-
-	return s.showKeys(w, r, http.StatusCreated, v, actor)
-}
-
-func (s *site) revokeKey(w http.ResponseWriter, r *http.Request) error {
-	v, actor, err := s.mineView(w, r, "keys", "API keys")
-	if v == nil || err != nil {
-		return err
-	}
-
-	form, err := s.form(w, r)
-	if err != nil {
-		return err
-	}
-
-	if err := s.Auth.RevokeKey(r.Context(), actor, form.Get("id")); err != nil && hub.KindOf(err) != hub.NotFound {
-		return err
-	}
-
-	return s.redirect(w, http.StatusSeeOther, "/account/keys")
-}
-
-func (s *site) mine(w http.ResponseWriter, r *http.Request) error {
-	v, actor, err := s.mineView(w, r, "servers", "Your servers")
-	if v == nil || err != nil {
-		return err
-	}
-
-	if v.Servers, err = s.Registry.Mine(r.Context(), actor); err != nil {
-		return err
-	}
-
-	v.Feedback = make([]registry.Feedback, len(v.Servers))
-
-	for i, srv := range v.Servers {
-		if v.Feedback[i], err = s.Registry.Feedback(r.Context(), actor, srv); err != nil {
-			return err
-		}
-	}
-
-	return s.show(w, r, http.StatusOK, accountPage(v))
-}
-
-func (s *site) featured(w http.ResponseWriter, r *http.Request) error {
-	v, actor, err := s.mineView(w, r, "featured", "Featured servers")
-	if v == nil || err != nil {
-		return err
-	}
-
-	if !actor.Admin() {
-		return hub.Errorf(hub.Forbidden, "only administrators can change featured servers")
-	}
-
-	list, err := s.Registry.Featured(r.Context())
-	if err != nil {
-		return err
-	}
-
-	for _, srv := range list {
-		v.Names += srv.Name.String() + "\n"
-	}
-
-	v.Saved = r.URL.Query().Has("saved")
-
-	return s.show(w, r, http.StatusOK, accountPage(v))
-}
-
-func (s *site) feature(w http.ResponseWriter, r *http.Request) error {
-	v, actor, err := s.mineView(w, r, "featured", "Featured servers")
-	if v == nil || err != nil {
-		return err
-	}
-
-	form, err := s.form(w, r)
-	if err != nil {
-		return err
-	}
-
-	v.Names = form.Get("names")
-	if err := s.Registry.Feature(r.Context(), actor, strings.Fields(v.Names)); hub.KindOf(err) == hub.Invalid {
-		v.Problem, v.Errors = formErrors(err)
-		return s.show(w, r, http.StatusUnprocessableEntity, accountPage(v))
-	} else if err != nil {
-		return err
-	}
-
-	return s.redirect(w, http.StatusSeeOther, "/account/featured?saved")
-}
-
-// maxFeatured is how many servers can be featured.
-const maxFeatured = registry.MaxFeatured

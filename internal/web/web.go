@@ -28,6 +28,9 @@ import (
 
 // Config is what the pages are made from.
 type Config struct {
+	OAuthConfig
+	PublishingConfig
+
 	Registry *registry.Service
 	Search   *search.Service
 	Auth     *auth.Service
@@ -60,11 +63,29 @@ type site struct {
 
 // Paths are the addresses of pages, as patterns of internal/api's router. Of those, Forms take POST.
 func Paths() (pages, forms []string) {
-	return []string{"/", "/search", "/suggest", "/servers", "/servers/*path", "/categories", "/categories/:use", "/publishers/:scope",
-			"/capabilities", "/capabilities/*path", "/start", "/start/:host", "/docs", "/docs/:page", "/docs/api/:operation", "/security",
-			"/feed.atom", "/feeds/:feed", "/sitemap.xml", "/sitemaps/:part", "/robots.txt", "/opensearch.xml", "/favicon.ico", "/card.png",
-			"/setup", "/login", "/account", "/account/keys", "/account/servers", "/account/featured", "/assets/*file"},
-		[]string{"/servers/*path", "/setup", "/login", "/logout", "/account/keys", "/account/keys/revoke", "/account/featured", "/account/password"}
+	both := []string{"/servers/*path", "/setup", "/login", "/login/*path", "/signup", "/signup/*path", "/account", "/account/*path",
+		"/authorize", "/device", "/manage/*path", "/orgs/*path", "/admin", "/admin/*path"}
+
+	return append([]string{"/", "/search", "/suggest", "/servers", "/categories", "/categories/:use", "/publishers/:scope",
+		"/capabilities", "/capabilities/*path", "/start", "/start/:host", "/docs", "/docs/:page", "/docs/api/:operation", "/security",
+		"/feed.atom", "/feeds/:feed", "/sitemap.xml", "/sitemaps/:part", "/robots.txt", "/opensearch.xml", "/favicon.ico", "/card.png",
+		"/assets/*file"}, both...), append(both, "/logout")
+}
+
+// router is where pages are registered.
+type router interface {
+	HandleFunc(pattern string, handler func(http.ResponseWriter, *http.Request))
+}
+
+func (s *site) routes(mux router) {
+	s.findRoutes(mux)
+	s.serverRoutes(mux)
+	s.machineRoutes(mux)
+	s.accountRoutes(mux)
+	s.keyRoutes(mux)
+	s.oauthRoutes(mux)
+	s.publisherRoutes(mux)
+	s.dashboardRoutes(mux)
 }
 
 // New makes the handler of all pages. Paths come without Config.Prefix.
@@ -76,10 +97,7 @@ func New(c Config) http.Handler {
 	s := &site{Config: c, directory: registry.NewDirectory(c.Registry), manual: sync.OnceValue(func() *manual { return newManual(c.Prefix) })}
 	s.ui = &ui.Site{Prefix: c.Prefix, BaseURL: c.BaseURL, Version: c.Version, Assets: static.Load(), Now: c.Now, Icons: c.Pictures.Remote()}
 	mux := http.NewServeMux()
-	s.findRoutes(mux)
-	s.serverRoutes(mux)
-	s.machineRoutes(mux)
-	s.accountRoutes(mux)
+	s.routes(mux)
 	mux.Handle("GET /assets/", s.ui.Assets)
 	mux.HandleFunc("/", s.page(s.nothing))
 
@@ -101,7 +119,7 @@ func New(c Config) http.Handler {
 	})
 }
 
-func (s *site) findRoutes(mux *http.ServeMux) {
+func (s *site) findRoutes(mux router) {
 	mux.HandleFunc("GET /{$}", s.kept(s.home))
 	mux.HandleFunc("GET /search", s.keptIn(s.Searches, s.search))
 	mux.HandleFunc("GET /suggest", s.kept(s.suggest))
@@ -120,7 +138,7 @@ func (s *site) findRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /security", s.kept(s.security))
 }
 
-func (s *site) serverRoutes(mux *http.ServeMux) {
+func (s *site) serverRoutes(mux router) {
 	mux.HandleFunc("GET /servers/{ref}", s.page(s.anyServer))
 	mux.HandleFunc("GET /servers/{scope}/{name}", s.kept(s.server))
 	mux.HandleFunc("GET /servers/{scope}/{name}/{tab}", s.kept(s.server))
@@ -138,7 +156,7 @@ func (s *site) serverRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /servers/{scope}/{name}/badge/{kind}", s.kept(s.badge))
 }
 
-func (s *site) machineRoutes(mux *http.ServeMux) {
+func (s *site) machineRoutes(mux router) {
 	mux.HandleFunc("GET /feed.atom", s.kept(s.changesFeed))
 	mux.HandleFunc("GET /feeds/{feed}", s.kept(s.feed))
 	mux.HandleFunc("GET /sitemap.xml", s.kept(s.sitemapIndex))
@@ -149,22 +167,6 @@ func (s *site) machineRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /favicon.ico", func(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, s.ui.Asset("mark.svg"), http.StatusFound)
 	})
-}
-
-func (s *site) accountRoutes(mux *http.ServeMux) {
-	mux.HandleFunc("GET /setup", s.page(s.setupForm))
-	mux.HandleFunc("POST /setup", s.page(s.setup))
-	mux.HandleFunc("GET /login", s.page(s.loginForm))
-	mux.HandleFunc("POST /login", s.page(s.login))
-	mux.HandleFunc("POST /logout", s.page(s.logout))
-	mux.HandleFunc("GET /account", s.page(s.account))
-	mux.HandleFunc("POST /account/password", s.page(s.changePassword))
-	mux.HandleFunc("GET /account/keys", s.page(s.keys))
-	mux.HandleFunc("POST /account/keys", s.page(s.newKey))
-	mux.HandleFunc("POST /account/keys/revoke", s.page(s.revokeKey))
-	mux.HandleFunc("GET /account/servers", s.page(s.mine))
-	mux.HandleFunc("GET /account/featured", s.page(s.featured))
-	mux.HandleFunc("POST /account/featured", s.page(s.feature))
 }
 
 // frame starts the frame of a page. path is its canonical address, "" for pages that search engines leave out.

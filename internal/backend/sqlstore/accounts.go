@@ -29,15 +29,6 @@ func (r *accountRow) hub() *hub.Account {
 		Disabled: r.Disabled, CreatedAt: instant(r.CreatedAt)}
 }
 
-type namespaceRow struct {
-	bun.BaseModel `bun:"table:namespaces,alias:n"`
-
-	Scope     string `bun:"scope,pk"`
-	AccountID string `bun:"account_id"`
-	ClaimedBy string `bun:"claimed_by"`
-	CreatedAt int64  `bun:"created_at"`
-}
-
 // Account implements hub.Accounts. It searches IDs first, so that no one can take over another account by using its ID
 // as a name.
 func (s *Store) Account(ctx context.Context, ref string) (*hub.Account, error) {
@@ -88,7 +79,7 @@ func (s *Store) CreateAccount(ctx context.Context, a *hub.Account, ev hub.Event)
 		b := engine.NewBatch(tx)
 		b.Insert(row)
 		b.Insert(&namespaceRow{Scope: row.Name, AccountID: a.ID, ClaimedBy: a.ID, CreatedAt: row.CreatedAt})
-		s.appendEvents(b, newEvent(ev, hub.ActionAccountCreated, a.ID, row.Name, now))
+		s.appendEvents(ctx, b, newEvent(ev, hub.ActionAccountCreated, a.ID, row.Name, now))
 
 		return b.Exec(ctx)
 	})
@@ -147,7 +138,7 @@ func (s *Store) UpdateAccount(ctx context.Context, a *hub.Account, ev hub.Event)
 			b.Addf("DELETE FROM tokens WHERE account_id = ? AND kind = ?", a.ID, string(hub.TokenRefresh))
 		}
 
-		s.appendEvents(b, newEvent(ev, hub.ActionAccountUpdated, a.ID, a.Name, s.stamp(0)))
+		s.appendEvents(ctx, b, newEvent(ev, hub.ActionAccountUpdated, a.ID, a.Name, s.stamp(0)))
 
 		return b.Exec(ctx)
 	})
@@ -156,52 +147,4 @@ func (s *Store) UpdateAccount(ctx context.Context, a *hub.Account, ev hub.Event)
 	}
 
 	return err
-}
-
-// Namespace implements hub.Namespaces.
-func (s *Store) Namespace(ctx context.Context, scope string) (*hub.Namespace, error) {
-	row := new(namespaceRow)
-
-	err := s.db.One(ctx, row, "SELECT * FROM namespaces WHERE scope = ?", scope)
-	if errors.Is(err, sql.ErrNoRows) {
-		return nil, hub.Errorf(hub.NotFound, "the namespace %s has no owner", shortQuote(scope))
-	}
-
-	if err != nil {
-		return nil, err
-	}
-
-	return &hub.Namespace{Scope: row.Scope, AccountID: row.AccountID, ClaimedBy: row.ClaimedBy, CreatedAt: instant(row.CreatedAt)}, nil
-}
-
-// NamespacesOf implements hub.Namespaces.
-func (s *Store) NamespacesOf(ctx context.Context, accountID string) ([]string, error) {
-	var out []string
-
-	err := s.db.Read.NewRaw("SELECT scope FROM namespaces WHERE account_id = ? ORDER BY scope", accountID).Scan(ctx, &out)
-
-	return out, s.db.Fail(err)
-}
-
-// ClaimNamespace implements hub.Namespaces.
-func (s *Store) ClaimNamespace(ctx context.Context, n hub.Namespace, ev hub.Event) error {
-	return s.db.Tx(ctx, func(tx bun.Tx) error {
-		now := s.stamp(0)
-
-		row := &namespaceRow{Scope: n.Scope, AccountID: n.AccountID, ClaimedBy: n.ClaimedBy, CreatedAt: micros(n.CreatedAt)}
-		if row.CreatedAt == 0 {
-			row.CreatedAt = now
-		}
-
-		b := engine.NewBatch(tx)
-		b.Insert(row)
-		s.appendEvents(b, newEvent(ev, hub.ActionNamespaceClaimed, n.Scope, n.Scope, now))
-
-		err := b.Exec(ctx)
-		if s.db.Duplicate(err) {
-			return hub.Errorf(hub.Exists, "the namespace %s is taken", shortQuote(n.Scope)).WithCause(err)
-		}
-
-		return err
-	})
 }

@@ -24,6 +24,7 @@ type eventRow struct {
 	After     string `bun:"state_after"`
 	Reason    string `bun:"reason"`
 	RequestID string `bun:"request_id"`
+	Address   string `bun:"address"`
 }
 
 // newEvent returns a row for ev. It sets the fields that the store determines or the caller omitted.
@@ -49,7 +50,7 @@ func newEvent(ev hub.Event, action, subject, name string, now int64) eventRow {
 func (r *eventRow) hub() hub.Event {
 	return hub.Event{Seq: r.Seq, At: instant(r.At), Actor: r.Actor, ActorName: r.ActorName, Action: r.Action,
 		Subject: r.Subject, Name: r.Name, Before: rawJSON(r.Before), After: rawJSON(r.After), Reason: r.Reason,
-		RequestID: r.RequestID}
+		RequestID: r.RequestID, Address: r.Address}
 }
 
 func rawJSON(s string) json.RawMessage {
@@ -61,9 +62,13 @@ func rawJSON(s string) json.RawMessage {
 }
 
 // appendEvents appends to the event log. It must come last: see the package comment.
-func (s *Store) appendEvents(b *engine.Batch, rows ...eventRow) {
+func (s *Store) appendEvents(ctx context.Context, b *engine.Batch, rows ...eventRow) {
 	if len(rows) == 0 {
 		return
+	}
+
+	for i := range rows {
+		rows[i].Address = hub.ClientOf(ctx).Address
 	}
 
 	if s.db.EventLock != "" {

@@ -110,7 +110,7 @@ func (s *Store) importInto(ctx context.Context, tx bun.Tx, srv *hub.Server, v *v
 
 	c.storeServer(isNew, v.Latest, srv)
 	out := importEvent(ev, c, v, prior, kept)
-	s.appendEvents(c.b, out)
+	s.appendEvents(ctx, c.b, out)
 
 	if err := c.b.Exec(ctx); err != nil {
 		return "", err

@@ -210,7 +210,7 @@ func (s *Store) Allow(ctx context.Context, serverID string, ev hub.Event) (allow
 		}
 
 		b := engine.NewBatch(tx)
-		s.appendEvents(b, events...)
+		s.appendEvents(ctx, b, events...)
 
 		return b.Exec(ctx)
 	})

@@ -37,6 +37,8 @@ var (
 	_ hub.Accounts     = (*Store)(nil)
 	_ hub.Namespaces   = (*Store)(nil)
 	_ hub.Tokens       = (*Store)(nil)
+	_ hub.Sessions     = (*Store)(nil)
+	_ hub.Records      = (*Store)(nil)
 	_ hub.Settings     = (*Store)(nil)
 	_ hub.Events       = (*Store)(nil)
 	_ hub.Jobs         = (*Store)(nil)

@@ -139,7 +139,7 @@ func (s *Store) addSubmission(ctx context.Context, c *change, sub hub.Submission
 		c.b.Insert(v.texts())
 	}
 
-	s.appendEvents(c.b, events...)
+	s.appendEvents(ctx, c.b, events...)
 
 	return nil
 }
@@ -167,7 +167,7 @@ func (s *Store) submit(ctx context.Context, srv *serverRow, v *versionRow, ev ev
 		b.Insert(v)
 		b.Insert(v.texts())
 		b.Insert(job)
-		s.appendEvents(b, ev)
+		s.appendEvents(ctx, b, ev)
 
 		return b.Exec(ctx)
 	})

@@ -3,6 +3,7 @@ package sqlstore
 import (
 	"context"
 	"database/sql"
+	"encoding/json"
 	"errors"
 	"time"
 
@@ -27,6 +28,15 @@ type tokenRow struct {
 	ExpiresAt int64  `bun:"expires_at"`
 	LastUsed  int64  `bun:"last_used"`
 	Used      bool   `bun:"used"`
+	Details   string `bun:"details"`
+}
+
+func detailsOf(d hub.TokenDetails) string {
+	if text := string(hub.JSON(d)); text != "{}" {
+		return text
+	}
+
+	return ""
 }
 
 func (r *tokenRow) hub() *hub.Token {
@@ -35,6 +45,10 @@ func (r *tokenRow) hub() *hub.Token {
 		LastUsed: instant(r.LastUsed), Used: r.Used}
 	for _, sc := range r.Scopes {
 		t.Scopes = append(t.Scopes, hub.Scope(sc))
+	}
+
+	if r.Details != "" && json.Unmarshal([]byte(r.Details), &t.TokenDetails) != nil {
+		t.Scopes = nil // its limits are unknown
 	}
 
 	return t
@@ -48,7 +62,8 @@ func (s *Store) CreateToken(ctx context.Context, t *hub.Token, ev hub.Event) err
 	now := s.stamp(0)
 
 	row := &tokenRow{ID: t.ID, AccountID: t.AccountID, Kind: string(t.Kind), Name: t.Name, Hash: t.Hash, Prefix: t.Prefix,
-		Family: t.Family, CreatedAt: micros(t.CreatedAt), ExpiresAt: micros(t.ExpiresAt), LastUsed: micros(t.LastUsed), Used: t.Used}
+		Family: t.Family, CreatedAt: micros(t.CreatedAt), ExpiresAt: micros(t.ExpiresAt), LastUsed: micros(t.LastUsed), Used: t.Used,
+		Details: detailsOf(t.TokenDetails)}
 	for _, sc := range t.Scopes {
 		row.Scopes = append(row.Scopes, string(sc))
 	}
@@ -62,7 +77,7 @@ func (s *Store) CreateToken(ctx context.Context, t *hub.Token, ev hub.Event) err
 		b.Insert(row)
 
 		if ev.Action != "" {
-			s.appendEvents(b, newEvent(ev, "", t.AccountID, t.Name, now))
+			s.appendEvents(ctx, b, newEvent(ev, "", t.AccountID, t.Name, now))
 		}
 
 		return b.Exec(ctx)
@@ -134,9 +149,13 @@ func (s *Store) Spend(ctx context.Context, hash string, now time.Time) (*hub.Tok
 
 // TokensOf implements hub.Tokens.
 func (s *Store) TokensOf(ctx context.Context, accountID string, now time.Time) ([]*hub.Token, error) {
+	return s.tokensOf(ctx, accountID, hub.TokenAPIKey, now)
+}
+
+func (s *Store) tokensOf(ctx context.Context, accountID string, kind hub.TokenKind, now time.Time) ([]*hub.Token, error) {
 	var rows []tokenRow
 
-	err := s.db.Read.NewSelect().Model(&rows).Where("account_id = ? AND kind = ?", accountID, hub.TokenAPIKey).
+	err := s.db.Read.NewSelect().Model(&rows).Where("account_id = ? AND kind = ? AND NOT used", accountID, kind).
 		Where("expires_at = 0 OR expires_at > ?", micros(now)).Order("created_at DESC", "id DESC").Scan(ctx)
 	if err != nil {
 		return nil, s.db.Fail(err)
@@ -171,7 +190,7 @@ func (s *Store) RevokeToken(ctx context.Context, accountID, id string, ev hub.Ev
 			b.Addf("DELETE FROM tokens WHERE family = ?", row.Family)
 		}
 
-		s.appendEvents(b, newEvent(ev, hub.ActionTokenRevoked, row.AccountID, row.Name, s.stamp(0)))
+		s.appendEvents(ctx, b, newEvent(ev, hub.ActionTokenRevoked, row.AccountID, row.Name, s.stamp(0)))
 
 		return b.Exec(ctx)
 	})

@@ -49,7 +49,7 @@ func (s *Store) TransitionAll(ctx context.Context, ts []hub.Transition) ([]*hub.
 			events = append(events, evs...)
 		}
 
-		s.appendEvents(b, events...)
+		s.appendEvents(ctx, b, events...)
 
 		if err := b.Exec(ctx); err != nil || len(ts) == 1 {
 			return err

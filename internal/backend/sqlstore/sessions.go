@@ -1,0 +1,37 @@
+package sqlstore
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// Session implements hub.Sessions.
+func (s *Store) Session(ctx context.Context, id string, now time.Time) (*hub.Token, error) {
+	row := new(tokenRow)
+
+	err := s.db.One(ctx, row, "SELECT * FROM tokens WHERE family = ? AND family <> '' AND "+unexpired+" ORDER BY created_at DESC LIMIT 1", id, micros(now))
+	if errors.Is(err, sql.ErrNoRows) {
+		return nil, hub.Errorf(hub.NotFound, "the session has ended")
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	return row.hub(), nil
+}
+
+// SessionsOf implements hub.Sessions.
+func (s *Store) SessionsOf(ctx context.Context, accountID string, now time.Time) ([]*hub.Token, error) {
+	return s.tokensOf(ctx, accountID, hub.TokenRefresh, now)
+}
+
+// UpdateSession implements hub.Sessions.
+func (s *Store) UpdateSession(ctx context.Context, id string, l hub.Login) error {
+	_, err := s.db.Write.NewRaw("UPDATE tokens SET details = ? WHERE family = ? AND family <> ''", detailsOf(hub.TokenDetails{Login: l}), id).Exec(ctx)
+	return s.db.Fail(err)
+}

@@ -1,0 +1,4 @@
+package web
+
+// Setting is a setting of the hub, with secrets masked.
+type Setting struct{ Name, Value, From string }
