@@ -139,7 +139,7 @@ func (s *Service) admit(ctx context.Context, actor hub.Actor, srv *hub.Server, _
 // hasOwner returns an error if the namespace of a new server has no owner. Only administrators can get this far, most
 // likely through a typo. Otherwise, whoever registers that name later would get the server.
 func (s *Service) hasOwner(ctx context.Context, actor hub.Actor, name hub.Name) error {
-	if !actor.Admin() {
+	if !actor.Admin() || actor.Owns(name.Scope()) {
 		return nil
 	}
 
