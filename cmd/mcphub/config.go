@@ -52,6 +52,7 @@ type config struct {
 	McpmVersion    string   `koanf:"mcpm-version"`
 	Playground     string   `koanf:"playground"`
 	RemoteImages   bool     `koanf:"remote-images"`
+	Visibility     string   `koanf:"default-visibility"`
 	CheckCert      bool     `koanf:"check-certificate"`
 
 	Accounts   accountSettings    `koanf:",squash"`
@@ -92,6 +93,7 @@ func addConfigFlags(f *pflag.FlagSet) {
 	f.Bool("remote-images", true, "fetch icons and readme images from the hosts that publishers name, for pages of this hub")
 	f.String("playground", "off", "who can run tools on server pages: off, accounts, or everyone")
 	f.Bool("check-certificate", false, "connect to base-url every minute, and report a certificate that is invalid or expires soon")
+	f.String("default-visibility", "public", "who sees new servers, unless their owner chooses otherwise: public, internal, or private")
 	f.Bool("access-log", false, "log all requests, not only changes and errors")
 
 	addAccountFlags(f)
@@ -258,6 +260,10 @@ func (c *config) complete() error {
 
 	if !slices.Contains([]string{"off", "accounts", "everyone"}, c.Playground) {
 		return hub.Errorf(hub.Invalid, "unknown playground setting %q: use off, accounts, or everyone", c.Playground)
+	}
+
+	if _, err := hub.ParseVisibility(c.Visibility); err != nil {
+		return err
 	}
 
 	if c.quota, err = parseQuota(c.ImageQuota); err != nil {

@@ -51,7 +51,7 @@ func listJobs(cmd *cobra.Command, _ []string) error {
 
 func retryJobs(cmd *cobra.Command, _ []string) error {
 	return atDesk(cmd, func(ctx context.Context, d *desk) error {
-		n, err := d.store.RetryParked(ctx, now())
+		n, err := d.registry.RetryJobs(ctx, d.actor)
 		if err != nil {
 			return err
 		}

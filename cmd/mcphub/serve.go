@@ -209,7 +209,8 @@ func (p *hubProgram) openParts(ctx context.Context) error {
 	p.checks = map[string]hub.Pinger{"database": p.store, "blobs": p.blobs}
 	p.instance = instance
 
-	p.registry = registry.New(registry.Config{Store: p.store, Blobs: p.blobs, Log: p.log, Now: now, Worker: instance, MaxBytes: c.MaxBundle})
+	p.registry = registry.New(registry.Config{Store: p.store, Blobs: p.blobs, Log: p.log, Now: now, Worker: instance, MaxBytes: c.MaxBundle,
+		BaseURL: c.BaseURL, Visibility: hub.Visibility(c.Visibility)})
 	if err := p.openSearch(instance); err != nil {
 		return err
 	}
@@ -343,7 +344,7 @@ func (p *hubProgram) handler(ctx context.Context) (http.Handler, error) {
 
 	var document func() ([]byte, error) // of the API, which is made after the pages
 
-	pages := web.Config{McpmWays: mcpmWays(downloads, c.BaseURL), OpenAPI: func() ([]byte, error) { return document() }, Playground: play, Pictures: p.openPictures(), TryAnyone: c.Playground == "everyone", Rendering: p.rendering, Registry: p.registry, Search: p.search, Auth: p.auth, Cache: cache, Searches: searches, Limiter: limiter, Client: client, Now: now,
+	pages := web.Config{Settings: c.effective(), McpmWays: mcpmWays(downloads, c.BaseURL), OpenAPI: func() ([]byte, error) { return document() }, Playground: play, Pictures: p.openPictures(), TryAnyone: c.Playground == "everyone", Rendering: p.rendering, Registry: p.registry, Search: p.search, Auth: p.auth, Cache: cache, Searches: searches, Limiter: limiter, Client: client, Now: now,
 		BaseURL: c.BaseURL, Prefix: c.prefix, Version: programVersion(), Log: p.log}
 	paths, forms := web.Paths()
 

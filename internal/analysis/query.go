@@ -231,7 +231,7 @@ func CheckQuery(q hub.SearchQuery) error {
 // CheckFacets returns an error if one of the facets does not exist.
 func CheckFacets(facets []hub.Facet) error {
 	for _, f := range facets {
-		if slices.Contains(hub.Facets, f) {
+		if slices.Contains(hub.IndexedFacets, f) {
 			continue
 		}
 

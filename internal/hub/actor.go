@@ -32,8 +32,13 @@ func System(requestID string) Actor {
 // Anonymous reports whether the actor is not signed in.
 func (a Actor) Anonymous() bool { return a.AccountID == "" }
 
+// HasAccount reports whether the actor is a user of this hub, and not a CI job or someone who only proved a namespace.
+func (a Actor) HasAccount() bool {
+	return !a.Anonymous() && a.AccountID != "anonymous" && !strings.HasPrefix(a.AccountID, "external:") && a.Build == nil
+}
+
 // InPerson reports whether the request is from a user's own session, and not from a key or a connected application.
-func (a Actor) InPerson() bool { return !a.Anonymous() && a.KeyID == "" && a.Login.Application == "" }
+func (a Actor) InPerson() bool { return a.HasAccount() && a.KeyID == "" && a.Login.Application == "" }
 
 // ConfirmWindow is how long a sign-in counts as proof that the user is present.
 const ConfirmWindow = 10 * time.Minute

@@ -31,7 +31,7 @@ func RepositoryKey(url string) string { return strings.ToLower(url) }
 // Listable reports whether a server can be another entry for the package of another publisher: it is the maker's own, or
 // comes from a catalog that lists other people's servers. A publisher who only names a foreign repository stays apart.
 func (s *Server) Listable() bool {
-	return s.Repository != "" && s.Latest.State == Published && (curated[s.Origin] || s.ByMaker())
+	return s.Restriction == "" && s.Repository != "" && s.Latest.State == Published && (curated[s.Origin] || s.ByMaker())
 }
 
 // SamePackage returns the listings of the package that a server describes, including the server: the maker's own first,

@@ -1,6 +1,7 @@
 package hub
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -148,4 +149,21 @@ func ParseScope(s string) (string, error) {
 	}
 
 	return n.Scope(), nil
+}
+
+// reservedNames could be mistaken for the hub itself, or for a catalog that it mirrors.
+var reservedNames = []string{"system", "anonymous", "admin", "administrator", "root", "mcphub", "mcpm", "official", "security", "support", "staff", "api", "www", "docs"}
+
+// ParseAccountName parses the name of a person or organization. Only administrators can use reserved names.
+func ParseAccountName(s string, reserved bool) (string, error) {
+	name, err := ParseScope(strings.TrimSpace(s))
+	if err != nil || strings.Contains(name, ".") || len(name) == 36 && strings.Count(name, "-") == 4 { // it must not look like an ID
+		return "", Errorf(Invalid, "invalid name %s: use 2 to %d characters from a-z, 0-9 and single hyphens", quote(s), MaxScope)
+	}
+
+	if !reserved && slices.Contains(reservedNames, name) {
+		return "", Errorf(Invalid, "the name %q is reserved", name).WithHint("choose another one")
+	}
+
+	return name, nil
 }

@@ -39,10 +39,11 @@ type ServerAfter struct {
 	Time   time.Time // updated
 }
 
-// Servers stores servers. Every method is one atomic step.
+// Servers stores servers. Every method is one atomic step. This port and the others leave out the servers that the Viewer
+// of the context cannot see, except where they are given the ID of a server or version.
 type Servers interface {
 	// Server returns a server by its UUID or name. An exact name takes precedence over one that only differs in case or
-	// separators. It fails with NotFound if there is none.
+	// separators, and over a former name. It fails with NotFound if there is none.
 	Server(ctx context.Context, ref string) (*Server, error)
 
 	// List returns one page. It only includes servers with a visible version, unless all of their versions were
@@ -264,6 +265,9 @@ type Matches interface {
 	// InRepositories returns the servers with these repositories (at most 100), given as [RepositoryKey], sorted by name.
 	// It returns at most MaxInRepositories.
 	InRepositories(ctx context.Context, keys []string) ([]*Server, error)
+
+	// AnyRestricted reports whether a server is not public.
+	AnyRestricted(ctx context.Context) (bool, error)
 }
 
 // MaxInRepositories is how many servers InRepositories returns.

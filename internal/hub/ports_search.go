@@ -47,6 +47,12 @@ const (
 var Facets = []Facet{FacetCategory, FacetHost, FacetIdentifier, FacetLanguage, FacetLicense, FacetOrigin, FacetPackage, FacetPermission, FacetPlatform, FacetPrompt,
 	FacetProtocol, FacetPublisher, FacetResource, FacetRuntime, FacetTool, FacetTransport}
 
+// FacetAudience says who can see a server. Users cannot name it.
+const FacetAudience Facet = "audience"
+
+// IndexedFacets are the facets that engines know.
+var IndexedFacets = append([]Facet{FacetAudience}, Facets...)
+
 // Labels are values of facets.
 type Labels map[Facet][]string
 

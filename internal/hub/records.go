@@ -39,7 +39,7 @@ type Records interface {
 	// Without changes, it only appends ev.
 	WriteRecords(ctx context.Context, ev Event, changes ...RecordChange) error
 
-	// PurgeExpired deletes expired records and tokens.
+	// PurgeExpired deletes expired records and tokens, and releases namespaces that are no longer reserved.
 	PurgeExpired(ctx context.Context) error
 }
 

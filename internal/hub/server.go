@@ -28,8 +28,9 @@ type Server struct {
 	Repository  string // URL of the source repository
 	Keywords    []string
 	Categories  []string
-	Icon        string // https URL, or empty
-	Origin      string // "" for servers published here; otherwise the source of the import
+	Icon        string     // https URL, or empty
+	Origin      string     // "" for servers published here; otherwise the source of the import
+	Restriction Visibility // "" for a public server
 	Latest      LatestFacts
 	Installs    int64 // installs reported by mcpm
 	Score       int   // metadata score, 0 to 100; see docs/search.md

@@ -3,10 +3,13 @@ package oci
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/auth"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/registry"
+	"github.com/opencontainers/go-digest"
 )
 
 // Actions of the token protocol.
@@ -77,15 +80,15 @@ func (s *Service) unauthorized(r *http.Request, scope string, cause error) error
 	return p
 }
 
-// mayPull reports whether an actor may read a repository. It is public if a visible version of a server in its
-// namespace uses an image in it. Otherwise only users who can push to it may read it.
+// mayPull reports whether an actor may read a repository. Those with a role for its namespace can, and those who can see
+// a server of that namespace with a version that uses an image in it.
 func (s *Service) mayPull(ctx context.Context, actor hub.Actor, name, namespace string) (bool, error) {
 	if s.Catalog.MayPushImages(actor, namespace) == nil {
 		return true, nil
 	}
 
-	if !actor.Anonymous() && actor.Owns(namespace) && actor.Can(hub.ScopeRead) {
-		return true, nil // with a read-only key
+	if actor.May(hub.MayRead, namespace) {
+		return true, nil // with a read-only key, or as a reader
 	}
 
 	u, err := s.known(ctx, namespace)
@@ -93,7 +96,9 @@ func (s *Service) mayPull(ctx context.Context, actor hub.Actor, name, namespace 
 		return false, err
 	}
 
-	return u.public[name], nil
+	viewer := actor.Viewer()
+
+	return u.public[name] || slices.ContainsFunc(u.restricted[name], func(by registry.ImageUse) bool { return viewer.Sees(by.Name, by.Restriction) }), nil
 }
 
 // authorize returns an error unless the request may perform the action. If the caller may not read the repository, the
@@ -128,7 +133,7 @@ func (s *Service) authorize(r *http.Request, q *request, action string) (*caller
 		return nil, s.unauthorized(r, scope, nil)
 	}
 
-	if err := s.Catalog.MayPushImages(c.Actor, q.namespace); err != nil {
+	if err := s.Catalog.AuthorizePush(r.Context(), c.Actor, q.namespace); err != nil {
 		return nil, err
 	}
 
@@ -137,4 +142,12 @@ func (s *Service) authorize(r *http.Request, q *request, action string) (*caller
 	}
 
 	return c, nil
+}
+
+// record adds a change of an image to the audit log of its namespace.
+func (s *Service) record(ctx context.Context, c *caller, action string, q *request, dgst digest.Digest) {
+	ev := c.Event(action, q.namespace, q.name+":"+q.ref)
+	ev.After = hub.JSON(map[string]any{"digest": dgst})
+
+	s.Catalog.Record(ctx, ev)
 }

@@ -163,6 +163,7 @@ func (s *Service) putManifest(w http.ResponseWriter, r *http.Request, q *request
 	}
 
 	s.usage.grow(q.namespace, int64(len(body)))
+	s.record(ctx, c, "image.pushed", q, dgst)
 	s.Log.InfoContext(ctx, "image pushed", "account", c.AccountID, "repository", q.name, "tag", tag, "digest", dgst)
 	created(w, q, "manifests", dgst)
 
@@ -272,6 +273,7 @@ func (s *Service) deleteManifest(w http.ResponseWriter, r *http.Request, q *requ
 	}
 
 	s.usage.forget(q.namespace)
+	s.record(ctx, c, "image.deleted", q, dgst)
 	s.Log.InfoContext(ctx, "image deleted", "account", c.AccountID, "repository", q.name, "reference", q.ref)
 	w.WriteHeader(http.StatusAccepted)
 

@@ -32,6 +32,12 @@ type Catalog interface {
 	// MayPushImages returns an error unless the actor may push images to a namespace.
 	MayPushImages(actor hub.Actor, namespace string) error
 
+	// AuthorizePush is like MayPushImages, with the conditions that the operator set for publishing.
+	AuthorizePush(ctx context.Context, actor hub.Actor, namespace string) error
+
+	// Record appends an event to the audit log.
+	Record(ctx context.Context, ev hub.Event)
+
 	// Generation changes whenever visible data changes.
 	Generation() (local uint64, seen int64)
 }

@@ -22,9 +22,10 @@ type use struct {
 
 // uses has the images that the versions of a namespace's servers use.
 type uses struct {
-	public map[string]bool                  // public repositories
-	tags   map[string]map[string]use        // by repository and tag
-	exact  map[string]map[digest.Digest]use // by repository and digest
+	restricted map[string][]registry.ImageUse   // by repository
+	public     map[string]bool                  // public repositories
+	tags       map[string]map[string]use        // by repository and tag
+	exact      map[string]map[digest.Digest]use // by repository and digest
 }
 
 // fresh reads the uses from the catalog, for changes of images.
@@ -63,7 +64,7 @@ func portOf(host string) string {
 // usesOf groups the images of a namespace's versions. It ignores images in other namespaces: a version of another
 // account must not lock a tag or make a repository public.
 func usesOf(images []registry.ImageUse, namespace string, here func(host string) bool) *uses {
-	u := &uses{public: map[string]bool{}, tags: map[string]map[string]use{}, exact: map[string]map[digest.Digest]use{}}
+	u := &uses{restricted: map[string][]registry.ImageUse{}, public: map[string]bool{}, tags: map[string]map[string]use{}, exact: map[string]map[digest.Digest]use{}}
 
 	for _, image := range images {
 		named, err := reference.ParseNormalizedNamed(image.Reference)
@@ -77,8 +78,16 @@ func usesOf(images []registry.ImageUse, namespace string, here func(host string)
 		}
 
 		by := use{label: image.Name.String() + " " + image.Version, quarantined: image.State == hub.Quarantined}
-		if !by.quarantined {
+		if image.Restriction != "" {
+			by.label = "a version that is not public"
+		}
+
+		switch {
+		case by.quarantined:
+		case image.Restriction == "":
 			u.public[repository] = true
+		default:
+			u.restricted[repository] = append(u.restricted[repository], image)
 		}
 
 		tags := []string{}

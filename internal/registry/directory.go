@@ -1,7 +1,9 @@
 package registry
 
 import (
+	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -68,15 +70,16 @@ func CategoryLabel(word string) string {
 
 // listing is the directory's data about a server.
 type listing struct {
-	id         string
-	name       hub.Name
-	score      int
-	installs   int64
-	created    time.Time
-	updated    time.Time
-	categories []int // indexes in categories
-	own        bool  // published on this hub, so it may have dependencies
-	dependsOn  []string
+	id          string
+	name        hub.Name
+	restriction hub.Visibility
+	score       int
+	installs    int64
+	created     time.Time
+	updated     time.Time
+	categories  []int // indexes in categories
+	own         bool  // published on this hub, so it may have dependencies
+	dependsOn   []string
 }
 
 // Directory is an overview of the catalog: the servers of each category, new servers, and dependents. It is kept in
@@ -91,12 +94,20 @@ type Directory struct {
 	built      time.Time
 	took       time.Duration
 	categories map[string]int
-	view       Overview
-	lists      [][]string // IDs by category, best first
+	newest     []*listing
+	best       []*listing
+	restricted bool    // some servers are not public
+	public     outline // what everyone sees
 	stale      map[string]bool
 
 	withdrawn []Withdrawal // oldest first
 	event     int64        // the last server that was processed
+}
+
+// outline is the part of a Directory that a viewer sees.
+type outline struct {
+	Overview
+	lists [][]string // IDs by category, best first
 }
 
 // Overview has the figures of a Directory.
@@ -135,7 +146,7 @@ func (d *Directory) refresh(ctx context.Context) error {
 
 	newest := d.newer
 	for {
-		rows, err := d.s.store.List(ctx, q)
+		rows, err := d.s.store.List(hub.SeeingAll(ctx), q)
 		if err != nil {
 			return err
 		}
@@ -161,21 +172,21 @@ func (d *Directory) refresh(ctx context.Context) error {
 		q.After = &hub.ServerAfter{Name: last.Name, Time: last.UpdatedAt}
 	}
 
-	servers, versions, err := d.s.Counts(ctx)
+	d.sort()
+
+	public, err := d.outline(hub.SeeingPublic(ctx))
 	if err != nil {
 		return err
 	}
 
-	d.newer, d.local, d.seen = newest, local, seen
-	d.view = Overview{Servers: servers, Versions: versions}
-	d.arrange(d.s.now())
+	d.newer, d.local, d.seen, d.public = newest, local, seen, public
 	d.built, d.took = begun, time.Since(begun)
 
 	return nil
 }
 
 func (d *Directory) put(srv *hub.Server) {
-	l := &listing{id: srv.ID, name: srv.Name, score: srv.Described(), installs: srv.Installs, created: srv.CreatedAt, updated: srv.UpdatedAt, own: !srv.Mirrored()}
+	l := &listing{id: srv.ID, name: srv.Name, restriction: srv.Restriction, score: srv.Described(), installs: srv.Installs, created: srv.CreatedAt, updated: srv.UpdatedAt, own: !srv.Mirrored()}
 	for _, word := range slices.Concat(srv.Categories, srv.Keywords) {
 		if i, ok := d.categories[fold(word)]; ok && !slices.Contains(l.categories, i) {
 			l.categories = append(l.categories, i)
@@ -189,64 +200,78 @@ func (d *Directory) put(srv *hub.Server) {
 	d.byID[l.id] = l
 }
 
-// arrange sorts the servers.
-func (d *Directory) arrange(now time.Time) {
-	all := make([]*listing, 0, len(d.byID))
-	for _, l := range d.byID {
-		all = append(all, l)
+// sort orders the servers by age and by quality.
+func (d *Directory) sort() {
+	d.newest = slices.SortedFunc(maps.Values(d.byID), func(a, b *listing) int {
+		return cmp.Or(b.created.Compare(a.created), cmp.Compare(a.name, b.name))
+	})
+	d.best = slices.SortedFunc(maps.Values(d.byID), func(a, b *listing) int {
+		return cmp.Or(cmp.Compare(b.installs, a.installs), cmp.Compare(b.score, a.score), cmp.Compare(a.name, b.name))
+	})
+	d.restricted = slices.ContainsFunc(d.best, func(l *listing) bool { return l.restriction != "" })
+}
+
+func (l *listing) seenBy(v hub.Viewer) bool { return v.Sees(l.name, l.restriction) }
+
+// outline returns what the viewer of a request sees.
+func (d *Directory) outline(ctx context.Context) (o outline, err error) {
+	if o.Servers, o.Versions, err = d.s.Counts(ctx); err != nil {
+		return o, err
+	}
+
+	viewer, now := hub.ViewerOf(ctx), d.s.now()
+
+	for _, l := range d.newest {
+		if !l.seenBy(viewer) {
+			continue
+		}
+
 		if now.Sub(l.created) < 7*24*time.Hour {
-			d.view.NewThisWeek++
+			o.NewThisWeek++
+		}
+
+		if len(o.Newest) < 50 {
+			o.Newest = append(o.Newest, l.id)
 		}
 	}
 
-	slices.SortFunc(all, func(a, b *listing) int {
-		if c := b.created.Compare(a.created); c != 0 {
-			return c
-		}
+	o.lists = make([][]string, len(categories))
 
-		return strings.Compare(string(a.name), string(b.name))
-	})
-
-	for _, l := range all[:min(len(all), 50)] {
-		d.view.Newest = append(d.view.Newest, l.id)
-	}
-
-	slices.SortFunc(all, func(a, b *listing) int {
-		if a.installs != b.installs {
-			return int(b.installs - a.installs)
-		}
-
-		if a.score != b.score {
-			return b.score - a.score
-		}
-
-		return strings.Compare(string(a.name), string(b.name))
-	})
-
-	d.lists = make([][]string, len(categories))
-	for _, l := range all {
+	for _, l := range d.best {
 		for _, i := range l.categories {
-			d.lists[i] = append(d.lists[i], l.id)
+			if l.seenBy(viewer) {
+				o.lists[i] = append(o.lists[i], l.id)
+			}
 		}
 	}
 
 	for i, u := range categories {
-		if u.Servers = len(d.lists[i]); u.Servers > 0 {
-			d.view.Categories = append(d.view.Categories, u)
+		if u.Servers = len(o.lists[i]); u.Servers > 0 {
+			o.Categories = append(o.Categories, u)
 		}
 	}
 
-	slices.SortStableFunc(d.view.Categories, func(a, b Category) int { return b.Servers - a.Servers })
+	slices.SortStableFunc(o.Categories, func(a, b Category) int { return b.Servers - a.Servers })
+
+	return o, nil
+}
+
+// current returns the outline for a request.
+func (d *Directory) current(ctx context.Context) (outline, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	if err := d.refresh(ctx); err != nil || !d.restricted || hub.ViewerOf(ctx).Public() {
+		return d.public, err
+	}
+
+	return d.outline(ctx)
 }
 
 // Overview returns the figures.
 func (d *Directory) Overview(ctx context.Context) (Overview, error) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-
-	err := d.refresh(ctx)
-
-	return d.view, err
+	o, err := d.current(ctx)
+	return o.Overview, err
 }
 
 // InCategory returns the IDs of the first servers in a category, sorted by installs and then by metadata. It fails with
@@ -257,20 +282,12 @@ func (d *Directory) InCategory(ctx context.Context, slug string, limit int) (Cat
 		return Category{}, nil, hub.Errorf(hub.NotFound, "unknown category %q", slug).WithHint("see /categories for all categories")
 	}
 
-	d.mu.Lock()
-	err := d.refresh(ctx)
-
-	var ids []string
-	if err == nil {
-		ids = d.lists[i]
-	}
-	d.mu.Unlock()
-
+	o, err := d.current(ctx)
 	if err != nil {
 		return Category{}, nil, err
 	}
 
-	u := categories[i]
+	u, ids := categories[i], o.lists[i]
 	u.Servers = len(ids)
 
 	return u, append([]string{}, ids[:min(limit, len(ids))]...), nil
@@ -293,7 +310,9 @@ func (d *Directory) Names(ctx context.Context) ([]Named, error) {
 
 	out := make([]Named, 0, len(d.byID))
 	for _, l := range d.byID {
-		out = append(out, Named{l.name, l.updated})
+		if l.seenBy(hub.ViewerOf(ctx)) {
+			out = append(out, Named{l.name, l.updated})
+		}
 	}
 
 	slices.SortFunc(out, func(a, b Named) int { return strings.Compare(string(a.Name), string(b.Name)) })
@@ -343,7 +362,7 @@ func (d *Directory) Dependents(ctx context.Context, name hub.Name) (names []hub.
 	}
 
 	for _, l := range d.byID {
-		if slices.Contains(l.dependsOn, name.Claim()) {
+		if slices.Contains(l.dependsOn, name.Claim()) && l.seenBy(hub.ViewerOf(ctx)) {
 			names = append(names, l.name)
 		}
 	}
@@ -399,8 +418,20 @@ func (d *Directory) Withdrawals(ctx context.Context, limit int) ([]Withdrawal, e
 		d.withdrawn = d.withdrawn[max(0, len(d.withdrawn)-maxWithdrawals):]
 	}
 
-	out := slices.Clone(d.withdrawn[max(0, len(d.withdrawn)-limit):])
-	slices.Reverse(out)
+	var out []Withdrawal
+
+	for _, w := range slices.Backward(d.withdrawn) {
+		if len(out) == limit {
+			break
+		}
+
+		_, err := d.s.store.Server(ctx, strings.TrimPrefix(w.Name, "@"))
+		if err == nil {
+			out = append(out, w)
+		} else if hub.KindOf(err) != hub.NotFound { // not for this viewer
+			return nil, err
+		}
+	}
 
 	return out, nil
 }

@@ -3,6 +3,7 @@ package registry
 import (
 	"context"
 	"encoding/json"
+	"slices"
 
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -10,39 +11,63 @@ import (
 
 // ImageUse is a container image that a version uses.
 type ImageUse struct {
-	Name      hub.Name
-	Version   string
-	State     hub.State // a visible one
-	Reference string    // as written by the publisher: "hub.example.com/acme/db:1.2.0"
+	Name        hub.Name
+	Version     string
+	Restriction hub.Visibility // of the server
+	State       hub.State      // a visible one
+	Reference   string         // as written by the publisher: "hub.example.com/acme/db:1.2.0"
 }
 
 // ImagesOf returns the images used by the visible versions of a namespace's servers. It excludes unpublished versions,
 // since their images may be deleted, and imported versions, which do not use images of this hub.
 func (s *Service) ImagesOf(ctx context.Context, namespace string) ([]ImageUse, error) {
-	here := false
-	q := hub.ServerQuery{Sort: hub.SortName, Limit: 100, Scope: namespace, Mirrored: &here}
+	ctx = hub.SeeingAll(ctx) // they decide what must be kept
+
+	servers, err := s.everIn(ctx, namespace)
+	if err != nil {
+		return nil, err
+	}
 
 	var uses []ImageUse
 
-	for {
-		page, err := s.store.List(ctx, q)
+	for _, srv := range servers {
+		versions, err := s.store.Versions(ctx, srv.ID)
 		if err != nil {
 			return nil, err
 		}
 
-		for _, srv := range page {
-			versions, err := s.store.Versions(ctx, srv.ID)
-			if err != nil {
-				return nil, err
-			}
-
-			for _, v := range versions {
-				uses = append(uses, ImagesOfVersion(v)...)
+		for _, v := range versions {
+			for _, use := range ImagesOfVersion(v) {
+				use.Restriction = srv.Restriction
+				uses = append(uses, use)
 			}
 		}
+	}
 
-		if len(page) < q.Limit {
-			return uses, nil
+	return uses, nil
+}
+
+// everIn returns the servers that were published to a namespace, including those that have moved: their versions still use its
+// images.
+func (s *Service) everIn(ctx context.Context, namespace string) (all []*hub.Server, err error) {
+	moved, err := s.store.MovedFrom(ctx, namespace)
+	if err != nil {
+		return nil, err
+	}
+
+	for ids := range slices.Chunk(moved, 100) {
+		servers, err := s.store.ServersByID(ctx, ids)
+		if err != nil {
+			return nil, err
+		}
+
+		all = append(all, servers...)
+	}
+
+	for q := (hub.ServerQuery{Sort: hub.SortName, Limit: 100, Scope: namespace, Mirrored: new(false)}); ; {
+		page, err := s.store.List(ctx, q)
+		if all = append(all, page...); err != nil || len(page) < q.Limit {
+			return all, err
 		}
 
 		q.After = &hub.ServerAfter{Name: page[len(page)-1].Name}
@@ -74,6 +99,11 @@ func ImagesOfVersion(v *hub.Version) []ImageUse {
 	}
 
 	return uses
+}
+
+// AuthorizePush is MayPushImages with the hub's conditions for publishing.
+func (s *Service) AuthorizePush(ctx context.Context, actor hub.Actor, namespace string) error {
+	return s.Authorize(ctx, actor, hub.MayPublish, namespace)
 }
 
 // MayPushImages returns an error unless the actor may publish to a namespace and therefore push images to it. It fails

@@ -102,7 +102,7 @@ func (s *Service) ChangeLists(ctx context.Context, actor hub.Actor, c ListChange
 			return nil, err
 		}
 
-		revision := lists.Revision
+		revision, before := lists.Revision, hub.JSON(lists)
 		if err := lists.apply(c, s.now()); err != nil {
 			return nil, err
 		}
@@ -112,6 +112,12 @@ func (s *Service) ChangeLists(ctx context.Context, actor hub.Actor, c ListChange
 			if saved, err = s.saveLists(ctx, lists, revision); err != nil {
 				return nil, err
 			}
+		}
+
+		if saved && !c.DryRun {
+			ev := s.event(actor, "lists.updated", "", strings.Join(c.Patterns, ", "))
+			ev.Before, ev.After, ev.Reason = before, hub.JSON(lists), c.Reason
+			s.Record(ctx, ev)
 		}
 
 		if saved {

@@ -45,7 +45,7 @@ func (l *nameList) from(ctx context.Context, name hub.Name) ([]named, error) {
 	return all[first:], nil
 }
 
-// scopes returns the namespaces of an actor as they are written in the names of servers.
+// scopes returns the namespaces in which an actor has a role, as they are written in the names of servers.
 func (l *nameList) scopes(ctx context.Context, actor hub.Actor) ([]string, error) {
 	all, err := l.update(ctx)
 	if err != nil {
@@ -54,9 +54,16 @@ func (l *nameList) scopes(ctx context.Context, actor hub.Actor) ([]string, error
 
 	var out []string
 
+	granted := map[string]bool{}
+
+	for _, g := range actor.AllGrants() {
+		scope, _, _ := strings.Cut(g.Target, "/")
+		granted[strings.ToLower(scope)] = true
+	}
+
 	for i := range all {
 		scope := all[i].name.Scope()
-		if (len(out) == 0 || out[len(out)-1] != scope) && actor.Owns(scope) {
+		if (len(out) == 0 || out[len(out)-1] != scope) && granted[strings.ToLower(scope)] {
 			out = append(out, scope)
 		}
 	}
@@ -119,14 +126,13 @@ func (l *nameList) update(ctx context.Context) ([]named, error) {
 // eventsAtOnce is how many events are read at once.
 const eventsAtOnce = 500
 
-// namesIn returns the names of servers in events, which are about "@acme/db" or "@acme/db 1.0.0". Names of accounts have
-// no slash.
+// namesIn returns the names of servers in events, which are about "@acme/db" or "@acme/db 1.0.0".
 func namesIn(events []hub.Event) []hub.Name {
 	var out []hub.Name
 
 	for _, ev := range events {
 		name, _, _ := strings.Cut(ev.Name, " ")
-		if strings.Contains(name, "/") {
+		if strings.Contains(name, "/") && (strings.HasPrefix(ev.Action, "server.") || strings.HasPrefix(ev.Action, "version.")) {
 			out = append(out, hub.Name(strings.TrimPrefix(name, "@")))
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/mcphub/mcphub/internal/hub"
 )
@@ -16,7 +17,7 @@ func (s *Service) ByIDs(ctx context.Context, ids []string) ([]*hub.Server, error
 	return s.byIDs(ctx, ids)
 }
 
-// Mine returns the servers in the actor's namespaces, sorted by namespace and name, at most 100 per namespace. It fails
+// Mine returns the servers for which the actor has a role, sorted by namespace and name, at most 100 per namespace. It fails
 // with Unauthenticated without an actor.
 func (s *Service) Mine(ctx context.Context, actor hub.Actor) ([]*hub.Server, error) {
 	if actor.Anonymous() {
@@ -30,13 +31,16 @@ func (s *Service) Mine(ctx context.Context, actor hub.Actor) ([]*hub.Server, err
 		return nil, err
 	}
 
+	own := actor
+	own.Role = hub.RoleUser // not everything belongs to an administrator
+
 	for _, scope := range scopes {
 		rows, err := s.store.List(ctx, hub.ServerQuery{Sort: hub.SortName, Limit: 100, Scope: scope})
 		if err != nil {
 			return nil, err
 		}
 
-		out = append(out, rows...)
+		out = append(out, slices.DeleteFunc(rows, func(srv *hub.Server) bool { return !own.RolesAllow(hub.MayRead, string(srv.Name)) })...)
 	}
 
 	return out, nil
@@ -108,11 +112,16 @@ func (s *Service) Feature(ctx context.Context, actor hub.Actor, names []string) 
 		return err
 	}
 
+	before, _ := s.store.Setting(ctx, featuredSetting) // only for the audit log
+
 	if err := s.store.SetSetting(ctx, featuredSetting, b); err != nil {
 		return err
 	}
 
-	s.log.InfoContext(ctx, "featured servers changed", "actor", actor.Name, "servers", names, "request_id", actor.RequestID)
+	ev := s.event(actor, "featured.updated", "", strings.Join(names, ", "))
+	ev.Before, ev.After = before, b
+
+	s.Record(ctx, ev)
 	s.Changed()
 
 	return nil

@@ -21,6 +21,10 @@ func (s *Service) Authorize(ctx context.Context, actor hub.Actor, p hub.Permissi
 		return err
 	}
 
+	return s.conditionsMet(ctx, actor, p, target)
+}
+
+func (s *Service) conditionsMet(ctx context.Context, actor hub.Actor, p hub.Permission, target string) error {
 	for _, condition := range s.conditions {
 		if err := condition(ctx, actor, p, target); err != nil {
 			return err

@@ -127,6 +127,22 @@ func (s *Service) Page(ctx context.Context, q hub.CatalogQuery) ([]hub.CatalogRo
 		return s.pageOfSearch(ctx, q)
 	}
 
+	rows, err := s.store.Page(ctx, q)
+	if err != nil || len(rows) > 0 || q.Name == "" {
+		return rows, err
+	}
+
+	srv, err := s.store.Server(ctx, string(q.Name))
+	if hub.KindOf(err) == hub.NotFound || err == nil && srv.Name.Claim() == q.Name.Claim() {
+		return nil, nil
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	q.Name = srv.Name // it was renamed
+
 	return s.store.Page(ctx, q)
 }
 
@@ -201,7 +217,7 @@ func (s *Service) Counts(ctx context.Context) (servers, versions int64, err erro
 
 // PageByDate returns all versions of a server in the form of the official API, newest publication first.
 func (s *Service) PageByDate(ctx context.Context, name hub.Name, includeDeleted bool) ([]hub.CatalogRow, error) {
-	rows, err := s.store.Page(ctx, hub.CatalogQuery{Limit: maxVersions, Name: name, IncludeDeleted: includeDeleted})
+	rows, err := s.Page(ctx, hub.CatalogQuery{Limit: maxVersions, Name: name, IncludeDeleted: includeDeleted})
 	if err != nil || len(rows) < 2 {
 		return rows, err
 	}

@@ -30,6 +30,9 @@ type Store interface {
 	hub.Replays
 	hub.Settings
 	hub.Records
+	hub.Members
+	hub.Ownership
+	hub.Oversight
 }
 
 // Config configures a Service.
@@ -40,6 +43,9 @@ type Config struct {
 	Now      func() time.Time
 	Worker   string // name of this process in leases; unique among the hubs on one database
 	MaxBytes int64  // maximum size of a bundle, in bytes
+	BaseURL  string // of the site, for links in messages
+
+	Visibility hub.Visibility // of new servers, unless their owner chose another; "" for public
 }
 
 // DefaultMaxBundle is the default maximum size of bundles: 64 MiB, the limit of mcpm.
@@ -52,6 +58,9 @@ type Service struct {
 	log        *slog.Logger
 	now        func() time.Time
 	worker     string
+	baseURL    string
+	visibility hub.Visibility
+	people     People
 	maxBytes   int64
 	stages     []Stage
 	conditions []Condition
@@ -73,7 +82,7 @@ func New(c Config) *Service {
 
 	s := &Service{
 		store: c.Store, blobs: c.Blobs, log: c.Log, now: c.Now, worker: c.Worker,
-		maxBytes: c.MaxBytes, wake: make(chan struct{}, 1),
+		baseURL: c.BaseURL, visibility: c.Visibility, maxBytes: c.MaxBytes, wake: make(chan struct{}, 1),
 	}
 	s.names.store = s.store
 	s.stages = s.publishStages()
@@ -126,15 +135,6 @@ func (s *Service) event(actor hub.Actor, action, subject, name string) hub.Event
 
 // label formats a version for messages: "@acme/db 1.2.0".
 func label(n hub.Name, version string) string { return n.String() + " " + version }
-
-// admit checks and completes the server to which a version is published.
-func (s *Service) admit(ctx context.Context, actor hub.Actor, srv *hub.Server, _ hub.Visibility) error {
-	if !srv.UpdatedAt.IsZero() {
-		return nil
-	}
-
-	return s.hasOwner(ctx, actor, srv.Name)
-}
 
 // hasOwner returns an error if the namespace of a new server has no owner. Only administrators can get this far, most
 // likely through a typo. Otherwise, whoever registers that name later would get the server.

@@ -3,6 +3,7 @@ package registry
 import (
 	"context"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/hub"
@@ -17,28 +18,18 @@ const (
 // Run processes jobs and follows the events of other processes until ctx ends. Then it releases its leases. If withJobs
 // is false, it leaves jobs to other processes (role web).
 func (s *Service) Run(ctx context.Context, withJobs bool) {
-	done := make(chan struct{}, 4)
+	var wg sync.WaitGroup
 
-	go func() { s.follow(ctx); done <- struct{}{} }()
-	go func() { s.flushInstalls(ctx); done <- struct{}{} }()
-	go func() {
-		if withJobs {
-			s.work(ctx)
-		}
+	wg.Go(func() { s.follow(ctx) })
+	wg.Go(func() { s.flushInstalls(ctx) })
 
-		done <- struct{}{}
-	}()
-	go func() {
-		if withJobs {
-			s.reportIncomplete(ctx)
-		}
-
-		done <- struct{}{}
-	}()
-
-	for range cap(done) {
-		<-done
+	if withJobs {
+		wg.Go(func() { s.work(ctx) })
+		wg.Go(func() { s.reportIncomplete(ctx) })
+		wg.Go(func() { s.purge(ctx) })
 	}
+
+	wg.Wait()
 
 	end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer cancel()

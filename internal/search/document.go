@@ -35,7 +35,7 @@ func Document(srv *hub.Server, v *hub.Version) hub.Document {
 	d.Labels = hub.Labels{
 		hub.FacetCategory: normalizeValues(hub.FacetCategory, srv.Categories), hub.FacetPackage: srv.Latest.PackageTypes, hub.FacetTransport: srv.Latest.Transports,
 		hub.FacetRuntime: listOf(srv.Latest.Runtime), hub.FacetLicense: listOf(srv.License), hub.FacetPublisher: listOf(NormalizeValue(hub.FacetPublisher, srv.Name.Scope())),
-		hub.FacetOrigin: {origin}, hub.FacetLanguage: languages(srv.Latest), hub.FacetHost: {wildcardLabel}, hub.FacetPlatform: {wildcardLabel},
+		hub.FacetOrigin: {origin}, hub.FacetAudience: audienceOf(srv), hub.FacetLanguage: languages(srv.Latest), hub.FacetHost: {wildcardLabel}, hub.FacetPlatform: {wildcardLabel},
 	}
 
 	for _, c := range v.Capabilities {

@@ -194,7 +194,7 @@ func (s *Service) searchVectors(ctx context.Context, text string, filter hub.Lab
 		v, threshold = addConcepts(v, concepts), minQuerySimilarity
 	}
 
-	hits, err := s.vectors.Nearest(ctx, hub.VectorQuery{Vector: adjustQuery(v, byUser), Filter: filter, Limit: limit})
+	hits, err := s.vectors.Nearest(ctx, hub.VectorQuery{Vector: adjustQuery(v, byUser), Filter: s.audiences.filter(ctx, filter), Limit: limit})
 	if err != nil {
 		return nil, err
 	}
@@ -327,7 +327,11 @@ func idsOf(hits []hub.Hit) []string {
 // serversByID returns servers in the order of ids, without those that were removed or can no longer be installed.
 func (s *Service) serversByID(ctx context.Context, ids []string) ([]*hub.Server, error) {
 	out, err := s.servers.get(ctx, ids)
-	return slices.DeleteFunc(out, func(srv *hub.Server) bool { return srv == nil || !srv.Latest.State.Resolvable() }), err
+	viewer := hub.ViewerOf(ctx)
+
+	return slices.DeleteFunc(out, func(srv *hub.Server) bool {
+		return srv == nil || !srv.Latest.State.Resolvable() || !viewer.Sees(srv.Name, srv.Restriction)
+	}), err
 }
 
 // fillPage adds the servers of this page, with the reasons why they match.

@@ -31,7 +31,7 @@ type recordCache[T any] struct {
 func newRecordCache[T any](load func(ctx context.Context, ids []string) (map[string]T, error), size func(T) int) recordCache[T] {
 	return recordCache[T]{
 		load: otter.BulkLoaderFunc[string, T](func(ctx context.Context, ids []string) (map[string]T, error) {
-			ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), recordTimeout) // other searches may wait for the same record
+			ctx, stop := context.WithTimeout(hub.SeeingPublic(context.WithoutCancel(ctx)), recordTimeout) // other searches get the same record
 			defer stop()
 
 			out := make(map[string]T, len(ids))

@@ -56,6 +56,7 @@ type Config struct {
 type Service struct {
 	store          Store
 	index          hub.Index
+	audiences      *audiences
 	vectors        hub.Vectors
 	embedder       hub.Embedder
 	hosts          []string
@@ -81,7 +82,10 @@ type Service struct {
 
 // New returns a Service. It does not update the indexes until Run is called.
 func New(c Config) *Service {
-	s := &Service{store: c.Store, index: c.Index, vectors: c.Vectors, embedder: c.Embedder, hosts: c.Hosts, isWord: c.IsWord, hasMeaning: c.HasMeaning, log: c.Log, worker: c.Worker, limiter: c.Limiter}
+	s := &Service{store: c.Store, vectors: c.Vectors, embedder: c.Embedder, hosts: c.Hosts, isWord: c.IsWord, hasMeaning: c.HasMeaning, log: c.Log, worker: c.Worker, limiter: c.Limiter}
+	s.audiences = &audiences{store: c.Store}
+	s.index = audienceIndex{c.Index, s.audiences}
+
 	if s.sleep = c.Sleep; s.sleep == nil {
 		s.sleep = hub.Sleep
 	}
@@ -145,7 +149,7 @@ func (s *Service) invalidateAll() {
 }
 
 func (s *Service) readServers(ctx context.Context, ids []string) (map[string]*hub.Server, error) {
-	rows, err := s.store.ServersByID(ctx, ids)
+	rows, err := s.store.ServersByID(hub.SeeingAll(ctx), ids)
 
 	out := make(map[string]*hub.Server, len(rows))
 	for _, srv := range rows {

@@ -39,16 +39,30 @@ func (s *Service) Suggest(ctx context.Context, text string) ([]hub.Suggestion, e
 		out = append(out, hub.Suggestion{Kind: "server", Value: srv.Name.String(), Title: srv.Title})
 	}
 
-	tools, err := s.capabilities.get(ctx, []string{strings.ReplaceAll(strings.TrimPrefix(text, "@"), " ", "_")})
+	tools, err := s.capabilitiesWith(ctx, strings.ReplaceAll(strings.TrimPrefix(text, "@"), " ", "_"))
 	if err != nil {
 		return nil, err
 	}
 
-	for _, c := range tools[0] {
+	for _, c := range tools {
 		out = append(out, hub.Suggestion{Kind: string(c.Type), Value: c.Name, Servers: c.Servers})
 	}
 
 	return out, nil
+}
+
+// capabilitiesWith returns the most common capabilities that begin with a prefix. The cache only has those of public servers.
+func (s *Service) capabilitiesWith(ctx context.Context, prefix string) ([]hub.CapabilityCount, error) {
+	if !hub.ViewerOf(ctx).Public() && s.audiences.matter(hub.SeeingPublic(ctx)) {
+		return s.store.CountCapabilities(ctx, hub.CapabilityQuery{Prefix: prefix, Limit: maxSuggestTools})
+	}
+
+	found, err := s.capabilities.get(ctx, []string{prefix})
+	if err != nil {
+		return nil, err
+	}
+
+	return found[0], nil
 }
 
 // readCapabilities returns the most common capabilities that begin with each of some prefixes. They are cached, since

@@ -47,6 +47,8 @@ type Config struct {
 	Pictures   *pictures.Store                 // icons and pictures in readmes; nil to show none
 	Rendering  *limiter.Limiter                // bounds how many pages are rendered at once, and searches with them; nil for no limit
 
+	Settings []Setting // for administrators
+
 	BaseURL string
 	Prefix  string
 	Version string

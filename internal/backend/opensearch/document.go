@@ -26,7 +26,7 @@ func mappings() object {
 	text := object{"type": "text", "analyzer": "whitespace", "index_options": "freqs"}
 
 	facets := object{}
-	for _, f := range hub.Facets {
+	for _, f := range hub.IndexedFacets {
 		facets[string(f)] = keyword
 	}
 

@@ -25,6 +25,9 @@ func (s *Store) Page(ctx context.Context, q hub.CatalogQuery) ([]hub.CatalogRow,
 		return nil, nil
 	}
 
+	cond, args := seen(ctx, "v.name", "name")
+	p.add(cond, args...)
+
 	text := p.columns + p.from + " WHERE " + strings.Join(p.where, " AND ")
 
 	if !q.UpdatedSince.IsZero() {
@@ -73,8 +76,10 @@ func (s *Store) LatestOf(ctx context.Context, serverIDs []string) ([]hub.Catalog
 	}
 
 	in, args := anyOf(serverIDs)
+	cond, more := seen(ctx, "name", "name")
 
-	rows, err := s.db.Query(ctx, "SELECT server_id, name, version, server_json, meta_json FROM versions WHERE latest AND shown = 2 AND server_id IN "+in, args...)
+	rows, err := s.db.Query(ctx, "SELECT server_id, name, version, server_json, meta_json FROM versions WHERE latest AND shown = 2 AND server_id IN "+in+" AND "+cond,
+		append(args, more...)...)
 	if err != nil {
 		return nil, err
 	}
@@ -212,6 +217,8 @@ func (s *Store) CountCapabilities(ctx context.Context, q hub.CapabilityQuery) ([
 
 	sel := s.db.Read.NewSelect().Table("capabilities").ColumnExpr("type, name, count(*) AS servers").
 		Group("type", "name").OrderExpr("servers DESC, type, name").Limit(int64(q.Limit))
+	whereSeen(ctx, sel, "server_id", "id")
+
 	if q.Type != "" {
 		sel.Where("type = ?", q.Type)
 	}

@@ -39,7 +39,7 @@ var tables = []table{
 	rowsOf[tokenRow]{"tokens"}, rowsOf[settingRow]{"settings"}, rowsOf[eventRow]{"events"},
 	rowsOf[cursorRow]{"cursors"}, rowsOf[jobRow]{"jobs"}, rowsOf[replayRow]{"replays"},
 	rowsOf[dayRow]{"installs_by_day"}, rowsOf[downloadRow]{"downloads_by_day"}, rowsOf[reportRow]{"reports"},
-	rowsOf[recordRow]{"records"},
+	rowsOf[recordRow]{"records"}, rowsOf[memberRow]{"members"}, rowsOf[shareRow]{"shares"}, rowsOf[redirectRow]{"redirects"},
 }
 
 type table interface {

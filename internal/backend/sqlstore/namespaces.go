@@ -14,10 +14,11 @@ import (
 type namespaceRow struct {
 	bun.BaseModel `bun:"table:namespaces,alias:n"`
 
-	Scope     string `bun:"scope,pk"`
-	AccountID string `bun:"account_id"`
-	ClaimedBy string `bun:"claimed_by"`
-	CreatedAt int64  `bun:"created_at"`
+	Scope      string `bun:"scope,pk"`
+	AccountID  string `bun:"account_id"`
+	ClaimedBy  string `bun:"claimed_by"`
+	CreatedAt  int64  `bun:"created_at"`
+	ReleasedAt int64  `bun:"released_at"`
 }
 
 // Namespace implements hub.Namespaces.

@@ -7,15 +7,8 @@ import (
 	"github.com/mcphub/mcphub/internal/hub"
 )
 
-// QueuedJob is a job with the version that it publishes.
-type QueuedJob struct {
-	hub.Job
-	Name    hub.Name
-	Version string
-}
-
-// Queue returns at most limit unfinished jobs, oldest first, and parked ones after the others.
-func (s *Store) Queue(ctx context.Context, limit int) ([]QueuedJob, error) {
+// Queue implements hub.Oversight.
+func (s *Store) Queue(ctx context.Context, limit int) ([]hub.QueuedJob, error) {
 	var rows []struct {
 		jobRow
 		Name, Version string
@@ -27,15 +20,15 @@ func (s *Store) Queue(ctx context.Context, limit int) ([]QueuedJob, error) {
 		return nil, s.db.Fail(err)
 	}
 
-	jobs := make([]QueuedJob, len(rows))
+	jobs := make([]hub.QueuedJob, len(rows))
 	for i := range rows {
-		jobs[i] = QueuedJob{Job: *rows[i].hub(), Name: hub.Name(rows[i].Name), Version: rows[i].Version}
+		jobs[i] = hub.QueuedJob{Job: *rows[i].hub(), Name: hub.Name(rows[i].Name), Version: rows[i].Version}
 	}
 
 	return jobs, nil
 }
 
-// RetryParked returns all parked jobs to the queue, to run at runAt, and returns their number.
+// RetryParked implements hub.Oversight.
 func (s *Store) RetryParked(ctx context.Context, runAt time.Time) (int64, error) {
 	res, err := s.db.Write.NewRaw("UPDATE jobs SET parked = FALSE, attempts = 0, run_at = ? WHERE parked", micros(runAt)).Exec(ctx)
 	if err != nil {

@@ -53,11 +53,12 @@ type serverRow struct {
 	Icon          string `bun:"icon"`
 	DistTags      tags   `bun:"dist_tags"`
 	Description   string `bun:"description"`
+	Restriction   string `bun:"restriction"`
 }
 
 func newServerRow(s *hub.Server, now int64) *serverRow {
 	r := &serverRow{ID: s.ID, Name: string(s.Name), Claim: s.Name.Claim(), HoldsClaim: true, Scope: s.Name.Scope(),
-		Origin: s.Origin, Installs: s.Installs, DistTags: s.DistTags, CreatedAt: micros(s.CreatedAt), UpdatedAt: now}
+		Origin: s.Origin, Restriction: string(s.Restriction), Installs: s.Installs, DistTags: s.DistTags, CreatedAt: micros(s.CreatedAt), UpdatedAt: now}
 	if r.CreatedAt == 0 {
 		r.CreatedAt = now
 	}
@@ -81,7 +82,7 @@ func (r *serverRow) hub() *hub.Server {
 
 	return &hub.Server{ID: r.ID, Name: hub.Name(r.Name), Title: r.Title, Description: r.Description, License: r.License,
 		Homepage: r.Homepage, Repository: r.Repository, Keywords: r.Keywords, Categories: r.Categories, Icon: r.Icon,
-		Origin: r.Origin, Latest: latest, Installs: r.Installs, Score: r.Score, DistTags: r.DistTags,
+		Origin: r.Origin, Restriction: hub.Visibility(r.Restriction), Latest: latest, Installs: r.Installs, Score: r.Score, DistTags: r.DistTags,
 		CreatedAt: instant(r.CreatedAt), UpdatedAt: instant(r.UpdatedAt)}
 }
 

@@ -26,12 +26,15 @@ func (s *Store) Server(ctx context.Context, ref string) (*hub.Server, error) {
 		err = find("id = ?", ref)
 	} else if err = find("name = ?", ref); errors.Is(err, sql.ErrNoRows) { // most callers use the stored spelling
 		err = find("claim = ? AND holds_claim", hub.Name(ref).Claim())
+		if errors.Is(err, sql.ErrNoRows) {
+			err = find("id = (SELECT server_id FROM redirects WHERE claim = ?)", hub.Name(ref).Claim())
+		}
 	}
 
 	switch {
-	case err == nil:
+	case err == nil && row.seenBy(hub.ViewerOf(ctx)):
 		return row.hub(), nil
-	case !errors.Is(err, sql.ErrNoRows):
+	case err != nil && !errors.Is(err, sql.ErrNoRows):
 		return nil, err
 	}
 
@@ -57,6 +60,7 @@ func (s *Store) List(ctx context.Context, q hub.ServerQuery) ([]*hub.Server, err
 	}
 
 	s.filter(sel, q)
+	whereSeen(ctx, sel, "s.name", "name")
 
 	if err := sel.Scan(ctx); err != nil {
 		return nil, s.db.Fail(err)
@@ -108,7 +112,9 @@ func (s *Store) servers(ctx context.Context, query string, args []any) ([]*hub.S
 		return nil, s.db.Fail(err)
 	}
 
-	return serversOf(rows), nil
+	viewer := hub.ViewerOf(ctx)
+
+	return serversOf(slices.DeleteFunc(rows, func(r serverRow) bool { return !r.seenBy(viewer) })), nil
 }
 
 // Standings implements hub.Matches.
@@ -345,7 +351,10 @@ func (s *Store) SetTags(ctx context.Context, serverID string, set map[string]str
 
 // CountServers implements hub.Servers.
 func (s *Store) CountServers(ctx context.Context) (servers, versions int64, err error) {
-	rows, err := s.db.Query(ctx, "SELECT (SELECT count(*) FROM servers WHERE latest_id <> '' AND latest_state <> ?), (SELECT count(*) FROM versions WHERE shown >= 1)", string(hub.Unpublished))
+	cond, args := seen(ctx, "name", "name")
+
+	rows, err := s.db.Query(ctx, "SELECT (SELECT count(*) FROM servers WHERE latest_id <> '' AND latest_state <> ? AND "+cond+
+		"), (SELECT count(*) FROM versions WHERE shown >= 1 AND "+cond+")", slices.Concat([]any{string(hub.Unpublished)}, args, args)...)
 	if err != nil {
 		return 0, 0, err
 	}

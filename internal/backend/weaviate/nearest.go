@@ -22,7 +22,7 @@ func (x *Vectors) Nearest(ctx context.Context, q hub.VectorQuery) ([]hub.Hit, er
 	}
 
 	for f := range q.Filter {
-		if !slices.Contains(hub.Facets, f) {
+		if !slices.Contains(hub.IndexedFacets, f) {
 			return nil, hub.Errorf(hub.Invalid, "unknown facet %q", f)
 		}
 	}

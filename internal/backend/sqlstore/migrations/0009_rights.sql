@@ -37,3 +37,18 @@ ALTER TABLE tokens ADD COLUMN details {text} NOT NULL DEFAULT '';
 ALTER TABLE events ADD COLUMN address {text} NOT NULL DEFAULT '';
 DROP INDEX tokens_family;
 CREATE INDEX tokens_family ON tokens (family, created_at) WHERE family <> '';
+
+-- '' for public servers, else internal or private.
+ALTER TABLE servers ADD COLUMN restriction {text} NOT NULL DEFAULT '';
+CREATE INDEX servers_restricted ON servers (name) WHERE restriction <> '';
+
+-- The former names of servers.
+CREATE TABLE redirects (
+	claim {text} NOT NULL PRIMARY KEY,
+	scope {text} NOT NULL,
+	server_id {text} NOT NULL REFERENCES servers (id)
+);
+CREATE INDEX redirects_scope ON redirects (scope);
+
+-- When a namespace without an owner is released; 0 for never.
+ALTER TABLE namespaces ADD COLUMN released_at BIGINT NOT NULL DEFAULT 0;

@@ -1,0 +1,230 @@
+package registry
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// Limits of organizations.
+const (
+	maxOwned   = 50 // organizations of one owner, since each takes a name
+	maxMembers = 10_000
+	maxTeams   = 500
+)
+
+// Organization is an organization as its members see it.
+type Organization struct {
+	*hub.Account
+	Namespaces []string
+	Members    []hub.Member // without those of teams
+	Teams      []Team
+}
+
+// Team is a group of members with which servers and namespaces can be shared.
+type Team struct {
+	Name    string
+	Members []string // names
+}
+
+// member returns the member with a name or ID.
+func (o *Organization) member(ref string) (hub.Member, error) {
+	ref = strings.ToLower(strings.TrimPrefix(ref, "@"))
+
+	i := slices.IndexFunc(o.Members, func(m hub.Member) bool { return m.Name == ref || m.AccountID == ref })
+	if i < 0 {
+		return hub.Member{}, hub.Errorf(hub.NotFound, "%.60q is not a member of %s", ref, o.Name).WithHint("invite them first")
+	}
+
+	return o.Members[i], nil
+}
+
+// mayOwn returns an error unless a request comes from a user, with a credential that can change who owns what.
+func mayOwn(actor hub.Actor) error {
+	switch {
+	case actor.Anonymous():
+		return hub.Errorf(hub.Unauthenticated, "you are not signed in").WithHint("sign in: mcpm login")
+	case !actor.HasAccount() || !actor.CredentialAllows(hub.MayManage, actor.Name):
+		return hub.Errorf(hub.Forbidden, "this credential does not allow the action %q", hub.MayManage).
+			WithHint("sign in yourself, or create an API key with this action")
+	}
+
+	return nil
+}
+
+// CreateOrganization creates an organization with the actor as its owner.
+func (s *Service) CreateOrganization(ctx context.Context, actor hub.Actor, name string) (*hub.Account, error) {
+	if err := mayOwn(actor); err != nil {
+		return nil, err
+	}
+
+	name, err := hub.ParseAccountName(name, actor.Admin())
+	if err != nil {
+		return nil, err
+	}
+
+	if err := s.conditionsMet(ctx, actor, hub.MayManage, name); err != nil {
+		return nil, err
+	}
+
+	have, err := s.store.MembershipsOf(ctx, actor.AccountID)
+	if err != nil {
+		return nil, err
+	}
+
+	if owned := slices.DeleteFunc(have, func(m hub.Member) bool { return m.Role != hub.Owner }); len(owned) >= maxOwned && !actor.Admin() {
+		return nil, hub.Errorf(hub.Conflict, "you own %d organizations, which is the limit", len(owned)).WithHint("ask an administrator to create it")
+	}
+
+	org := &hub.Account{ID: hub.NewID(), Name: name, Role: hub.RoleOrganization, CreatedAt: s.now()}
+
+	return org, s.store.CreateOrganization(ctx, org, actor.AccountID, s.event(actor, "organization.created", org.ID, name))
+}
+
+// Memberships returns the organizations and teams of the actor.
+func (s *Service) Memberships(ctx context.Context, actor hub.Actor) ([]hub.Member, error) {
+	all, err := s.store.MembershipsOf(ctx, actor.AccountID)
+	return slices.DeleteFunc(all, func(m hub.Member) bool { return !actor.CredentialAllows(hub.MayRead, m.Organization) }), err
+}
+
+// Organization returns an organization for which the actor has a permission. Only members and administrators can read it.
+func (s *Service) Organization(ctx context.Context, actor hub.Actor, p hub.Permission, name string) (*Organization, error) {
+	name = strings.ToLower(strings.TrimPrefix(name, "@"))
+	if err := s.Authorize(ctx, actor, p, name); err != nil {
+		return nil, err
+	}
+
+	o, err := s.organization(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+
+	if _, err := o.member(actor.AccountID); err != nil && actor.Role != hub.RoleAdmin { // its namespace is only shared with them
+		return nil, hub.Errorf(hub.Forbidden, "you are not a member of %s", name).WithHint("ask an owner for an invitation")
+	}
+
+	return o, nil
+}
+
+func (s *Service) organization(ctx context.Context, name string) (*Organization, error) {
+	acc, err := s.store.Account(ctx, name)
+	if hub.KindOf(err) == hub.NotFound || err == nil && (acc.Role != hub.RoleOrganization || acc.Name != name) {
+		return nil, hub.Errorf(hub.NotFound, "organization %.60q not found", name)
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	o := &Organization{Account: acc}
+	if o.Namespaces, err = s.store.NamespacesOf(ctx, acc.ID); err != nil {
+		return nil, err
+	}
+
+	teams, err := s.teams().List(ctx, acc.ID)
+	if err != nil {
+		return nil, err
+	}
+
+	members, err := s.store.MembersOf(ctx, acc.ID)
+	if err != nil {
+		return nil, err
+	}
+
+	inTeam := map[string][]string{}
+
+	for _, m := range members {
+		if m.Team() == "" {
+			o.Members = append(o.Members, m)
+		} else {
+			inTeam[m.Team()] = append(inTeam[m.Team()], m.Name)
+		}
+	}
+
+	for _, t := range teams {
+		o.Teams = append(o.Teams, Team{Name: t.Value, Members: inTeam[t.Value]})
+	}
+
+	slices.SortFunc(o.Teams, func(a, b Team) int { return strings.Compare(a.Name, b.Name) })
+
+	return o, nil
+}
+
+func checkRole(role hub.MemberRole) error {
+	if !slices.Contains(hub.MemberRoles, role) {
+		return hub.Errorf(hub.Invalid, "unknown role %.40q", role).WithHint("use owner, maintainer, publisher, reader, or auditor")
+	}
+
+	return nil
+}
+
+// change returns an event that changes one property.
+func (s *Service) change(actor hub.Actor, action, subject, name, property string, before, after any) hub.Event {
+	ev := s.event(actor, action, subject, name)
+	ev.Before, ev.After = hub.JSON(map[string]any{property: before}), hub.JSON(map[string]any{property: after})
+
+	return ev
+}
+
+// SetRole changes the role of a member.
+func (s *Service) SetRole(ctx context.Context, actor hub.Actor, org, member string, role hub.MemberRole) error {
+	o, err := s.Organization(ctx, actor, hub.MayManage, org)
+	if err != nil {
+		return err
+	}
+
+	if err := checkRole(role); err != nil {
+		return err
+	}
+
+	m, err := o.member(member)
+	if err != nil || m.Role == role {
+		return err
+	}
+
+	ev := s.change(actor, "member.updated", o.ID, o.Name+": "+m.Name, "role", m.Role, role)
+
+	m.Role, m.Source = role, "" // a provider no longer decides it
+	if err := s.store.SetMember(ctx, m, ev); err != nil {
+		return err
+	}
+
+	s.tell(ctx, m.AccountID, "Your role in "+o.Name+" has changed", actor.Name+" changed your role in the organization "+o.Name+" to "+string(role)+".")
+
+	return nil
+}
+
+// RemoveMember removes a member from an organization. Everyone can remove themselves.
+func (s *Service) RemoveMember(ctx context.Context, actor hub.Actor, org, member string) error {
+	p := hub.MayManage
+	if actor.InPerson() && strings.EqualFold(strings.TrimPrefix(member, "@"), actor.Name) {
+		p = hub.MayRead
+	}
+
+	o, err := s.Organization(ctx, actor, p, org)
+	if err != nil {
+		return err
+	}
+
+	m, err := o.member(member)
+	if err != nil {
+		return err
+	}
+
+	if err := s.store.RemoveMember(ctx, o.ID, m.AccountID, s.change(actor, "member.removed", o.ID, o.Name+": "+m.Name, "role", m.Role, nil)); err != nil {
+		return err
+	}
+
+	s.tell(ctx, m.AccountID, "You are no longer a member of "+o.Name, actor.Name+" removed you from the organization "+o.Name+".")
+
+	return nil
+}
+
+// tell sends a notice to a person.
+func (s *Service) tell(ctx context.Context, accountID, subject, text string) {
+	if s.notifier != nil {
+		s.notifier.Notify(ctx, accountID, hub.Notice{Subject: subject, Text: text})
+	}
+}

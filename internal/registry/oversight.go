@@ -1,0 +1,192 @@
+package registry
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// MaxEvents is the size of a page of the audit log.
+const MaxEvents = 1000
+
+func mustAdminister(actor hub.Actor) error {
+	switch {
+	case actor.Anonymous():
+		return hub.Errorf(hub.Unauthenticated, "you are not signed in").WithHint("sign in: mcpm login")
+	case !actor.Admin():
+		return hub.Errorf(hub.Forbidden, "this requires an administrator").WithHint("ask an administrator of this hub")
+	}
+
+	return nil
+}
+
+// AuditLog returns a page of the audit log of a person or organization, of a namespace, or for administrators of the whole hub
+// if of is "".
+func (s *Service) AuditLog(ctx context.Context, actor hub.Actor, of string, q hub.EventQuery) ([]hub.Event, error) {
+	q.Limit, q.OfAccount, q.Namespaces = min(q.Limit, MaxEvents), "", nil
+
+	if of == "" {
+		if err := mustAdminister(actor); err != nil {
+			return nil, err
+		}
+
+		return s.store.SearchEvents(ctx, q)
+	}
+
+	n, err := s.ManagedNamespace(ctx, actor, hub.MayAudit, of)
+	if err != nil {
+		return nil, err
+	}
+
+	q.OfAccount, q.Namespaces = n.Scope, []hub.Namespace{*n}
+
+	whole, err := s.auditsAccount(ctx, actor, n)
+	if err != nil {
+		return nil, err
+	}
+
+	if whole {
+		q.OfAccount = n.AccountID
+
+		if q.Namespaces, err = s.namespacesOf(ctx, n.AccountID); err != nil {
+			return nil, err
+		}
+	}
+
+	return s.store.SearchEvents(ctx, q)
+}
+
+// auditsAccount reports whether a namespace is the name of an account whose own events the actor may read, such as its sign-ins
+// or its members. Others with whom it is shared only see what concerns the namespace.
+func (s *Service) auditsAccount(ctx context.Context, actor hub.Actor, n *hub.Namespace) (bool, error) {
+	if strings.Contains(n.Scope, ".") || n.Reserved() {
+		return false, nil
+	}
+
+	if actor.Admin() || actor.AccountID == n.AccountID {
+		return actor.InPerson() || actor.Admin(), nil
+	}
+
+	memberships, err := s.store.MembershipsOf(ctx, actor.AccountID)
+	for _, m := range memberships {
+		if m.GroupID == n.AccountID && m.Role.Allows(hub.MayAudit) {
+			return true, err
+		}
+	}
+
+	return false, err
+}
+
+func (s *Service) namespacesOf(ctx context.Context, accountID string) ([]hub.Namespace, error) {
+	scopes, err := s.store.NamespacesOf(ctx, accountID)
+	if err != nil {
+		return nil, err
+	}
+
+	out := make([]hub.Namespace, len(scopes))
+
+	for i, scope := range scopes {
+		n, err := s.store.Namespace(ctx, scope)
+		if err != nil {
+			return nil, err
+		}
+
+		out[i] = *n
+	}
+
+	return out, nil
+}
+
+// Record appends an event about a change outside of the database. The change has been made, so a failure is only logged.
+func (s *Service) Record(ctx context.Context, ev hub.Event) {
+	ev.At = s.now()
+	if err := s.store.WriteRecords(context.WithoutCancel(ctx), ev); err != nil {
+		s.log.ErrorContext(ctx, "could not write to the audit log", "action", ev.Action, "name", ev.Name, "actor", ev.ActorName, "error", err)
+	}
+}
+
+// Accounts returns all people and organizations to an administrator.
+func (s *Service) Accounts(ctx context.Context, actor hub.Actor) ([]*hub.Account, error) {
+	if err := mustAdminister(actor); err != nil {
+		return nil, err
+	}
+
+	return s.store.Accounts(ctx)
+}
+
+// SetStanding changes the role of a person, and whether they are disabled. Administrators cannot change their own, so that
+// there is always one left.
+func (s *Service) SetStanding(ctx context.Context, actor hub.Actor, name string, role hub.Role, disabled bool) error {
+	if err := mustAdminister(actor); err != nil {
+		return err
+	}
+
+	acc, err := s.accountNamed(ctx, name)
+	if err != nil {
+		return err
+	}
+
+	switch {
+	case acc.ID == actor.AccountID:
+		return hub.Errorf(hub.Conflict, "you can't change your own role").WithHint("ask another administrator")
+	case acc.Role == hub.RoleOrganization || role != hub.RoleUser && role != hub.RoleAdmin:
+		return hub.Errorf(hub.Invalid, "%s can't have the role %.40q", acc.Name, role).WithHint("people are user or admin")
+	}
+
+	ev := s.event(actor, hub.ActionAccountUpdated, acc.ID, acc.Name)
+	ev.Before, ev.After = hub.JSON(map[string]any{"role": acc.Role, "disabled": acc.Disabled}), hub.JSON(map[string]any{"role": role, "disabled": disabled})
+	acc.Role, acc.Disabled = role, disabled
+
+	if err := s.store.UpdateAccount(ctx, acc, ev); err != nil {
+		return err
+	}
+
+	state := map[bool]string{false: "has the role " + string(role), true: "is disabled"}[disabled]
+	s.tell(ctx, acc.ID, "An administrator changed your account", actor.Name+" changed your account. It "+state+" now.")
+
+	return nil
+}
+
+// AllNamespaces returns the namespaces that contain a text to an administrator, at most limit.
+func (s *Service) AllNamespaces(ctx context.Context, actor hub.Actor, text string, limit int) ([]hub.Namespace, error) {
+	if err := mustAdminister(actor); err != nil {
+		return nil, err
+	}
+
+	return s.store.AllNamespaces(ctx, text, limit)
+}
+
+// Queue returns the unfinished jobs to an administrator, at most limit.
+func (s *Service) Queue(ctx context.Context, actor hub.Actor, limit int) ([]hub.QueuedJob, error) {
+	if err := mustAdminister(actor); err != nil {
+		return nil, err
+	}
+
+	return s.store.Queue(ctx, limit)
+}
+
+// RetryJobs queues the jobs again that failed too often, and returns their number.
+func (s *Service) RetryJobs(ctx context.Context, actor hub.Actor) (int64, error) {
+	if err := mustAdminister(actor); err != nil {
+		return 0, err
+	}
+
+	n, err := s.store.RetryParked(ctx, s.now())
+	if err == nil && n > 0 {
+		s.Record(ctx, s.event(actor, "jobs.retried", "", hub.Plural(n, "job")))
+		s.wakeWorker()
+	}
+
+	return n, err
+}
+
+// purge deletes what has expired, once an hour.
+func (s *Service) purge(ctx context.Context) {
+	for hub.Sleep(ctx, time.Hour) == nil {
+		if err := s.store.PurgeExpired(ctx); err != nil && ctx.Err() == nil {
+			s.log.WarnContext(ctx, "could not delete expired records", "error", err)
+		}
+	}
+}

@@ -1,0 +1,131 @@
+package registry
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// maxShares is the number of people and teams with which one server or namespace can be shared.
+const maxShares = 500
+
+// shared is a server or namespace that the actor manages.
+type shared struct {
+	key     string // see hub.Share.Target
+	name    string
+	ownerID string
+}
+
+func (s *Service) shared(ctx context.Context, actor hub.Actor, target string) (shared, error) {
+	if !strings.Contains(target, "/") {
+		n, err := s.ManagedNamespace(ctx, actor, hub.MayManage, target)
+		if err != nil {
+			return shared{}, err
+		}
+
+		return shared{n.Scope, shownTarget(n.Scope), n.AccountID}, nil
+	}
+
+	srv, err := s.Managed(ctx, actor, hub.MayManage, target)
+	if err != nil {
+		return shared{}, err
+	}
+
+	n, err := s.store.Namespace(ctx, strings.ToLower(srv.Name.Scope()))
+	if err != nil {
+		return shared{}, err
+	}
+
+	return shared{srv.ID, srv.Name.String(), n.AccountID}, nil
+}
+
+// Shares returns with whom a namespace or a server is shared.
+func (s *Service) Shares(ctx context.Context, actor hub.Actor, target string) ([]hub.Share, error) {
+	t, err := s.shared(ctx, actor, target)
+	if err != nil {
+		return nil, err
+	}
+
+	return s.store.SharesOf(ctx, t.key)
+}
+
+// Share gives a person ("ada") or a team of the owner ("acme/backend") a role for a namespace or a server. Without a role, it
+// takes it away.
+func (s *Service) Share(ctx context.Context, actor hub.Actor, target, holder string, role hub.MemberRole) error {
+	t, err := s.shared(ctx, actor, target)
+	if err != nil {
+		return err
+	}
+
+	if role == hub.Owner {
+		return hub.Errorf(hub.Invalid, "the role owner can't be shared").WithHint("transfer %s to an organization, which can have several owners", t.name)
+	}
+
+	if err := checkRole(role); err != nil && role != "" {
+		return err
+	}
+
+	holder = strings.ToLower(strings.TrimPrefix(strings.TrimSpace(holder), "@"))
+
+	id, err := s.holderID(ctx, t, holder)
+	if err != nil {
+		return err
+	}
+
+	have, err := s.store.SharesOf(ctx, t.key)
+	if err != nil {
+		return err
+	}
+
+	var before hub.MemberRole
+
+	if i := slices.IndexFunc(have, func(h hub.Share) bool { return h.HolderID == id }); i >= 0 {
+		before = have[i].Role
+	} else if len(have) >= maxShares {
+		return hub.Errorf(hub.Conflict, "%s is shared %d times, which is the limit", t.name, len(have)).WithHint("share it with a team")
+	}
+
+	if before == role {
+		return nil
+	}
+
+	if err := s.store.SetShare(ctx, hub.Share{Target: t.key, HolderID: id, Role: role}, s.change(actor, "share.updated", t.key, t.name+": "+holder, "role", before, role)); err != nil {
+		return err
+	}
+
+	text := actor.Name + " gave " + holder + " the role " + string(role) + " for " + t.name + "."
+	if role == "" {
+		text = actor.Name + " took away the access of " + holder + " to " + t.name + "."
+	}
+
+	s.Notify(ctx, hub.MayManage, strings.TrimPrefix(t.name, "@"), hub.Notice{Subject: "Access to " + t.name + " has changed", Text: text})
+
+	return nil
+}
+
+func (s *Service) holderID(ctx context.Context, t shared, holder string) (string, error) {
+	name, team, isTeam := strings.Cut(holder, "/")
+
+	acc, err := s.accountNamed(ctx, name)
+	if err != nil {
+		return "", err
+	}
+
+	if !isTeam && acc.Role != hub.RoleOrganization {
+		return acc.ID, nil
+	}
+
+	if !isTeam || acc.ID != t.ownerID { // the teams of others are not public
+		return "", hub.Errorf(hub.Invalid, "%s can be shared with people, and with teams of its own organization", t.name).
+			WithHint("use a username, or ORGANIZATION/TEAM")
+	}
+
+	row, err := s.teams().Get(ctx, hub.TeamID(acc.ID, team))
+	if err != nil {
+		return "", err
+	}
+
+	return row.Key, nil
+}

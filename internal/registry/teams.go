@@ -1,0 +1,184 @@
+package registry
+
+import (
+	"context"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// teams has the name of each team by its ID.
+func (s *Service) teams() hub.Table[string] { return hub.Table[string]{Store: s.store, Kind: "team"} }
+
+// CreateTeam creates an empty team.
+func (s *Service) CreateTeam(ctx context.Context, actor hub.Actor, org, team string) error {
+	o, err := s.Organization(ctx, actor, hub.MayManage, org)
+	if err != nil {
+		return err
+	}
+
+	return s.createTeam(ctx, actor, o, team)
+}
+
+func (s *Service) createTeam(ctx context.Context, actor hub.Actor, o *Organization, team string) error {
+	if name, err := hub.ParseAccountName(team, true); err != nil || name != team {
+		return hub.Errorf(hub.Invalid, "invalid team name %.60q: use 2 to %d characters from a-z, 0-9 and single hyphens", team, hub.MaxScope)
+	}
+
+	if len(o.Teams) >= maxTeams {
+		return hub.Errorf(hub.Conflict, "%s has %d teams, which is the limit", o.Name, len(o.Teams)).WithHint("delete one first")
+	}
+
+	return s.teams().Save(ctx, &hub.Row[string]{Key: hub.TeamID(o.ID, team), Owner: o.ID, Value: team}, s.event(actor, "team.created", o.ID, o.Name+"/"+team))
+}
+
+// team returns a team of an organization that the actor manages.
+func (s *Service) team(ctx context.Context, actor hub.Actor, org, team string) (*Organization, *hub.Row[string], error) {
+	o, err := s.Organization(ctx, actor, hub.MayManage, org)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	row, err := s.teams().Get(ctx, hub.TeamID(o.ID, team))
+	if hub.KindOf(err) == hub.NotFound {
+		return nil, nil, hub.Errorf(hub.NotFound, "%s has no team %.60q", o.Name, team)
+	}
+
+	return o, row, err
+}
+
+// DeleteTeam deletes a team, and ends what is shared with it.
+func (s *Service) DeleteTeam(ctx context.Context, actor hub.Actor, org, team string) error {
+	o, row, err := s.team(ctx, actor, org, team)
+	if err != nil {
+		return err
+	}
+
+	return s.store.RemoveTeam(ctx, row.Key, s.event(actor, "team.deleted", o.ID, o.Name+"/"+team), s.teams().Deleting(row))
+}
+
+// SetTeamMember adds a member of the organization to a team, or removes them from it.
+func (s *Service) SetTeamMember(ctx context.Context, actor hub.Actor, org, team, member string, in bool) error {
+	o, row, err := s.team(ctx, actor, org, team)
+	if err != nil {
+		return err
+	}
+
+	m, err := o.member(member)
+	if err != nil {
+		return err
+	}
+
+	name := o.Name + "/" + team + ": " + m.Name
+	if !in {
+		return s.store.RemoveMember(ctx, row.Key, m.AccountID, s.event(actor, "team.left", o.ID, name))
+	}
+
+	// Saving the team fails if it was deleted in the meantime.
+	return s.store.SetMember(ctx, hub.Member{GroupID: row.Key, AccountID: m.AccountID}, s.event(actor, "team.joined", o.ID, name), s.teams().Saving(row))
+}
+
+// Affiliate makes the memberships that an identity provider gave an account equal to want. It leaves alone those that people
+// made, and the last owner of an organization. It creates missing teams, but no organizations.
+func (s *Service) Affiliate(ctx context.Context, accountID, source string, want []hub.Affiliation) error {
+	acc, err := s.store.Account(ctx, accountID)
+	if err != nil {
+		return err
+	}
+
+	actor := hub.System("provider " + source)
+
+	groups, err := s.wantedGroups(ctx, actor, want)
+	if err != nil {
+		return err
+	}
+
+	have, err := s.store.MembershipsOf(ctx, accountID)
+	if err != nil {
+		return err
+	}
+
+	for _, m := range have {
+		if _, wanted := groups[m.GroupID]; wanted || m.Source != source {
+			continue
+		}
+
+		if err := s.store.RemoveMember(ctx, m.GroupID, accountID, s.affiliated(actor, acc, m, "removed")); s.fatal(ctx, err) {
+			return err
+		}
+	}
+
+	for id, m := range groups {
+		if slices.ContainsFunc(have, func(h hub.Member) bool { return h.GroupID == id && (h.Source != source || h.Role == m.Role) }) {
+			continue
+		}
+
+		m.AccountID, m.Source = accountID, source
+		if err := s.store.SetMember(ctx, m, s.affiliated(actor, acc, m, "updated")); s.fatal(ctx, err) {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// fatal reports whether an error ends Affiliate. The last owner of an organization can still sign in.
+func (s *Service) fatal(ctx context.Context, err error) bool {
+	if hub.KindOf(err) == hub.Conflict {
+		s.log.WarnContext(ctx, "a group of the identity provider was not applied", "error", err)
+		return false
+	}
+
+	return err != nil
+}
+
+func (s *Service) affiliated(actor hub.Actor, acc *hub.Account, m hub.Member, how string) hub.Event {
+	ev := s.event(actor, "member."+how, m.OrganizationID(), m.Organization+": "+acc.Name)
+
+	state := hub.JSON(map[string]string{"role": string(m.Role), "team": m.Team()})
+	if how == "removed" {
+		ev.Before = state
+	} else {
+		ev.After = state
+	}
+
+	return ev
+}
+
+// wantedGroups returns a member for each organization and team by its ID. Of several roles, the strongest counts.
+func (s *Service) wantedGroups(ctx context.Context, actor hub.Actor, want []hub.Affiliation) (map[string]hub.Member, error) {
+	groups := map[string]hub.Member{}
+	rank := func(r hub.MemberRole) int {
+		return slices.Index([]hub.MemberRole{hub.Reader, hub.Auditor, hub.Publisher, hub.Maintainer, hub.Owner}, r)
+	}
+
+	for _, a := range want {
+		o, err := s.organization(ctx, a.Organization)
+		if hub.KindOf(err) == hub.NotFound {
+			s.log.WarnContext(ctx, "a group of the identity provider maps to an organization that does not exist", "organization", a.Organization)
+			continue
+		}
+
+		if err != nil {
+			return nil, err
+		}
+
+		role := slices.MaxFunc([]hub.MemberRole{hub.Reader, groups[o.ID].Role, a.Role}, func(a, b hub.MemberRole) int { return rank(a) - rank(b) })
+		groups[o.ID] = hub.Member{GroupID: o.ID, Role: role, Organization: o.Name}
+
+		if a.Team == "" {
+			continue
+		}
+
+		if !slices.ContainsFunc(o.Teams, func(t Team) bool { return t.Name == a.Team }) {
+			if err := s.createTeam(ctx, actor, o, a.Team); err != nil && hub.KindOf(err) != hub.Exists {
+				return nil, err
+			}
+		}
+
+		id := hub.TeamID(o.ID, a.Team)
+		groups[id] = hub.Member{GroupID: id, Organization: o.Name}
+	}
+
+	return groups, nil
+}

@@ -1,0 +1,269 @@
+package registry
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// reservedFor is how long others cannot take a name that was given up.
+const reservedFor = 365 * 24 * time.Hour
+
+// Managed returns a server of this hub for which the actor has a permission, even before its first version is published.
+func (s *Service) Managed(ctx context.Context, actor hub.Actor, p hub.Permission, ref string) (*hub.Server, error) {
+	srv, err := s.store.Server(ctx, strings.TrimPrefix(ref, "@"))
+	if hub.KindOf(err) == hub.NotFound || err == nil && srv.Latest.Version == "" && !actor.May(hub.MayRead, string(srv.Name)) {
+		return nil, notFound(ref)
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	if err := s.Authorize(ctx, actor, p, string(srv.Name)); err != nil {
+		return nil, err
+	}
+
+	if srv.Mirrored() {
+		return nil, hub.Errorf(hub.Conflict, "%s is mirrored from %s, so it can't be managed on this hub", srv.Name, srv.Origin)
+	}
+
+	return srv, nil
+}
+
+// MoveServer renames a server, or transfers it to another namespace. The old name keeps leading to it. If the actor cannot
+// manage the new namespace, it returns an offer to its owner instead.
+func (s *Service) MoveServer(ctx context.Context, actor hub.Actor, ref, name string) (*Offer, error) {
+	srv, err := s.Managed(ctx, actor, hub.MayManage, ref)
+	if err != nil {
+		return nil, err
+	}
+
+	to, err := hub.ParseName(strings.TrimSpace(name))
+	if err != nil {
+		return nil, err
+	}
+
+	if to == srv.Name {
+		return nil, hub.Errorf(hub.Conflict, "%s has this name already", to)
+	}
+
+	from, err := s.store.Namespace(ctx, strings.ToLower(srv.Name.Scope()))
+	if err != nil {
+		return nil, err
+	}
+
+	owner, err := s.ownerOf(ctx, to.Scope())
+	if err != nil {
+		return nil, err
+	}
+
+	o := &Offer{Kind: OfferServer, What: string(srv.Name), NewName: to, FromID: from.AccountID, ToID: owner.ID, To: owner.Name}
+
+	return s.transfer(ctx, actor, o, to.Scope())
+}
+
+// ownerOf returns the person or organization that has a namespace.
+func (s *Service) ownerOf(ctx context.Context, scope string) (*hub.Account, error) {
+	n, err := s.store.Namespace(ctx, strings.ToLower(scope))
+	if hub.KindOf(err) == hub.NotFound || err == nil && n.Reserved() {
+		return nil, hub.Errorf(hub.NotFound, "the namespace %.130q has no owner on this hub", scope).WithHint("check the spelling")
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	return s.store.Account(ctx, n.AccountID)
+}
+
+// MoveNamespace transfers a namespace with its servers to a person or organization, or offers it like MoveServer.
+func (s *Service) MoveNamespace(ctx context.Context, actor hub.Actor, scope, recipient string) (*Offer, error) {
+	n, err := s.ManagedNamespace(ctx, actor, hub.MayManage, scope)
+	if err != nil {
+		return nil, err
+	}
+
+	if own, err := s.store.Account(ctx, n.Scope); err == nil && own.ID == n.AccountID {
+		return nil, hub.Errorf(hub.Conflict, "@%s is the name of its owner, so it can't be transferred", n.Scope).WithHint("transfer its servers instead")
+	}
+
+	to, err := s.accountNamed(ctx, recipient)
+	if err != nil {
+		return nil, err
+	}
+
+	if to.ID == n.AccountID {
+		return nil, hub.Errorf(hub.Conflict, "%s belongs to %s already", shownTarget(n.Scope), to.Name)
+	}
+
+	return s.transfer(ctx, actor, &Offer{Kind: OfferNamespace, What: n.Scope, FromID: n.AccountID, ToID: to.ID, To: to.Name}, to.Name)
+}
+
+// ManagedNamespace returns a namespace for which the actor has a permission.
+func (s *Service) ManagedNamespace(ctx context.Context, actor hub.Actor, p hub.Permission, scope string) (*hub.Namespace, error) {
+	scope, err := hub.ParseScope(scope)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := s.Authorize(ctx, actor, p, scope); err != nil {
+		return nil, err
+	}
+
+	return s.store.Namespace(ctx, scope)
+}
+
+// transfer completes an offer at once if the actor also manages the namespace of its recipient.
+func (s *Service) transfer(ctx context.Context, actor hub.Actor, o *Offer, theirs string) (*Offer, error) {
+	if actor.May(hub.MayManage, theirs) {
+		return nil, s.completeTransfer(ctx, actor, o)
+	}
+
+	if err := s.offer(ctx, actor, o); err != nil {
+		return nil, err
+	}
+
+	s.Notify(ctx, hub.MayManage, theirs, hub.Notice{Subject: actor.Name + " wants to transfer " + shownTarget(o.What) + " to " + o.To,
+		Text: "Accept or decline within a week:\n\n" + s.baseURL + OffersPath})
+
+	return o, nil
+}
+
+func (s *Service) completeTransfer(ctx context.Context, actor hub.Actor, o *Offer, used ...hub.RecordChange) error {
+	ctx = hub.SeeingAll(ctx) // the recipient could not see a private server so far
+
+	before, err := s.store.HoldersOf(ctx, hub.MayManage, o.What)
+	if err != nil {
+		return err
+	}
+
+	result := "belongs to " + o.To
+
+	if o.Kind == OfferServer {
+		result, err = "is called "+o.NewName.String(), s.moveServer(ctx, actor, o, used)
+	} else {
+		err = s.store.MoveNamespace(ctx, o.What, o.FromID, o.ToID, s.change(actor, "namespace.transferred", o.What, o.What, "owner", o.FromID, o.To), used...)
+	}
+
+	if err != nil {
+		return err
+	}
+
+	s.Changed()
+
+	for _, id := range before {
+		s.tell(ctx, id, shownTarget(o.What)+" has moved", shownTarget(o.What)+" now "+result+". The change was made by "+actor.Name+".")
+	}
+
+	return nil
+}
+
+func (s *Service) moveServer(ctx context.Context, actor hub.Actor, o *Offer, used []hub.RecordChange) error {
+	from := hub.Name(o.What)
+
+	for scope, want := range map[string]string{from.Scope(): o.FromID, o.NewName.Scope(): o.ToID} {
+		n, err := s.store.Namespace(ctx, strings.ToLower(scope))
+		if err != nil {
+			return err
+		}
+
+		if n.AccountID != want {
+			return hub.Errorf(hub.Conflict, "%s has another owner now", shownTarget(scope)).WithHint("ask for another offer")
+		}
+	}
+
+	if err := s.conditionsMet(ctx, actor, hub.MayManage, string(o.NewName)); err != nil {
+		return err
+	}
+
+	srv, err := s.store.Server(ctx, o.What)
+	if err != nil {
+		return err
+	}
+
+	ev := s.change(actor, hub.ActionServerRenamed, srv.ID, o.NewName.String(), "name", from.String(), o.NewName.String())
+
+	return s.store.MoveServer(ctx, from, o.NewName, ev, used...)
+}
+
+// ownAccount returns the actor's account, or an organization that they manage.
+func (s *Service) ownAccount(ctx context.Context, actor hub.Actor, name string) (*hub.Account, error) {
+	if err := s.Authorize(ctx, actor, hub.MayManage, strings.ToLower(name)); err != nil {
+		return nil, err
+	}
+
+	if !actor.InPerson() && !actor.Admin() {
+		return nil, hub.Errorf(hub.Forbidden, "API keys and applications can't rename or delete accounts").WithHint("sign in to the site")
+	}
+
+	return s.accountNamed(ctx, name)
+}
+
+// RenameAccount renames a person or organization and its servers. Their old names keep leading to them.
+func (s *Service) RenameAccount(ctx context.Context, actor hub.Actor, old, name string) error {
+	acc, err := s.ownAccount(ctx, actor, old)
+	if err != nil {
+		return err
+	}
+
+	if name, err = hub.ParseAccountName(name, actor.Admin()); err != nil || name == acc.Name {
+		return err
+	}
+
+	recent := hub.Table[string]{Store: s.store, Kind: "rename"}
+	if _, err := recent.Get(ctx, acc.ID); hub.KindOf(err) != hub.NotFound && !actor.Admin() { // each old name stays reserved
+		return hub.Errorf(hub.Conflict, "%s was renamed less than a day ago", acc.Name).WithHint("try again tomorrow, or ask an administrator").WithCause(err)
+	}
+
+	if err := s.store.RenameAccount(ctx, acc.ID, name, s.now().Add(reservedFor), s.change(actor, "account.renamed", acc.ID, name, "name", acc.Name, name)); err != nil {
+		return err
+	}
+
+	s.Changed()
+	s.Notify(ctx, hub.MayManage, name, hub.Notice{Subject: acc.Name + " is now " + name, Text: actor.Name + " renamed " + acc.Name + " to " + name + "."})
+
+	err = recent.Save(ctx, &hub.Row[string]{Key: acc.ID, Owner: acc.ID, Value: acc.Name, ExpiresAt: s.now().Add(24 * time.Hour)}, hub.Event{})
+	if hub.KindOf(err) == hub.Exists {
+		return nil
+	}
+
+	return err
+}
+
+// DeleteAccount deletes a person or organization. Published versions stay available.
+func (s *Service) DeleteAccount(ctx context.Context, actor hub.Actor, name string) error {
+	acc, err := s.ownAccount(ctx, actor, name)
+	if err != nil {
+		return err
+	}
+
+	if acc.Role == hub.RoleAdmin {
+		return hub.Errorf(hub.Conflict, "%s is an administrator", acc.Name).WithHint("let another administrator take this role away first")
+	}
+
+	owners, err := s.store.HoldersOf(ctx, hub.MayManage, acc.Name)
+	if err != nil {
+		return err
+	}
+
+	if err := s.store.DeleteAccount(ctx, acc.ID, s.now().Add(reservedFor), s.event(actor, "account.deleted", acc.ID, acc.Name)); err != nil {
+		return err
+	}
+
+	s.Changed()
+
+	notice := hub.Notice{Subject: acc.Name + " was deleted", Text: actor.Name + " deleted " + acc.Name + ". Its published versions stay available."}
+	if s.notifier != nil && acc.Email != "" {
+		s.notifier.Mail(ctx, acc.Email, notice)
+		return nil
+	}
+
+	for _, id := range owners {
+		s.tell(ctx, id, notice.Subject, notice.Text)
+	}
+
+	return nil
+}

@@ -1,0 +1,237 @@
+package registry
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// admit checks and completes the server to which a version is published. A server has its visibility from its first moment.
+func (s *Service) admit(ctx context.Context, actor hub.Actor, srv *hub.Server, asked hub.Visibility) error {
+	if _, err := hub.ParseVisibility(string(asked)); err != nil && asked != "" {
+		return err
+	}
+
+	if srv.UpdatedAt.IsZero() || asked != "" {
+		switch old, err := s.store.Server(hub.SeeingAll(ctx), string(srv.Name)); {
+		case hub.KindOf(err) == hub.NotFound:
+			return s.admitNew(ctx, actor, srv, asked)
+		case err != nil:
+			return err
+		case old.Name != srv.Name:
+			return hub.Errorf(hub.Exists, "the name %s is reserved, because a server had it before", srv.Name).WithHint("choose another name")
+		case asked != "" && asked != old.Visibility():
+			return hub.Errorf(hub.Conflict, "%s is %s, not %s", srv.Name, old.Visibility(), asked).
+				WithHint("an owner can change that at %s/manage/%s", s.baseURL, string(srv.Name))
+		}
+	}
+
+	return nil
+}
+
+func (s *Service) admitNew(ctx context.Context, actor hub.Actor, srv *hub.Server, asked hub.Visibility) error {
+	if err := s.hasOwner(ctx, actor, srv.Name); err != nil {
+		return err
+	}
+
+	usual, err := s.DefaultVisibility(ctx, srv.Name.Scope())
+	if err != nil {
+		return err
+	}
+
+	if wider := asked == hub.Public || asked == hub.Internal && usual == hub.Private; wider && asked != usual && !actor.RolesAllow(hub.MayManage, string(srv.Name)) {
+		return hub.Errorf(hub.Forbidden, "new servers in %s are %s; only an owner can make one %s", shownTarget(srv.Name.Scope()), usual, asked).
+			WithHint("publish it without --access")
+	}
+
+	srv.Restriction = cmp.Or(asked, usual).Restriction()
+
+	return nil
+}
+
+// defaults has the visibility of new servers by namespace.
+func (s *Service) defaults() hub.Table[hub.Visibility] {
+	return hub.Table[hub.Visibility]{Store: s.store, Kind: "default visibility"}
+}
+
+// DefaultVisibility returns the visibility of new servers in a namespace.
+func (s *Service) DefaultVisibility(ctx context.Context, scope string) (hub.Visibility, error) {
+	n, err := s.store.Namespace(ctx, strings.ToLower(scope))
+	if err == nil {
+		var row *hub.Row[hub.Visibility]
+		if row, err = s.defaults().Get(ctx, n.AccountID); err == nil {
+			return row.Value, nil
+		}
+	}
+
+	if hub.KindOf(err) == hub.NotFound {
+		return cmp.Or(s.visibility, hub.Public), nil
+	}
+
+	return "", err
+}
+
+// SetDefaultVisibility sets the visibility of new servers in all namespaces of a person or organization.
+func (s *Service) SetDefaultVisibility(ctx context.Context, actor hub.Actor, scope, visibility string) error {
+	n, err := s.ManagedNamespace(ctx, actor, hub.MayManage, scope)
+	if err != nil {
+		return err
+	}
+
+	v, err := hub.ParseVisibility(visibility)
+	if err != nil {
+		return err
+	}
+
+	row, err := s.defaults().Get(ctx, n.AccountID)
+	if hub.KindOf(err) == hub.NotFound {
+		row, err = &hub.Row[hub.Visibility]{Key: n.AccountID, Owner: n.AccountID}, nil
+	}
+
+	if err != nil {
+		return err
+	}
+
+	ev := s.change(actor, "namespace.updated", n.Scope, n.Scope, "defaultVisibility", row.Value, v)
+	row.Value = v
+
+	return s.defaults().Save(ctx, row, ev)
+}
+
+// SetVisibility changes who can see a server.
+func (s *Service) SetVisibility(ctx context.Context, actor hub.Actor, ref, visibility string) error {
+	srv, err := s.Managed(ctx, actor, hub.MayManage, ref)
+	if err != nil {
+		return err
+	}
+
+	v, err := hub.ParseVisibility(visibility)
+	if err != nil || v == srv.Visibility() {
+		return err
+	}
+
+	if err := s.store.SetVisibility(ctx, srv.ID, v, s.change(actor, hub.ActionServerUpdated, srv.ID, srv.Name.String(), "visibility", srv.Visibility(), v)); err != nil {
+		return err
+	}
+
+	s.Changed()
+	s.Notify(ctx, hub.MayManage, string(srv.Name), hub.Notice{Subject: srv.Name.String() + " is now " + visibility,
+		Text: actor.Name + " changed its visibility from " + string(srv.Visibility()) + " to " + visibility + "."})
+
+	return nil
+}
+
+// RegistryURLPrefix starts the path of the registry URLs of organizations. AI applications send no token to a registry, so
+// the rest of the path is the credential.
+const RegistryURLPrefix = "/r/"
+
+// RegistryURL is the setting of an organization's registry URL.
+type RegistryURL struct {
+	Secret  string `json:"secret"`  // members need to read it again, and it only reads
+	Listing bool   `json:"listing"` // it lists servers, and does not only answer for exact names
+}
+
+// registryURLs has the URL of each organization, and registrySecrets the organization of each secret's hash.
+func (s *Service) registryURLs() hub.Table[RegistryURL] {
+	return hub.Table[RegistryURL]{Store: s.store, Kind: "registry URL"}
+}
+
+func (s *Service) registrySecrets() hub.Table[string] {
+	return hub.Table[string]{Store: s.store, Kind: "registry secret"}
+}
+
+func hashOf(secret string) string {
+	sum := sha256.Sum256([]byte(secret))
+	return hex.EncodeToString(sum[:])
+}
+
+// URLOf returns the address of a registry URL.
+func (s *Service) URLOf(r RegistryURL) string { return s.baseURL + RegistryURLPrefix + r.Secret }
+
+// RegistryURL returns the registry URL of an organization to its members. It has no secret if there is none.
+func (s *Service) RegistryURL(ctx context.Context, actor hub.Actor, org string) (RegistryURL, error) {
+	o, err := s.Organization(ctx, actor, hub.MayRead, org)
+	if err != nil {
+		return RegistryURL{}, err
+	}
+
+	if !actor.InPerson() && !actor.May(hub.MayManage, o.Name) { // it would outlast their own access
+		return RegistryURL{}, hub.Errorf(hub.Forbidden, "API keys and applications can't read the registry URL").WithHint("sign in to the site")
+	}
+
+	row, err := s.registryURLs().Get(ctx, o.ID)
+	if hub.KindOf(err) == hub.NotFound {
+		return RegistryURL{}, nil
+	}
+
+	if err != nil {
+		return RegistryURL{}, err
+	}
+
+	return row.Value, nil
+}
+
+// SetRegistryURL creates the registry URL of an organization, or changes it. With renew, the old URL stops working.
+func (s *Service) SetRegistryURL(ctx context.Context, actor hub.Actor, org string, listing, renew bool) (RegistryURL, error) {
+	o, err := s.Organization(ctx, actor, hub.MayManage, org)
+	if err != nil {
+		return RegistryURL{}, err
+	}
+
+	row, err := s.registryURLs().Get(ctx, o.ID)
+	if hub.KindOf(err) == hub.NotFound {
+		row, renew, err = &hub.Row[RegistryURL]{Key: o.ID, Owner: o.ID}, true, nil
+	}
+
+	if err != nil {
+		return RegistryURL{}, err
+	}
+
+	ev := s.change(actor, "registry-url.updated", o.ID, o.Name, "listing", row.Value.Listing, listing)
+	row.Value.Listing = listing
+
+	var changes []hub.RecordChange
+
+	if renew {
+		if old, err := s.registrySecrets().Get(ctx, hashOf(row.Value.Secret)); err == nil {
+			changes = append(changes, s.registrySecrets().Deleting(old))
+		}
+
+		ev.Action, row.Value.Secret = "registry-url.renewed", strings.ToLower(rand.Text())
+		changes = append(changes, s.registrySecrets().Saving(&hub.Row[string]{Key: hashOf(row.Value.Secret), Owner: o.ID, Value: o.ID}))
+	}
+
+	return row.Value, s.store.WriteRecords(ctx, ev, append(changes, s.registryURLs().Saving(row))...)
+}
+
+// ViewerOfURL returns what the registry URL with a secret can see, and whether it may list it.
+func (s *Service) ViewerOfURL(ctx context.Context, secret string) (v hub.Viewer, listing bool, err error) {
+	unknown := hub.Errorf(hub.NotFound, "this registry URL does not exist, or was renewed").WithHint("ask an owner of your organization for the current one")
+
+	org, err := s.registrySecrets().Get(ctx, hashOf(secret))
+	if hub.KindOf(err) == hub.NotFound {
+		return v, false, unknown
+	}
+
+	if err != nil {
+		return v, false, err
+	}
+
+	row, err := s.registryURLs().Get(ctx, org.Value)
+	if err != nil {
+		return v, false, err
+	}
+
+	if row.Value.Secret != secret {
+		return v, false, unknown
+	}
+
+	v.Namespaces, err = s.store.NamespacesOf(ctx, org.Value)
+
+	return v, row.Value.Listing, err
+}

@@ -1,0 +1,104 @@
+package search
+
+import (
+	"context"
+	"maps"
+	"strings"
+	"sync/atomic"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// The engines have all servers, each with labels for those who can see it. Every query gets the labels of its viewer as a
+// filter, so that totals and facets count nothing else.
+
+// audienceOf returns the labels of a server.
+func audienceOf(srv *hub.Server) []string {
+	if srv.Restriction == "" {
+		return []string{string(hub.Public)}
+	}
+
+	return []string{string(srv.Restriction), "in " + strings.ToLower(srv.Name.Scope()), "is " + srv.Name.Claim()}
+}
+
+// audiences filters queries.
+type audiences struct {
+	store hub.Matches
+	some  atomic.Bool // servers are or were restricted
+}
+
+// matter reports whether the viewer of a request cannot see some servers. Otherwise, queries are faster without a filter.
+func (a *audiences) matter(ctx context.Context) bool {
+	if hub.ViewerOf(ctx).All {
+		return false
+	}
+
+	if a.some.Load() {
+		return true
+	}
+
+	some, err := a.store.AnyRestricted(ctx)
+	if some {
+		a.some.Store(true)
+	}
+
+	return some || err != nil
+}
+
+func (a *audiences) filter(ctx context.Context, filter hub.Labels) hub.Labels {
+	if !a.matter(ctx) {
+		return filter
+	}
+
+	v, labels := hub.ViewerOf(ctx), []string{string(hub.Public)}
+	if v.Internal {
+		labels = append(labels, string(hub.Internal))
+	}
+
+	for _, namespace := range v.Namespaces {
+		labels = append(labels, "in "+namespace)
+	}
+
+	for _, claim := range v.Servers {
+		labels = append(labels, "is "+claim)
+	}
+
+	with := hub.Labels{}
+	maps.Copy(with, filter)
+	with[hub.FacetAudience] = labels
+
+	return with
+}
+
+// audienceIndex is a text index that only finds what the viewer can see.
+type audienceIndex struct {
+	hub.Index
+	audiences *audiences
+}
+
+// Search implements hub.Index.
+func (x audienceIndex) Search(ctx context.Context, q hub.SearchQuery) (hub.SearchResult, error) {
+	q.Filter = x.audiences.filter(ctx, q.Filter)
+	return x.Index.Search(ctx, q)
+}
+
+// Correct implements hub.Index. The engines know the words of all servers.
+func (x audienceIndex) Correct(ctx context.Context, words []string) (map[string]string, error) {
+	corrections, err := x.Index.Correct(ctx, words)
+	if err != nil || len(corrections) == 0 || !x.audiences.matter(ctx) {
+		return corrections, err
+	}
+
+	for word, correction := range corrections {
+		found, err := x.Search(ctx, hub.SearchQuery{Text: correction})
+		if err != nil {
+			return nil, err
+		}
+
+		if found.Total == 0 {
+			delete(corrections, word)
+		}
+	}
+
+	return corrections, nil
+}
