@@ -74,7 +74,7 @@ var mayImport = map[string][]string{
 	// interfaces to the outside
 	"internal/api": {"hub", "download", "auth", "registry", "search", "wire", "manifest", "digest", "hosts"},
 	"internal/oci": {"hub", "auth", "registry"},
-	"internal/web": {"hub", "auth", "registry", "search", "playground", "hosts", "manifest", "bundle", "docs", "limiter"},
+	"internal/web": {"hub", "auth", "registry", "search", "playground", "hosts", "manifest", "bundle", "docs", "limiter", "wire"},
 	"internal/cli": {"hub", "download", "manifest", "resolve", "digest", "hosts", "wire", "install", "secret", "safehttp", "packages", "values", "versions", "launcher", "installer", "trial", "project", "snippet", "bundle", "gateway", "guard", "migrate"},
 	// wiring
 	"cmd/mcphub": {"hub", "download", "manifest", "resolve", "digest", "hosts", "wire", "catalogs", "safehttp", "bundle", "gateway", "auth", "registry", "search", "playground", "sandbox", "embed", "api", "oci", "web", "limiter",

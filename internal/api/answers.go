@@ -42,6 +42,7 @@ func cacheable(r *http.Request) bool {
 	p := r.URL.Path
 
 	return r.Method == http.MethodGet && len(r.RequestURI) <= maxAnswerURI && r.Header["Authorization"] == nil && r.Header["Mcpm-Command"] == nil &&
+		r.Context().Value(registryURLKey{}) == nil &&
 		(strings.HasPrefix(p, "/v0") || strings.HasPrefix(p, "/api/v1/s") || strings.HasPrefix(p, "/api/v1/ca")) &&
 		!strings.Contains(p, "/bundle/") && !(strings.Contains(p, "/versions/") && isMcpm(r.UserAgent())) // counted as a download
 }

@@ -93,12 +93,12 @@ func New(c Config) (http.Handler, error) {
 	// The order matters: the request ID comes first, so that everything else can log it. Metrics include all middleware
 	// that can respond. The caller is identified before rate limits apply. Caching is last. Responses that are already
 	// cached skip all of this, see serveKept.
-	engine.Use(s.requestID, s.measure, s.recoverPanic, s.adviseOnProxy, s.cors, s.cleanPath, s.identify, s.limit, s.answers.record, nameContext)
+	engine.Use(s.requestID, s.measure, s.recoverPanic, s.adviseOnProxy, s.cors, s.cleanPath, s.identify, s.limit, s.view, s.answers.record, nameContext)
 	engine.NoRoute(s.noPage, s.noRoute)
 	engine.NoMethod(s.noMethod)
 	s.routes(engine)
 
-	return stripPrefix(c.Prefix, s.withImages(plainRequest(s.serveKept(s.withClient(engine))))), nil
+	return stripPrefix(c.Prefix, s.withViewer(s.withImages(plainRequest(s.serveKept(s.withClient(engine)))))), nil
 }
 
 // routes lists all routes of the hub.
@@ -145,6 +145,8 @@ func (s *server) operations(api huma.API) {
 	s.mcpmRoutes(api)
 	s.accountRoutes(api)
 	s.keyRoutes(api)
+	s.organizationRoutes(api)
+	s.ownershipRoutes(api)
 	s.publisherRoutes(api)
 
 	for _, version := range []string{"/v0.1", "/v0"} {

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humagin"
+	"github.com/mcphub/mcphub/internal/hub"
 )
 
 func (s *server) bundle(ctx context.Context, in *VersionRef) (*huma.StreamResponse, error) {
@@ -33,6 +35,10 @@ func (s *server) bundle(ctx context.Context, in *VersionRef) (*huma.StreamRespon
 
 		if in.Version == v.Version { // dist-tags can change; version numbers cannot
 			h.Set("Cache-Control", "public, max-age=31536000, immutable")
+		}
+
+		if !hub.ViewerOf(ctx).Public() { // it may be private
+			h.Set("Cache-Control", strings.Replace(h.Get("Cache-Control"), "public", "private", 1))
 		}
 
 		file := &blobFile{open: open, size: v.Bundle.Size}

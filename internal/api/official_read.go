@@ -84,6 +84,10 @@ func (s *server) officialList(ctx context.Context, in *officialListIn) (*rawOut,
 		return nil, err
 	}
 
+	if !mayList(ctx) {
+		return newRaw(nil, catalogCursor{}), nil
+	}
+
 	if len(found) > 0 {
 		return s.foundPage(ctx, nil, found, q.Limit)
 	}

@@ -109,6 +109,10 @@ func (p *Source) Offer(ctx context.Context, name hub.Name) (*resolve.Offer, erro
 		return nil, err
 	}
 
+	if now, err := hub.ParseName(list.Name); err == nil && now.Claim() != name.Claim() {
+		p.Report.Notef("%s was renamed to %s. The old name keeps working.\n", name, now)
+	}
+
 	o := &resolve.Offer{Name: name, DistTags: list.DistTags}
 	for _, v := range list.Versions {
 		rv := resolve.Version{Version: v.Version, State: v.State, Message: v.Message}

@@ -1,4 +1,106 @@
 package web
 
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/a-h/templ"
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
 // Setting is a setting of the hub, with secrets masked.
 type Setting struct{ Name, Value, From string }
+
+// shownRows is how many people, namespaces, or jobs a page lists.
+const shownRows = 200
+
+var adminTabs = []choice{
+	{Label: "People", URL: "/admin"}, {Label: "Invitations", URL: "/admin/invitations"}, {Label: "Namespaces", URL: "/admin/namespaces"},
+	{Label: "Settings", URL: "/admin/settings"}, {Label: "Jobs", URL: "/admin/jobs"}, {Label: "Audit log", URL: "/admin/audit"},
+	{Label: "Featured", URL: "/account/featured"},
+}
+
+func (s *site) adminRoutes(mux router) {
+	r := s.Registry
+
+	s.console(mux, console{path: "/admin", show: s.adminPeople, actions: map[string]consoleAction{
+		"standing": {confirm: true, run: func(c *consoleRequest) error {
+			if c.field("standing") == disabled {
+				return r.SetStanding(c.ctx, c.actor, c.field("name"), hub.RoleUser, true)
+			}
+
+			return r.SetStanding(c.ctx, c.actor, c.field("name"), hub.Role(c.field("standing")), false)
+		}},
+	}})
+
+	s.console(mux, console{path: "/admin/namespaces", show: s.adminNamespaces, actions: map[string]consoleAction{
+		"assign": {confirm: true, run: func(c *consoleRequest) error {
+			return r.ClaimNamespace(c.ctx, c.actor, c.field("namespace"), strings.TrimPrefix(c.field("owner"), "@"))
+		}},
+	}})
+
+	s.console(mux, console{path: "/admin/settings", show: func(c *consoleRequest) (templ.Component, error) {
+		if !c.Admin {
+			return nil, hub.Errorf(hub.Forbidden, "this requires an administrator")
+		}
+
+		c.titled("Administration", "")
+
+		return adminSettingsPage(c, s.Settings), nil
+	}})
+
+	s.console(mux, console{path: "/admin/jobs", show: s.adminJobs, actions: map[string]consoleAction{
+		"retry": {run: func(c *consoleRequest) error {
+			_, err := r.RetryJobs(c.ctx, c.actor)
+			return err
+		}},
+	}})
+}
+
+const disabled = "disabled"
+
+func standingOf(a *hub.Account) string {
+	if a.Disabled {
+		return disabled
+	}
+
+	return string(a.Role)
+}
+
+// filter returns the text by which a list is filtered.
+func (c *consoleRequest) filter() string { return cleanQuery(c.URL.Query().Get("q")) }
+
+func (s *site) adminPeople(c *consoleRequest) (templ.Component, error) {
+	c.titled("Administration", "")
+
+	all, err := s.Registry.Accounts(c.ctx, c.actor)
+	all = slices.DeleteFunc(all, func(a *hub.Account) bool {
+		return !strings.Contains(a.Name+" "+a.Email+" "+standingOf(a), strings.ToLower(c.filter()))
+	})
+
+	return adminPeoplePage(c, all[:min(len(all), shownRows)], len(all)), err
+}
+
+func (s *site) adminNamespaces(c *consoleRequest) (templ.Component, error) {
+	c.titled("Administration", "")
+
+	accounts, err := s.Registry.Accounts(c.ctx, c.actor)
+	namespaces, other := s.Registry.AllNamespaces(c.ctx, c.actor, c.filter(), shownRows)
+
+	owners := map[string]string{}
+	for _, a := range accounts {
+		owners[a.ID] = a.Name
+	}
+
+	return adminNamespacesPage(c, namespaces, owners), cmp.Or(err, other)
+}
+
+func (s *site) adminJobs(c *consoleRequest) (templ.Component, error) {
+	c.titled("Administration", "")
+
+	jobs, err := s.Registry.Queue(c.ctx, c.actor, hub.MaxRecords)
+	failed := slices.DeleteFunc(slices.Clone(jobs), func(j hub.QueuedJob) bool { return !j.Parked })
+
+	return adminJobsPage(c, failed[:min(len(failed), shownRows)], len(jobs)-len(failed)), err
+}

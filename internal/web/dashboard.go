@@ -1,11 +1,15 @@
 package web
 
 import (
+	"context"
 	"net/http"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/registry"
+	"github.com/mcphub/mcphub/internal/web/ui"
 )
 
 func (s *site) dashboardRoutes(mux router) {
@@ -27,12 +31,58 @@ func (s *site) mine(w http.ResponseWriter, r *http.Request) error {
 	v.Feedback = make([]registry.Feedback, len(v.Servers))
 
 	for i, srv := range v.Servers {
+		if !actor.May(hub.MayPublish, string(srv.Name)) {
+			continue
+		}
+
 		if v.Feedback[i], err = s.Registry.Feedback(r.Context(), actor, srv); err != nil {
 			return err
 		}
 	}
 
-	return s.show(w, r, http.StatusOK, minePage(v))
+	alerts, err := s.alerts(r.Context(), actor, v)
+	if err != nil {
+		return err
+	}
+
+	return s.show(w, r, http.StatusOK, minePage(v, alerts))
+}
+
+// expiresSoon is how long before its end a key is mentioned.
+const expiresSoon = 7 * 24 * time.Hour
+
+// alerts returns what a publisher should look at, each with its page.
+func (s *site) alerts(ctx context.Context, actor hub.Actor, v *accountView) (alerts []choice, err error) {
+	add := func(path, text string) { alerts = append(alerts, choice{Label: text, URL: path}) }
+
+	for i, srv := range v.Servers {
+		if srv.Latest.State == hub.Quarantined {
+			add(managePath(srv.Name), srv.Name.String()+" "+srv.Latest.Version+" is quarantined")
+		}
+
+		reports := slices.DeleteFunc(slices.Clone(v.Feedback[i].Reports), func(r hub.Report) bool { return r.Version != srv.Latest.Version })
+		if len(reports) > 0 {
+			add(ui.ServerPath(srv.Name)+"/report", hub.Plural(len(reports), "report")+" about "+srv.Name.String()+" "+srv.Latest.Version)
+		}
+	}
+
+	offers, _, err := s.Registry.Offers(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, o := range offers {
+		add(registry.OffersPath, o.By+" asks: "+offerWords(o))
+	}
+
+	keys, err := s.Auth.Keys(ctx, actor)
+	for _, k := range keys {
+		if !k.ExpiresAt.IsZero() && k.ExpiresAt.Sub(s.Now()) < expiresSoon {
+			add("/account/keys", "The API key "+k.Name+" expires on "+k.ExpiresAt.UTC().Format("January 2"))
+		}
+	}
+
+	return alerts, err
 }
 
 func (s *site) featured(w http.ResponseWriter, r *http.Request) error {

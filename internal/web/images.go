@@ -24,7 +24,7 @@ import (
 
 const (
 	iconWait     = 3 * time.Second // until the letter is shown instead of an icon that is still being fetched
-	pictureCache = "public, max-age=86400"
+	pictureCache = "86400"         // seconds
 )
 
 // icon serves the icon of a server, or its letter while there is none.
@@ -39,14 +39,14 @@ func (s *site) icon(w http.ResponseWriter, r *http.Request) {
 	}
 
 	if p, err := s.iconOf(ctx, srv); err == nil {
-		sendPicture(w, p)
+		sendPicture(w, r, p)
 		return
 	}
 
 	h := w.Header()
 	h.Set("Content-Type", svgType)
 	h.Set("X-Content-Type-Options", "nosniff")
-	h.Set("Cache-Control", "public, max-age=60")
+	h.Set("Cache-Control", cachingFor(r, "60"))
 
 	_, _ = w.Write(ui.LetterSVG(srv)) // the browser is gone when this fails
 }
@@ -84,12 +84,12 @@ func (s *site) iconOf(ctx context.Context, srv *hub.Server) (*pictures.Picture, 
 	return nil, none
 }
 
-func sendPicture(w http.ResponseWriter, p *pictures.Picture) {
+func sendPicture(w http.ResponseWriter, r *http.Request, p *pictures.Picture) {
 	h := w.Header()
 	h.Set("Content-Type", p.Type)
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Content-Security-Policy", "default-src 'none'; sandbox")
-	h.Set("Cache-Control", pictureCache)
+	h.Set("Cache-Control", cachingFor(r, pictureCache))
 
 	_, _ = w.Write(p.Body) // the browser is gone when this fails
 }
@@ -159,7 +159,7 @@ func (s *site) picture(w http.ResponseWriter, r *http.Request) {
 
 	switch {
 	case err == nil:
-		sendPicture(w, p)
+		sendPicture(w, r, p)
 	case hub.KindOf(err) == hub.Forbidden && !errors.Is(err, context.Canceled):
 		http.Error(w, "the picture is not available", http.StatusForbidden)
 	default:

@@ -61,7 +61,7 @@ type pageFunc func(http.ResponseWriter, *http.Request) error
 // page makes a handler of a page's function: it knows who is asking, and shows errors as pages.
 func (s *site) page(fn pageFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		r = s.identify(w, r)
+		r = seeing(s.identify(w, r))
 
 		a := s.draw(w.Header(), r, fn)
 		defer a.free()

@@ -88,6 +88,10 @@ func (s *site) routes(mux router) {
 	s.oauthRoutes(mux)
 	s.publisherRoutes(mux)
 	s.dashboardRoutes(mux)
+	s.manageRoutes(mux)
+	s.organizationRoutes(mux)
+	s.adminRoutes(mux)
+	s.auditRoutes(mux)
 }
 
 // New makes the handler of all pages. Paths come without Config.Prefix.
@@ -112,6 +116,8 @@ func New(c Config) http.Handler {
 	pages := guard.Handler(mux)
 
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r = r.WithContext(hub.SeeingPublic(r.Context())) // only cookies count, since pages without them are cached
+
 		if p := r.URL.Path; path.Clean(p) != p { // the mux would send it elsewhere, without our prefix
 			s.page(s.nothing)(w, r)
 			return
@@ -148,8 +154,8 @@ func (s *site) serverRoutes(mux router) {
 	mux.HandleFunc("GET /servers/{scope}/{name}/v/{version}/{tab}", s.kept(s.server))
 	mux.HandleFunc("GET /servers/{scope}/{name}/v/{version}/try/{tool}", s.page(s.try))
 	mux.HandleFunc("POST /servers/{scope}/{name}/v/{version}/try/{tool}", s.page(s.try))
-	mux.HandleFunc("GET /servers/{scope}/{name}/v/{version}/pictures/{picture}", s.picture)
-	mux.HandleFunc("GET /servers/{scope}/{name}/icon", s.icon)
+	mux.HandleFunc("GET /servers/{scope}/{name}/v/{version}/pictures/{picture}", s.forVisitor(s.picture))
+	mux.HandleFunc("GET /servers/{scope}/{name}/icon", s.forVisitor(s.icon))
 	mux.HandleFunc("GET /servers/{scope}/{name}/report", s.page(s.reportForm))
 	mux.HandleFunc("POST /servers/{scope}/{name}/report", s.page(s.report))
 	mux.HandleFunc("GET /servers/{scope}/{name}/compare", s.kept(s.compare))

@@ -1,5 +1,5 @@
 // Package tools implements the hub's MCP server, with tools to search, inspect and compare servers, and to get install
-// instructions. They only read public data and need no account.
+// instructions. They only read, and without an account they see the public servers.
 package tools
 
 import (
@@ -57,7 +57,7 @@ func New(c Config) http.Handler {
 
 	h := mcp.NewStreamableHTTPHandler(func(*http.Request) *mcp.Server { return s }, &mcp.StreamableHTTPOptions{
 		Stateless: true, JSONResponse: true, MaxRequestBodyBytes: maxBody,
-		DisableLocalhostProtection: true, // all data is public, and a proxy may use another host name
+		DisableLocalhostProtection: true, // it takes no cookies, and a proxy may use another host name
 	})
 
 	return http.TimeoutHandler(h, callTime, `{"jsonrpc":"2.0","id":null,"error":{"code":-32603,"message":"the request timed out"}}`)
