@@ -126,8 +126,13 @@ func (s *scripted) lacks(p Programs) error {
 
 // environment returns the variables that npm sets for scripts, as far as they do not describe the user.
 func (s *scripted) environment(p Programs, home string) []string {
+	headers := "" // where Node.js uses libraries of its distribution, such as conda, theirs are next to its own
+	if p.Headers != "" {
+		headers = filepath.Join(p.Headers, "include")
+	}
+
 	return []string{
-		"npm_package_name=" + s.source.Name, "npm_package_version=" + s.source.Version, "npm_package_json=" + filepath.Join(home, "package.json"),
+		"CPATH=" + headers, "npm_package_name=" + s.source.Name, "npm_package_version=" + s.source.Version, "npm_package_json=" + filepath.Join(home, "package.json"),
 		"npm_node_execpath=" + p.Node, "NODE=" + p.Node, "INIT_CWD=" + home,
 		"npm_config_node_gyp=" + p.NodeGyp, "npm_config_nodedir=" + p.Headers, "npm_config_python=" + p.Python, "PYTHON=" + p.Python,
 		"JOBS=max", "npm_config_build_from_source=true", // otherwise many scripts first try to download compiled files
