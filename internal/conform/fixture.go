@@ -31,6 +31,9 @@ type Backend interface {
 	hub.Tokens
 	hub.Sessions
 	hub.Records
+	hub.Members
+	hub.Ownership
+	hub.Oversight
 	hub.Settings
 	hub.Events
 	hub.Jobs
@@ -55,7 +58,7 @@ func Store(t *testing.T, open func(t *testing.T) Backend) {
 		"servers": servers, "list": lists, "versions": versions, "transition": transitions, "latest": latest,
 		"import": imports, "removals": removals, "bundles": bundles, "catalog": catalog, "capabilities": capabilities, "accounts": accounts,
 		"tokens": tokens, "settings": settings, "events": events, "jobs": jobs, "replays": replays, "dump": dumps,
-		"feedback": feedback,
+		"feedback": feedback, "records": records, "members": members, "moves": moves, "visibility": visibility,
 	} {
 		t.Run(name, func(t *testing.T) { suite(t, open) })
 	}

@@ -1,0 +1,69 @@
+package conform
+
+import (
+	"testing"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+func records(t *testing.T, open func(t *testing.T) Backend) {
+	each(t, open, "a record is changed and used up only by who read its last revision", func(f *fixture) {
+		notes := hub.Table[string]{Store: f.Backend, Kind: "note"}
+		row := &hub.Row[string]{Key: "it's ?", Owner: "ada", Value: "one"}
+
+		f.ok(notes.Save(f.ctx, row, event("note.created")))
+		f.kind(notes.Save(f.ctx, &hub.Row[string]{Key: row.Key}, event("note.created")), hub.Exists)
+
+		stale := *row
+		row.Value = "two"
+		f.ok(notes.Save(f.ctx, row, hub.Event{}))
+		f.kind(notes.Save(f.ctx, &stale, hub.Event{}), hub.Conflict)
+		f.kind(f.WriteRecords(f.ctx, event("both"), notes.Saving(&hub.Row[string]{Key: "other"}), notes.Deleting(&stale)), hub.Conflict)
+
+		all, err := notes.List(f.ctx, "")
+		f.ok(err)
+		equal(f, "records and events", []int{len(all), len(f.all())}, []int{1, 1})
+
+		taken, err := notes.Take(f.ctx, row.Key, hub.Event{})
+		f.ok(err)
+		equal(f, "value", taken.Value, "two")
+
+		_, err = notes.Take(f.ctx, row.Key, hub.Event{})
+		f.kind(err, hub.NotFound)
+	})
+	each(t, open, "an expired record is missing, and its key is free", func(f *fixture) {
+		notes := hub.Table[int]{Store: f.Backend, Kind: "note"}
+		f.ok(notes.Save(f.ctx, &hub.Row[int]{Key: "old", Owner: "ada", ExpiresAt: time.Unix(1, 0)}, hub.Event{}))
+
+		_, err := notes.Get(f.ctx, "old")
+		f.kind(err, hub.NotFound)
+		f.ok(notes.Save(f.ctx, &hub.Row[int]{Key: "old", Owner: "bob", Value: 2}, hub.Event{}))
+		f.ok(f.PurgeExpired(f.ctx))
+
+		for owner, want := range map[string]int{"ada": 0, "bob": 1, "\x00": 0} {
+			rows, err := notes.List(f.ctx, owner)
+			f.ok(err)
+			equal(f, owner, len(rows), want)
+		}
+	})
+	each(t, open, "a session keeps its login, and ends with its family", func(f *fixture) {
+		ada, now := f.person("ada"), time.Now()
+		first := token(ada.ID, hub.TokenRefresh, "first")
+		first.Family, first.Login.Method = "family", "password"
+
+		f.ok(f.CreateToken(f.ctx, first, hub.Event{}))
+		f.ok(f.UpdateSession(f.ctx, "family", hub.Login{Factor: hub.PasskeyFactor}))
+
+		all, err := f.SessionsOf(f.ctx, ada.ID, now)
+		f.ok(err)
+		equal(f, "factor", all[0].Login.Factor, hub.PasskeyFactor)
+
+		_, err = f.Session(f.ctx, "family", now)
+		f.ok(err)
+		f.ok(f.RevokeToken(f.ctx, ada.ID, first.ID, event("")))
+
+		_, err = f.Session(f.ctx, "family", now)
+		f.kind(err, hub.NotFound)
+	})
+}
