@@ -1,0 +1,98 @@
+package auth
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/golang-jwt/jwt/v5"
+	"github.com/google/uuid"
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// ImageTTL is the lifetime of a token for container images. Each request checks the account's permissions again, so
+// only the scopes of a revoked API key can outlive it for this time.
+const ImageTTL = 5 * time.Minute
+
+// imageIssuer distinguishes image tokens from access tokens, which are signed with the same key.
+const imageIssuer = "mcphub-images"
+
+// ImageAccess is a permission in an image token, in the format of the distribution project's token protocol.
+type ImageAccess struct {
+	Type    string   `json:"type"` // repository
+	Name    string   `json:"name"` // acme/db
+	Actions []string `json:"actions"`
+}
+
+// imageClaims are the claims of that protocol, and the scopes of the original credential.
+type imageClaims struct {
+	jwt.RegisteredClaims
+	Scopes []hub.Scope   `json:"scopes,omitempty"`
+	KeyID  string        `json:"key,omitempty"`
+	Access []ImageAccess `json:"access"`
+}
+
+// ImageToken returns an image token with the granted permissions for a service. The actor may be anonymous.
+func (s *Service) ImageToken(actor hub.Actor, service string, access []ImageAccess) (token string, expires time.Time, err error) {
+	now := s.now()
+	expires = now.Add(ImageTTL).Truncate(time.Second)
+
+	c := &imageClaims{Access: access, RegisteredClaims: jwt.RegisteredClaims{
+		Issuer: imageIssuer, Audience: jwt.ClaimStrings{service}, ID: uuid.NewString(),
+		IssuedAt: jwt.NewNumericDate(now), NotBefore: jwt.NewNumericDate(now.Add(-time.Minute)), ExpiresAt: jwt.NewNumericDate(expires),
+	}}
+	if !actor.Anonymous() {
+		c.Subject, c.Scopes, c.KeyID = actor.AccountID, actor.Scopes, actor.KeyID
+	}
+
+	token, err = jwt.NewWithClaims(jwt.SigningMethodEdDSA, c).SignedString(s.signer.key)
+
+	return token, expires, err
+}
+
+// ImageActor verifies a token of ImageToken for the same service, and returns the current account and the permissions.
+// It fails with Unauthenticated if the token is invalid or expired, the account is disabled, or the API key was
+// revoked.
+func (s *Service) ImageActor(ctx context.Context, token, service, requestID string) (hub.Actor, []ImageAccess, error) {
+	c := &imageClaims{}
+
+	_, err := jwt.ParseWithClaims(token, c, func(*jwt.Token) (any, error) { return s.signer.key.Public(), nil },
+		jwt.WithValidMethods([]string{"EdDSA"}), jwt.WithIssuer(imageIssuer), jwt.WithAudience(service),
+		jwt.WithExpirationRequired(), jwt.WithTimeFunc(s.now))
+	if err != nil {
+		return hub.Actor{}, nil, hub.Errorf(hub.Unauthenticated, "the registry token is invalid or expired").
+			WithHint("sign in again: docker login").WithCause(err)
+	}
+
+	if c.Subject == "" {
+		return hub.Actor{Scopes: []hub.Scope{hub.ScopeRead}, RequestID: requestID}, c.Access, nil
+	}
+
+	a, err := s.accountActor(ctx, c.Subject, requestID)
+	if err != nil {
+		return hub.Actor{}, nil, err
+	}
+
+	if c.KeyID != "" {
+		keys, err := s.store.TokensOf(ctx, c.Subject, s.now())
+		if err != nil {
+			return hub.Actor{}, nil, err
+		}
+
+		if !slices.ContainsFunc(keys, func(t *hub.Token) bool { return t.ID == c.KeyID }) {
+			return hub.Actor{}, nil, hub.Errorf(hub.Unauthenticated, "the API key of this token was revoked or has expired").
+				WithHint("sign in with another API key: docker login")
+		}
+	}
+
+	a.Scopes, a.KeyID = c.Scopes, c.KeyID
+
+	return a, c.Access, nil
+}
+
+// Grants reports whether a token allows an action on a repository.
+func Grants(access []ImageAccess, repository, action string) bool {
+	return slices.ContainsFunc(access, func(a ImageAccess) bool {
+		return a.Type == "repository" && a.Name == repository && slices.Contains(a.Actions, action)
+	})
+}
