@@ -2,23 +2,16 @@ package api
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humagin"
 	"github.com/mcphub/mcphub/internal/auth"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/wire"
-)
-
-// loginRate limits sign-ins from one address, and loginRateName those to one account from all addresses. The latter is
-// higher, so that others cannot easily lock out the owner.
-var (
-	loginRate     = hub.Rate{Limit: 10, Window: time.Minute}
-	loginRateName = hub.Rate{Limit: 100, Window: time.Minute}
 )
 
 // accountOperation declares an operation about accounts, whose input is small.
@@ -33,7 +26,8 @@ func (s *server) accountRoutes(api huma.API) {
 	op := accountOperation
 
 	register(s, api, op("login", "POST /api/v1/auth/login", "Sign in with a password",
-		"Starts a session with a short-lived access token. Programs should use an API key instead.", http.StatusUnauthorized), s.login)
+		"Starts a session with a short-lived access token. An account with a second factor must also send a code. "+
+			"Programs should use an API key instead.", http.StatusUnauthorized, http.StatusForbidden), s.login)
 	register(s, api, op("refreshToken", "POST /api/v1/auth/token", "Refresh an access token",
 		"Returns a new access token and a new refresh token. Using a refresh token twice ends the session.", http.StatusUnauthorized), s.refresh)
 	register(s, api, op("logout", "POST /api/v1/auth/logout", "Sign out", "Ends the session of a refresh token."), s.logout)
@@ -58,19 +52,26 @@ func (in *loginIn) Resolve(ctx huma.Context) []error {
 }
 
 func (s *server) login(ctx context.Context, in *loginIn) (*jsonOut[wire.Session], error) {
-	user := strings.ToLower(in.Body.User)
-	for key, rate := range map[string]hub.Rate{"l:" + in.client: loginRate, "u:" + user: loginRateName} {
-		if a := s.Limiter.Allow(ctx, key, rate); !a.OK {
-			return nil, s.tooMany(ctx, "sign-in attempts", a)
-		}
+	var session *auth.Session
+
+	err := s.Auth.Try(ctx, auth.Attempt{Limiter: s.Limiter, Network: in.client, User: in.Body.User}, func() (err error) {
+		session, err = s.Auth.LoginWithCode(ctx, in.Body.User, in.Body.Password, in.Body.Code, contextRequestID(ctx))
+		return err
+	})
+	if e, ok := errors.AsType[*hub.Error](err); ok && e.Kind == hub.RateLimited {
+		return nil, s.tooMany(ctx, "sign-in attempts", hub.Allowance{Retry: e.RetryAfter})
 	}
 
-	session, err := s.Auth.Login(ctx, in.Body.User, in.Body.Password, contextRequestID(ctx))
 	if err != nil {
 		return nil, err
 	}
 
-	return s.session(ctx, session)
+	out, err := s.session(ctx, session)
+	if err == nil && s.Auth.Leaked(ctx, in.Body.Password) {
+		out.Body.Warning = "your password is known from data breaches; change it at " + s.BaseURL + "/account"
+	}
+
+	return out, err
 }
 
 // tooMany refuses a request that exceeds the limit of its operation.

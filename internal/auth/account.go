@@ -36,7 +36,7 @@ func (s *Service) CreateAccount(ctx context.Context, actor hub.Actor, n NewAccou
 func (s *Service) prepare(ctx context.Context, n NewAccount) (*hub.Account, error) {
 	name, nameErr := validName(n)
 
-	hash, err := HashPassword(ctx, n.Password)
+	hash, err := s.newPasswordHash(ctx, n.Password)
 	if err != nil && hub.KindOf(err) != hub.Invalid {
 		return nil, err
 	}
@@ -107,34 +107,58 @@ func join(errs ...error) error {
 	return all
 }
 
-// SetPassword sets an account's password.
+// ActionPasswordReset is the event of a password that was set with a link.
+const ActionPasswordReset = "account.password_reset"
+
+// SetPassword sets an account's password and ends its sessions.
 func (s *Service) SetPassword(ctx context.Context, actor hub.Actor, a *hub.Account, password string) error {
-	hash, err := HashPassword(ctx, password)
+	hash, err := s.newPasswordHash(ctx, password)
 	if err != nil {
 		return err
 	}
 
-	a.PasswordHash = hash
+	if err := s.storePassword(ctx, a, hash, actor.Event(hub.ActionAccountUpdated, a.ID, a.Name)); err != nil {
+		return err
+	}
 
-	return s.store.UpdateAccount(ctx, a, s.event(hub.ActionAccountUpdated, actor.AccountID, actor.Name, a.ID, a.Name, actor.RequestID))
+	s.alert(ctx, a, "Your password was changed", "The password of your account was changed. All other sessions have ended.")
+
+	return nil
+}
+
+// storePassword reads the account again, so that it does not undo what changed while the password was hashed.
+func (s *Service) storePassword(ctx context.Context, a *hub.Account, hash string, ev hub.Event) error {
+	current, err := s.store.Account(ctx, a.ID)
+	if err != nil {
+		return err
+	}
+
+	*a = *current
+	a.PasswordHash = hash
+	ev.After = hub.JSON(map[string]string{"password": "changed"})
+
+	return s.store.UpdateAccount(ctx, a, ev)
 }
 
 // ChangePassword changes the actor's password, ends all sessions, and starts a new one. It fails with Invalid if old is
-// incorrect or the new password violates the rules. It fails with Forbidden for API keys, so that a leaked key cannot
-// take over the account.
+// incorrect or the new password violates the rules. It fails with Forbidden for API keys and applications, so that a leaked
+// token cannot take over the account. Accounts with a second factor or without a password need a recent confirmation.
 func (s *Service) ChangePassword(ctx context.Context, actor hub.Actor, old, password string) (*Session, error) {
-	a, err := s.Account(ctx, actor)
-	if err != nil {
-		return nil, err
-	}
-
 	if actor.KeyID != "" {
 		return nil, hub.Errorf(hub.Forbidden, "API keys can't change the password").WithHint("sign in with your password")
 	}
 
-	_, err = s.checkPassword(ctx, a.Name, old)
+	a, err := s.PasswordOwner(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
+
+	if a.PasswordHash != "" {
+		_, err = s.CheckPassword(ctx, a.ID, old)
+	}
+
 	if hub.KindOf(err) == hub.Unauthenticated {
-		return nil, invalid("old", "the current password is incorrect")
+		return nil, invalid("old", "the current password is incorrect").WithCause(errWrongSecret)
 	}
 
 	if err != nil {
@@ -145,13 +169,47 @@ func (s *Service) ChangePassword(ctx context.Context, actor hub.Actor, old, pass
 		return nil, err
 	}
 
-	return s.StartSession(ctx, a, hub.Login{Method: "password", Factor: actor.Login.Factor}, nil, actor.RequestID)
+	return s.StartSession(ctx, a, actor.Login, nil, actor.RequestID) // a password does not renew the proof of a second factor
+}
+
+// PasswordOwner returns the account of an actor who may use ChangePassword now.
+func (s *Service) PasswordOwner(ctx context.Context, actor hub.Actor) (*hub.Account, error) {
+	a, err := s.ownAccount(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := s.localSignIn(); err != nil {
+		return nil, err
+	}
+
+	hasFactor, err := s.lacksFactor(ctx, a, hub.Login{})
+	if err == nil && (hasFactor || a.PasswordHash == "") {
+		return s.ConfirmedAccount(ctx, actor)
+	}
+
+	return a, err
 }
 
 // SetDisabled disables or enables an account. Disabling it revokes all its sessions and keys.
 func (s *Service) SetDisabled(ctx context.Context, actor hub.Actor, a *hub.Account, disabled bool) error {
+	ev := actor.Event(hub.ActionAccountUpdated, a.ID, a.Name)
+	ev.Before, ev.After = hub.JSON(map[string]bool{"disabled": a.Disabled}), hub.JSON(map[string]bool{"disabled": disabled})
+
+	changed := a.Disabled != disabled
 	a.Disabled = disabled
-	return s.store.UpdateAccount(ctx, a, s.event(hub.ActionAccountUpdated, actor.AccountID, actor.Name, a.ID, a.Name, actor.RequestID))
+
+	if err := s.store.UpdateAccount(ctx, a, ev); err != nil || !changed {
+		return err
+	}
+
+	if disabled {
+		s.alert(ctx, a, "Your account was disabled", "An administrator disabled your account and revoked its sessions and API keys.")
+	} else {
+		s.alert(ctx, a, "Your account was enabled", "An administrator enabled your account again.")
+	}
+
+	return nil
 }
 
 // SetupToken returns a one-time secret to create the first administrator, or "" if there is one.

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/go-webauthn/webauthn/webauthn"
 	"github.com/mcphub/mcphub/internal/hub"
 )
 
@@ -40,6 +41,11 @@ type Service struct {
 	dummy  string     // a hash for unknown accounts, so that they take as long to check as others
 	setup  sync.Mutex // held while the first administrator is created
 	looks  looks      // for passwords that were stored with a byte order mark
+
+	options      Options
+	relyingParty *webauthn.WebAuthn // nil if passkeys do not work
+	networkTurns turns
+	userTurns    turns
 }
 
 // New returns a Service. It reads or creates the signing key.

@@ -24,13 +24,23 @@ func (s *Service) Basic(ctx context.Context, user, password, requestID string) (
 		return s.tokenActor(ctx, password, requestID)
 	}
 
-	acc, err := s.checkPassword(ctx, user, password)
+	acc, err := s.CheckPassword(ctx, user, password)
 	if err != nil {
 		return hub.Actor{}, err
 	}
 
+	missing, err := s.lacksFactor(ctx, acc, hub.Login{})
+	if err != nil {
+		return hub.Actor{}, err
+	}
+
+	if missing {
+		return hub.Actor{}, hub.Errorf(hub.Unauthenticated, "this account has a second factor, so its password does not work here").
+			WithHint("use an API key as the password")
+	}
+
 	a, err := s.accountActor(ctx, acc.ID, requestID)
-	a.Scopes = passwordScopes(acc)
+	a.Scopes = s.sessionScopes(acc, hub.Login{})
 
 	return a, err
 }

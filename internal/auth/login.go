@@ -2,23 +2,59 @@ package auth
 
 import (
 	"context"
+	"errors"
 
 	"github.com/mcphub/mcphub/internal/hub"
 )
 
-// Login checks a password and starts a session. All failures return the same error and take the same time, whether or
-// not the account exists.
+// Methods of a hub.Login that the hub checks itself.
+const (
+	MethodPassword = "password"
+	MethodPasskey  = "passkey"
+	MethodSetup    = "setup"
+)
+
+// ErrCodeRequired is the cause of the error for a correct password without the second factor.
+var ErrCodeRequired = errors.New("second factor required")
+
+func codeRequired() error {
+	return hub.Errorf(hub.Unauthenticated, "this account requires a second factor").
+		WithHint(`sign in with the browser (mcpm login), or send a code of your authenticator app or a recovery code as "code"`).WithCause(ErrCodeRequired)
+}
+
+// Login is LoginWithCode for an account without a second factor.
 func (s *Service) Login(ctx context.Context, user, password, requestID string) (*Session, error) {
-	acc, err := s.checkPassword(ctx, user, password)
+	return s.LoginWithCode(ctx, user, password, "", requestID)
+}
+
+// LoginWithCode checks a password, and a code if the account has a second factor, and starts a session.
+func (s *Service) LoginWithCode(ctx context.Context, user, password, code, requestID string) (*Session, error) {
+	acc, err := s.CheckPassword(ctx, user, password)
 	if err != nil {
 		return nil, err
 	}
 
-	return s.StartSession(ctx, acc, hub.Login{Method: "password"}, nil, requestID)
+	l := hub.Login{Method: MethodPassword}
+
+	missing, err := s.lacksFactor(ctx, acc, l)
+	if err == nil && missing {
+		err = s.useFactor(ctx, acc, "", Proof{Code: code}, &l, requestID)
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	return s.StartSession(ctx, acc, l, nil, requestID)
 }
 
-// checkPassword returns the account with a username or email address if the password is correct.
-func (s *Service) checkPassword(ctx context.Context, user, password string) (*hub.Account, error) {
+// CheckPassword returns the account with a username or email address if the password is correct. All failures return the same
+// error and take the same time, whether or not the account exists. The caller must ask for the second factor.
+func (s *Service) CheckPassword(ctx context.Context, user, password string) (*hub.Account, error) {
+	if err := s.localSignIn(); err != nil {
+		return nil, err
+	}
+
 	acc, err := s.store.Account(ctx, user)
 	if err != nil && hub.KindOf(err) != hub.NotFound {
 		return nil, err
@@ -45,7 +81,8 @@ func (s *Service) checkPassword(ctx context.Context, user, password string) (*hu
 	}
 
 	if err != nil || !ok || acc.Disabled || acc.PasswordHash == "" {
-		return nil, hub.Errorf(hub.Unauthenticated, "incorrect username or password").WithHint("to reset the password, an administrator can run: mcphub admin user password NAME")
+		return nil, hub.Errorf(hub.Unauthenticated, "incorrect username or password").
+			WithHint("reset the password on the sign-in page, or an administrator can run: mcphub admin user password NAME").WithCause(errWrongSecret)
 	}
 
 	return acc, nil

@@ -39,10 +39,14 @@ func (l *looks) take(now time.Time) bool {
 
 // storeAsTyped replaces a password that starts with the mark. Passwords that would be too short without it are kept.
 func (s *Service) storeAsTyped(ctx context.Context, a *hub.Account, password string) error {
-	err := s.SetPassword(ctx, hub.System("sign-in"), a, password)
+	hash, err := HashPassword(ctx, password)
 	if hub.KindOf(err) == hub.Invalid {
 		return nil
 	}
 
-	return err
+	if err != nil {
+		return err
+	}
+
+	return s.storePassword(ctx, a, hash, hub.System("sign-in").Event(hub.ActionAccountUpdated, a.ID, a.Name))
 }

@@ -2,6 +2,7 @@ package auth
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -36,7 +37,7 @@ func (s *Service) StartSession(ctx context.Context, acc *hub.Account, l hub.Logi
 	}
 
 	if scopes == nil {
-		scopes = passwordScopes(acc)
+		scopes = s.sessionScopes(acc, l)
 	}
 
 	ev := s.event(ActionSessionStarted, acc.ID, acc.Name, acc.ID, acc.Name, requestID)
@@ -63,8 +64,12 @@ func (s *Service) Refresh(ctx context.Context, refresh, requestID string) (*Sess
 		return nil, hub.Errorf(hub.Unauthenticated, "this account is disabled or was deleted").WithCause(err)
 	}
 
+	if s.options.ProvidersOnly && t.Login.Application == "" && slices.Contains([]string{"", MethodPassword, MethodPasskey}, t.Login.Method) {
+		return nil, hub.Errorf(hub.Unauthenticated, "this hub now only supports single sign-on").WithHint("sign in again: mcpm login")
+	}
+
 	if t.Login.Application == "" { // the role may have changed
-		t.Scopes = passwordScopes(acc)
+		t.Scopes = s.sessionScopes(acc, t.Login)
 	}
 
 	return s.session(ctx, acc, t, hub.Event{})

@@ -18,6 +18,9 @@ type Accounts interface {
 	// an account deletes its tokens; a new password hash deletes its refresh tokens. It fails with NotFound if there is
 	// no such account.
 	UpdateAccount(ctx context.Context, a *Account, ev Event) error
+
+	// AccountEvents returns at most limit events by or about an account, the newest first.
+	AccountEvents(ctx context.Context, id string, limit int) ([]Event, error)
 }
 
 // Settings stores small secrets and state of the hub itself, such as its signing key.

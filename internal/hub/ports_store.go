@@ -59,6 +59,9 @@ type Limiter interface {
 	// Allow counts a call for key, and returns whether it is within the rate. It allows calls that are spread evenly
 	// over the period, and a burst of up to Limit calls.
 	Allow(ctx context.Context, key string, rate Rate) Allowance
+
+	// Peek returns what Allow would, without counting a call.
+	Peek(ctx context.Context, key string, rate Rate) Allowance
 }
 
 // Pinger can check whether it works.

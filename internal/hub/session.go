@@ -19,7 +19,8 @@ const (
 type Login struct {
 	Method    string    `json:"method,omitempty"` // "password", "passkey", or the ID of a provider
 	Factor    Factor    `json:"factor,omitempty"`
-	At        time.Time `json:"at,omitzero"` // when the user last proved who they are
+	Recovery  bool      `json:"recovery,omitempty"` // the second factor was a recovery code
+	At        time.Time `json:"at,omitzero"`        // when the user last proved who they are
 	Started   time.Time `json:"started,omitzero"`
 	Address   string    `json:"address,omitempty"`
 	UserAgent string    `json:"userAgent,omitempty"`

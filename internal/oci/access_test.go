@@ -105,7 +105,7 @@ func TestTokenRefusals(t *testing.T) {
 	f.want("too many scopes", ask("acme", password, "?"+strings.Repeat("&scope=repository:acme/db:pull", 21)), http.StatusForbidden, "DENIED")
 	f.want("an unknown key", ask("acme", "mcph_unknown", ""), http.StatusUnauthorized, "UNAUTHORIZED")
 
-	for range 9 {
+	for range 10 { // only failures count
 		ask("acme", "wrong password", "")
 	}
 

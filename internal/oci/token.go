@@ -2,7 +2,9 @@ package oci
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"net/url"
 	"slices"
@@ -84,23 +86,33 @@ func (s *Service) basic(r *http.Request) (hub.Actor, error) {
 			WithHint("use your username and password, or any username with an API key as the password")
 	}
 
-	if !auth.Secret(password) {
-		for key, rate := range map[string]hub.Rate{"l:" + s.client(r): {Limit: 10, Window: time.Minute}, "u:" + strings.ToLower(user): {Limit: 100, Window: time.Minute}} {
-			if a := s.Limiter.Allow(r.Context(), key, rate); !a.OK {
-				p := problemf(tooManyRequests, "too many password sign-ins; try again later or use an API key")
-				p.retry = int(a.Retry/time.Second) + 1
-
-				return hub.Actor{}, p
-			}
-		}
+	if auth.Secret(password) {
+		return s.Auth.Basic(r.Context(), user, password, "")
 	}
 
-	return s.Auth.Basic(r.Context(), user, password, "")
+	var actor hub.Actor
+
+	err := s.Auth.Try(r.Context(), auth.Attempt{Limiter: s.Limiter, Network: s.client(r), User: user}, func() (err error) {
+		actor, err = s.Auth.Basic(r.Context(), user, password, "")
+		return err
+	})
+	if e, ok := errors.AsType[*hub.Error](err); ok && e.Kind == hub.RateLimited {
+		p := problemf(tooManyRequests, "too many incorrect passwords; try again later or use an API key")
+		p.retry = int(e.RetryAfter / time.Second)
+
+		return hub.Actor{}, p
+	}
+
+	return actor, err
 }
 
 func (s *Service) client(r *http.Request) string {
 	if s.Client != nil {
 		return s.Client(r)
+	}
+
+	if host, _, err := net.SplitHostPort(r.RemoteAddr); err == nil {
+		return host
 	}
 
 	return r.RemoteAddr

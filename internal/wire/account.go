@@ -11,6 +11,7 @@ import (
 type Login struct {
 	User     string `json:"user" doc:"Username or email address." minLength:"1" maxLength:"254" example:"acme"`
 	Password string `json:"password" minLength:"1" maxLength:"1024" doc:"Password of the account." example:"correct horse battery"`
+	Code     string `json:"code,omitempty" maxLength:"64" doc:"Code of the authenticator app, or a recovery code. Required if the account has a second factor." example:"123456"`
 }
 
 // Refresh is the body of POST /auth/token.
@@ -24,6 +25,7 @@ type Session struct {
 	ExpiresAt    time.Time `json:"expiresAt" doc:"When the access token expires."`
 	RefreshToken string    `json:"refreshToken" doc:"Works once. The response to a refresh includes the next one." example:"Zk3x9Qw7Lp2mT5vB8nR1"`
 	Account      Account   `json:"account" doc:"The account that is signed in."`
+	Warning      string    `json:"warning,omitempty" doc:"A message to show to the user." example:"your password is known from data breaches"`
 }
 
 // Account is who one is.

@@ -37,6 +37,15 @@ func NewLimiter(maxKeys int, now func() time.Time) *Limiter {
 
 // Allow implements hub.Limiter. A rate without calls or without a window allows nothing.
 func (l *Limiter) Allow(_ context.Context, key string, rate hub.Rate) hub.Allowance {
+	return l.check(key, rate, true)
+}
+
+// Peek implements hub.Limiter.
+func (l *Limiter) Peek(_ context.Context, key string, rate hub.Rate) hub.Allowance {
+	return l.check(key, rate, false)
+}
+
+func (l *Limiter) check(key string, rate hub.Rate, count bool) hub.Allowance {
 	if rate.Limit <= 0 || rate.Window <= 0 {
 		return hub.Allowance{Retry: rate.Window, Reset: rate.Window}
 	}
@@ -66,7 +75,10 @@ func (l *Limiter) Allow(_ context.Context, key string, rate hub.Rate) hub.Allowa
 		return a
 	}
 
-	d.paid = next
+	if count {
+		d.paid = next
+	}
+
 	a.OK = true
 	a.Reset = next.Sub(now)
 	a.Remaining = int((rate.Window - a.Reset) / max(each, 1))

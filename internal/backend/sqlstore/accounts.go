@@ -148,3 +148,18 @@ func (s *Store) UpdateAccount(ctx context.Context, a *hub.Account, ev hub.Event)
 
 	return err
 }
+
+// AccountEvents implements hub.Accounts.
+func (s *Store) AccountEvents(ctx context.Context, id string, limit int) ([]hub.Event, error) {
+	var rows []eventRow
+	if err := s.db.Read.NewSelect().Model(&rows).Where("actor = ? OR subject = ?", id, id).Order("seq DESC").Limit(limit).Scan(ctx); err != nil {
+		return nil, s.db.Fail(err)
+	}
+
+	out := make([]hub.Event, len(rows))
+	for i := range rows {
+		out[i] = rows[i].hub()
+	}
+
+	return out, nil
+}

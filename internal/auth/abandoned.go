@@ -1,0 +1,141 @@
+package auth
+
+import (
+	"context"
+	"errors"
+	"net"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// Resolver looks up DNS records, like net.Resolver.
+type Resolver interface {
+	LookupMX(ctx context.Context, name string) ([]*net.MX, error)
+	LookupHost(ctx context.Context, host string) ([]string, error)
+}
+
+const (
+	domainCheckEvery = 24 * time.Hour
+	domainTimeout    = 10 * time.Second
+
+	// abandonedAfter is how long a domain must be missing. It outlasts a short outage, and is much shorter than the weeks
+	// between the expiry of a domain and its release.
+	abandonedAfter = 20 * time.Hour
+)
+
+// CheckEmailDomains marks addresses at abandoned domains as unverified, so that a new owner of the domain cannot reset
+// passwords. Call it often: it does the work once a day, on one of the hubs that share a database.
+func (s *Service) CheckEmailDomains(ctx context.Context, dns Resolver) error {
+	runs := hub.Table[bool]{Store: s.store, Kind: "email domain check"}
+
+	err := runs.Save(ctx, &hub.Row[bool]{Key: "last", ExpiresAt: s.now().Add(domainCheckEvery)}, hub.Event{})
+	if hub.KindOf(err) == hub.Exists {
+		return nil
+	}
+
+	if err != nil {
+		return err
+	}
+
+	accounts, err := s.store.Accounts(ctx)
+	if err != nil {
+		return err
+	}
+
+	byDomain := map[string][]*hub.Account{}
+
+	for _, a := range accounts {
+		if domain := domainOf(a.Email); domain != "" {
+			byDomain[domain] = append(byDomain[domain], a)
+		}
+	}
+
+	var failures []error
+	for domain, users := range byDomain {
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+
+		failures = append(failures, s.checkDomain(ctx, dns, domain, users))
+	}
+
+	return errors.Join(failures...)
+}
+
+func (s *Service) checkDomain(ctx context.Context, dns Resolver, domain string, users []*hub.Account) error {
+	missing := hub.Table[time.Time]{Store: s.store, Kind: "missing email domain"}
+
+	exists, err := receivesMail(ctx, dns, domain)
+	if err != nil {
+		return err
+	}
+
+	since, err := missing.Get(ctx, domain)
+
+	switch first := hub.KindOf(err) == hub.NotFound; {
+	case first && exists:
+		return nil
+	case first:
+		return missing.Save(ctx, &hub.Row[time.Time]{Key: domain, Value: s.now(), ExpiresAt: s.now().AddDate(0, 1, 0)}, hub.Event{})
+	case err != nil:
+		return err
+	case exists:
+		return missing.Delete(ctx, since, hub.Event{})
+	case s.now().Sub(since.Value) < abandonedAfter:
+		return nil
+	}
+
+	for _, a := range users {
+		if err := s.unverify(ctx, a); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// receivesMail reports whether a domain has a mail server or, as a fallback, an address. It fails if DNS gives no clear answer.
+func receivesMail(ctx context.Context, dns Resolver, domain string) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, domainTimeout)
+	defer cancel()
+
+	notFound := func(err error) bool {
+		e, ok := errors.AsType[*net.DNSError](err)
+		return ok && e.IsNotFound
+	}
+
+	servers, err := dns.LookupMX(ctx, domain+".")
+	if len(servers) > 0 {
+		return servers[0].Host != ".", nil // "." declares that the domain takes no mail (RFC 7505)
+	}
+
+	if err != nil && !notFound(err) {
+		return false, err
+	}
+
+	if _, err = dns.LookupHost(ctx, domain+"."); notFound(err) {
+		return false, nil
+	}
+
+	return err == nil, err
+}
+
+func (s *Service) unverify(ctx context.Context, a *hub.Account) error {
+	row, err := s.unverified().Get(ctx, a.ID)
+	if hub.KindOf(err) == hub.NotFound {
+		row, err = &hub.Row[string]{Key: a.ID, Owner: a.ID}, nil
+	}
+
+	if err != nil || row.Value == a.Email {
+		return err
+	}
+
+	row.Value = a.Email
+
+	ev := hub.System("email domain check").Event(ActionEmailUnverified, a.ID, a.Name)
+	ev.Reason = "the domain " + domainOf(a.Email) + " no longer receives email"
+	s.log().WarnContext(ctx, "an email address is no longer verified", "account", a.Name, "reason", ev.Reason)
+
+	return s.unverified().Save(ctx, row, ev)
+}

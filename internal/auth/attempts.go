@@ -1,0 +1,124 @@
+package auth
+
+import (
+	"context"
+	"errors"
+	"hash/fnv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// Limits of failed attempts. The one for an account is higher, so that others cannot easily lock out its owner.
+var (
+	networkFailures = hub.Rate{Limit: 10, Window: time.Minute}
+	accountFailures = hub.Rate{Limit: 100, Window: time.Minute}
+)
+
+// errWrongSecret is the cause of errors that count as a failed attempt.
+var errWrongSecret = errors.New("wrong secret")
+
+// Attempt is a request that presents a password, a code, a passkey, or a link.
+type Attempt struct {
+	Limiter hub.Limiter // nil for no limit
+	Network string      // of the client
+	User    string      // as typed; "" if the request names none
+}
+
+// Try runs check unless too many attempts have failed, and counts it only if the secret was wrong. Attempts from one network or
+// for one user take turns, so parallel guesses cannot exceed the limit, and correct ones wait instead of failing. The error of
+// the limit is RateLimited and has RetryAfter.
+func (s *Service) Try(ctx context.Context, a Attempt, check func() error) error {
+	if a.Limiter == nil {
+		return check()
+	}
+
+	type limit struct {
+		key   string
+		rate  hub.Rate
+		turns *turns
+	}
+
+	limits := []limit{{"l:" + a.Network, networkFailures, &s.networkTurns}}
+	if a.User != "" {
+		limits = append(limits, limit{"u:" + hashSecret(strings.ToLower(a.User)), accountFailures, &s.userTurns})
+	}
+
+	for _, l := range limits {
+		turn := l.turns.of(l.key)
+
+		select {
+		case turn <- struct{}{}:
+			defer func() { <-turn }()
+		case <-ctx.Done():
+			return hub.Errorf(hub.Unavailable, "too many sign-ins at the same time").WithHint("try again in a few seconds").WithCause(ctx.Err())
+		}
+
+		if allowance := a.Limiter.Peek(ctx, l.key, l.rate); !allowance.OK {
+			return tooMany("sign-in attempts", allowance.Retry)
+		}
+	}
+
+	err := check()
+	if errors.Is(err, errWrongSecret) || (err != nil && ctx.Err() != nil) { // hanging up does not make a guess free
+		for _, l := range limits {
+			a.Limiter.Allow(context.WithoutCancel(ctx), l.key, l.rate)
+		}
+	}
+
+	return err
+}
+
+func tooMany(what string, wait time.Duration) error {
+	seconds := max(1, (wait+time.Second-1)/time.Second)
+
+	e := hub.Errorf(hub.RateLimited, "too many %s", what).WithHint("try again in %d seconds", int(seconds))
+	e.RetryAfter = seconds * time.Second
+
+	return e
+}
+
+// turns are locks for keys. Keys share a fixed number of them, so memory is bounded.
+type turns struct {
+	once  sync.Once
+	locks [256]chan struct{}
+}
+
+func (t *turns) of(key string) chan struct{} {
+	t.once.Do(func() {
+		for i := range t.locks {
+			t.locks[i] = make(chan struct{}, 1)
+		}
+	})
+
+	h := fnv.New32a()
+	h.Write([]byte(key))
+
+	return t.locks[h.Sum32()%uint32(len(t.locks))]
+}
+
+// Limits of email that a visitor can cause. All requests count, since counting only some would reveal accounts.
+var (
+	networkMail = hub.Rate{Limit: 100, Window: time.Hour}
+	addressMail = hub.Rate{Limit: 5, Window: time.Hour}
+)
+
+// MayMail fails with RateLimited if too much email was requested by the network, or for the address in User.
+func (a Attempt) MayMail(ctx context.Context) error {
+	if a.Limiter == nil {
+		return nil
+	}
+
+	allowance := a.Limiter.Allow(ctx, "mail from:"+a.Network, networkMail)
+	if allowance.OK {
+		allowance = a.Limiter.Allow(ctx, "mail to:"+hashSecret(strings.ToLower(a.User)), addressMail)
+	}
+
+	if !allowance.OK {
+		return tooMany("emails were requested", allowance.Retry)
+	}
+
+	return nil
+}

@@ -1,0 +1,238 @@
+package auth
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/pquerna/otp"
+	"github.com/pquerna/otp/hotp"
+	"github.com/pquerna/otp/totp"
+)
+
+const (
+	totpPeriod    = 30 // seconds
+	recoveryCodes = 10
+
+	// A code has only a million values, so wrong ones are also counted in the database, whatever hub or address they reach.
+	maxWrongCodes = 10
+	wrongCodesFor = time.Hour
+)
+
+// TOTPSetup is an authenticator app that is not confirmed yet.
+type TOTPSetup struct {
+	Key   *otp.Key
+	State string // for EnableTOTP
+}
+
+func totpPurpose(actor hub.Actor) string { return "add totp " + actor.SessionID }
+
+// BeginTOTP creates the secret for an authenticator app, or returns that of an earlier state.
+func (s *Service) BeginTOTP(ctx context.Context, actor hub.Actor, state string) (*TOTPSetup, error) {
+	a, err := s.FactorOwner(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
+
+	if t, err := unseal[string](ctx, s, totpPurpose(actor), state); err == nil {
+		key, err := otp.NewKeyFromURL(t.Value)
+		return &TOTPSetup{Key: key, State: state}, err
+	}
+
+	name := a.Name
+	if u, err := url.Parse(s.options.BaseURL); err == nil && u.Host != "" {
+		name += "@" + u.Hostname()
+	}
+
+	key, err := totp.Generate(totp.GenerateOpts{Issuer: issuer, AccountName: name, Period: totpPeriod})
+	if err != nil {
+		return nil, err
+	}
+
+	return &TOTPSetup{Key: key, State: s.seal(totpPurpose(actor), time.Hour, key.URL())}, nil
+}
+
+// EnableTOTP adds or replaces the authenticator app if the code is correct. It returns recovery codes with the first factor.
+func (s *Service) EnableTOTP(ctx context.Context, actor hub.Actor, state, code string) ([]string, error) {
+	a, err := s.FactorOwner(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
+
+	t, err := unseal[string](ctx, s, totpPurpose(actor), state)
+	if err != nil {
+		return nil, err
+	}
+
+	key, err := otp.NewKeyFromURL(t.Value)
+	if err != nil {
+		return nil, err
+	}
+
+	step := stepOf(key.Secret(), plainCode(code), s.now())
+	if step == 0 {
+		return nil, invalid("code", "the code is incorrect; check the clock of your device and enter the current code")
+	}
+
+	if err := t.spend(ctx, s); err != nil {
+		return nil, err
+	}
+
+	codes, err := s.enroll(ctx, actor, hub.SecondFactor, func(f *factors) (hub.Event, error) {
+		f.TOTP, f.Step = key.Secret(), step
+		return actor.Event(ActionTOTPAdded, a.ID, a.Name), nil
+	})
+	if err == nil {
+		s.alert(ctx, a, "An authenticator app was added", "An authenticator app was added to your account.")
+	}
+
+	return codes, err
+}
+
+// RemoveTOTP removes the authenticator app.
+func (s *Service) RemoveTOTP(ctx context.Context, actor hub.Actor) error {
+	a, err := s.FactorOwner(ctx, actor)
+	if err != nil {
+		return err
+	}
+
+	err = s.updateFactors(ctx, a.ID, func(f *factors) (hub.Event, error) {
+		if f.TOTP == "" {
+			return hub.Event{}, hub.Errorf(hub.NotFound, "your account has no authenticator app")
+		}
+
+		f.TOTP, f.Step = "", 0
+
+		return actor.Event(ActionTOTPRemoved, a.ID, a.Name), nil
+	})
+	if err == nil {
+		s.alert(ctx, a, "Your authenticator app was removed", "The authenticator app was removed from your account.")
+	}
+
+	return err
+}
+
+// NewRecoveryCodes replaces the recovery codes.
+func (s *Service) NewRecoveryCodes(ctx context.Context, actor hub.Actor) ([]string, error) {
+	a, err := s.FactorOwner(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
+
+	codes, hashes := newRecoveryCodes()
+
+	err = s.updateFactors(ctx, a.ID, func(f *factors) (hub.Event, error) {
+		if f.strongest() == hub.OneFactor {
+			return hub.Event{}, hub.Errorf(hub.Conflict, "recovery codes require a second factor").WithHint("add a passkey or an authenticator app")
+		}
+
+		f.Recovery = hashes
+
+		return actor.Event(ActionRecoveryCreated, a.ID, a.Name), nil
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	s.alert(ctx, a, "New recovery codes were created", "Your account has new recovery codes. The previous ones no longer work.")
+
+	return codes, nil
+}
+
+// newRecoveryCodes returns codes of 80 bits, enough for a fast hash.
+func newRecoveryCodes() (codes, hashes []string) {
+	for range recoveryCodes {
+		c := strings.ToLower(rand.Text()[:16])
+		codes, hashes = append(codes, c[:4]+"-"+c[4:8]+"-"+c[8:12]+"-"+c[12:]), append(hashes, hashSecret(c))
+	}
+
+	return codes, hashes
+}
+
+func plainCode(code string) string {
+	return strings.ToLower(strings.Join(strings.Fields(strings.ReplaceAll(code, "-", "")), ""))
+}
+
+// stepOf returns the time step of a code, or 0 if it is wrong. Clocks may differ by one step.
+func stepOf(secret, code string, now time.Time) int64 {
+	current := now.Unix() / totpPeriod
+	for step := current + 1; secret != "" && step >= current-1; step-- {
+		want, err := hotp.GenerateCode(secret, uint64(step))
+		if err == nil && subtle.ConstantTimeCompare([]byte(want), []byte(code)) == 1 {
+			return step
+		}
+	}
+
+	return 0
+}
+
+// useCode uses up a code of the authenticator app or a recovery code, and raises l to it. The result is known only after it is
+// stored, so parallel guesses all count.
+func (s *Service) useCode(ctx context.Context, a *hub.Account, code string, l *hub.Login, requestID string) error {
+	var (
+		correct bool
+		action  string
+		left    int
+	)
+
+	code = plainCode(code)
+
+	err := s.updateFactors(ctx, a.ID, func(f *factors) (hub.Event, error) {
+		if s.now().Sub(f.FailedSince) >= wrongCodesFor {
+			f.Failures, f.FailedSince = 0, s.now()
+		}
+
+		if f.Failures >= maxWrongCodes {
+			return hub.Event{}, tooMany("incorrect codes", f.FailedSince.Add(wrongCodesFor).Sub(s.now()))
+		}
+
+		correct, action = f.take(code, s.now())
+		left = len(f.Recovery)
+
+		return s.event(action, a.ID, a.Name, a.ID, a.Name, requestID), nil
+	})
+	if err != nil {
+		return err
+	}
+
+	switch action {
+	case ActionRecoveryCodeUsed:
+		s.alert(ctx, a, "A recovery code was used", fmt.Sprintf("A recovery code was used for your account. You have %s left.", hub.Plural(left, "code")))
+	case ActionCodesLocked:
+		s.alert(ctx, a, "Too many incorrect codes", "Codes for your account are blocked for up to an hour. If these attempts were not yours, change your password.")
+	}
+
+	if !correct {
+		return hub.Errorf(hub.Unauthenticated, "the code is incorrect or was already used").
+			WithHint("enter the next code of your authenticator app, or a recovery code").WithCause(errWrongSecret)
+	}
+
+	l.Factor, l.At, l.Recovery = hub.SecondFactor, s.now(), action == ActionRecoveryCodeUsed
+
+	return nil
+}
+
+// take uses up a code or counts a failure. It returns the action of the event, if there is one.
+func (f *factors) take(code string, now time.Time) (correct bool, action string) {
+	if step := stepOf(f.TOTP, code, now); step > f.Step {
+		f.Step = step
+		return true, ""
+	}
+
+	if i := slices.Index(f.Recovery, hashSecret(code)); i >= 0 {
+		f.Recovery = slices.Delete(f.Recovery, i, i+1)
+		return true, ActionRecoveryCodeUsed
+	}
+
+	if f.Failures++; f.Failures == maxWrongCodes {
+		return false, ActionCodesLocked
+	}
+
+	return false, ""
+}

@@ -1,0 +1,139 @@
+package auth
+
+import (
+	"context"
+	"errors"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// ActionSessionConfirmed is the event of a user who proves again who they are.
+const ActionSessionConfirmed = "session.confirmed"
+
+// Causes of Forbidden errors that a confirmation resolves.
+var (
+	ErrConfirm        = errors.New("confirmation required")
+	ErrConfirmPasskey = errors.New("confirmation with a passkey or recovery code required")
+)
+
+// Proof is one way to prove who one is.
+type Proof struct {
+	Password string
+	Code     string // of an authenticator app, or a recovery code
+	Passkey  string // the browser's response
+	State    string // of the Challenge that it answers
+}
+
+// ownAccount returns the account of a user's own session. API keys and applications are refused, so that a leaked token cannot
+// take over the account.
+func (s *Service) ownAccount(ctx context.Context, actor hub.Actor) (*hub.Account, error) {
+	a, err := s.Account(ctx, actor)
+	if err == nil && !actor.InPerson() {
+		return nil, hub.Errorf(hub.Forbidden, "API keys and applications can't access the security settings of an account").WithHint("sign in on the site")
+	}
+
+	return a, err
+}
+
+// ConfirmedAccount returns the account of a user who has just proved who they are, with a second factor if they have one.
+// Otherwise the cause of the error is ErrConfirm.
+func (s *Service) ConfirmedAccount(ctx context.Context, actor hub.Actor) (*hub.Account, error) {
+	return s.confirmed(ctx, actor, false)
+}
+
+// FactorOwner is ConfirmedAccount for changes to second factors. An account with a passkey must use it, or a recovery code:
+// otherwise a phished code would be enough to add another passkey. The cause of that error is ErrConfirmPasskey.
+func (s *Service) FactorOwner(ctx context.Context, actor hub.Actor) (*hub.Account, error) {
+	return s.confirmed(ctx, actor, true)
+}
+
+func (s *Service) confirmed(ctx context.Context, actor hub.Actor, strongest bool) (*hub.Account, error) {
+	a, err := s.ownAccount(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
+
+	f, err := s.FactorsOf(ctx, a.ID)
+	if err != nil {
+		return nil, err
+	}
+
+	least, cause := min(f.Strongest, hub.SecondFactor), ErrConfirm
+	if strongest && f.Strongest == hub.PasskeyFactor {
+		if cause = ErrConfirmPasskey; !actor.Login.Recovery {
+			least = hub.PasskeyFactor
+		}
+	}
+
+	if !actor.Confirmed(least, s.now()) {
+		return nil, hub.Errorf(hub.Forbidden, "this change requires a recent sign-in").WithHint("confirm at %s/login/confirm", s.options.BaseURL).WithCause(cause)
+	}
+
+	return a, nil
+}
+
+func confirmPurpose(actor hub.Actor) string { return "confirm " + actor.SessionID }
+
+// ConfirmChallenge returns the challenge for Confirm, or nil if the actor has no passkey.
+func (s *Service) ConfirmChallenge(ctx context.Context, actor hub.Actor) (*Challenge, error) {
+	a, err := s.ownAccount(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
+
+	return s.challengeFor(ctx, a, confirmPurpose(actor))
+}
+
+// Confirm records in the actor's session that they have just proved who they are, and with which factor. A password counts only
+// for accounts without a second factor.
+func (s *Service) Confirm(ctx context.Context, actor hub.Actor, p Proof) error {
+	a, err := s.ownAccount(ctx, actor)
+	if err != nil {
+		return err
+	}
+
+	f, err := s.FactorsOf(ctx, a.ID)
+	if err != nil {
+		return err
+	}
+
+	l := actor.Login
+	if f.Strongest == hub.OneFactor {
+		l.Factor, l.At, l.Recovery = hub.OneFactor, s.now(), false
+		_, err = s.CheckPassword(ctx, a.ID, p.Password)
+	} else {
+		err = s.useFactor(ctx, a, confirmPurpose(actor), p, &l, actor.RequestID)
+	}
+
+	if err != nil {
+		return err
+	}
+
+	ev := actor.Event(ActionSessionConfirmed, a.ID, a.Name)
+	ev.Before, ev.After = hub.JSON(actor.Login), hub.JSON(l)
+
+	if err := s.store.WriteRecords(ctx, ev); err != nil {
+		return err
+	}
+
+	return s.store.UpdateSession(ctx, actor.SessionID, l)
+}
+
+// useFactor checks a passkey or a code, and sets l to it.
+func (s *Service) useFactor(ctx context.Context, a *hub.Account, purpose string, p Proof, l *hub.Login, requestID string) error {
+	if p.Passkey == "" {
+		if p.Code == "" {
+			return codeRequired()
+		}
+
+		return s.useCode(ctx, a, p.Code, l, requestID)
+	}
+
+	if _, err := s.usePasskey(ctx, a, purpose, p); err != nil {
+		return err
+	}
+
+	l.Factor, l.At, l.Recovery = hub.PasskeyFactor, s.now(), false
+
+	return nil
+}

@@ -1,0 +1,134 @@
+package auth
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// EmailTTL is the lifetime of the link that verifies an address.
+const EmailTTL = 24 * time.Hour
+
+// Events of email addresses.
+const (
+	ActionEmailChanged    = "account.email_changed"
+	ActionEmailVerified   = "account.email_verified"
+	ActionEmailUnverified = "account.email_unverified"
+)
+
+const emailPurpose = "verify email"
+
+type emailLink struct {
+	Holder holder `json:"h"`
+	Email  string `json:"m"`
+}
+
+// unverified has the address of an account, by its ID, that may have a new owner. All other addresses were verified by a link,
+// an identity provider, or an administrator.
+func (s *Service) unverified() hub.Table[string] {
+	return hub.Table[string]{Store: s.store, Kind: "unverified email"}
+}
+
+// EmailVerified reports whether an account has an address that is known to belong to its user.
+func (s *Service) EmailVerified(ctx context.Context, a *hub.Account) (bool, error) {
+	row, err := s.unverified().Get(ctx, a.ID)
+	if err != nil && hub.KindOf(err) != hub.NotFound {
+		return false, err
+	}
+
+	return a.Email != "" && (err != nil || row.Value != a.Email), nil
+}
+
+// RequestEmail sends a link that makes an address the verified address of the actor's account. The result does not show whether
+// another account has it.
+func (s *Service) RequestEmail(ctx context.Context, actor hub.Actor, email string) error {
+	a, err := s.ConfirmedAccount(ctx, actor)
+	if err != nil {
+		return err
+	}
+
+	if err := validEmail(email); err != nil {
+		return err
+	}
+
+	email = strings.ToLower(email)
+	link := s.options.BaseURL + "/account/email/verify?token=" + s.seal(emailPurpose, EmailTTL, emailLink{Holder: holderOf(a), Email: email})
+
+	s.Mail(ctx, email, hub.Notice{Subject: "Verify your email address", Text: fmt.Sprintf(
+		"To use this address for the account %s, open this link within 24 hours:\n\n%s\n\nIf you did not request this, ignore this email.\n", a.Name, link)})
+
+	return nil
+}
+
+// CheckEmail returns the address that a link of the actor's account is for. It fails with Gone if the link no longer works.
+func (s *Service) CheckEmail(ctx context.Context, actor hub.Actor, token string) (string, error) {
+	t, _, err := s.openEmail(ctx, actor, token)
+	if err != nil {
+		return "", err
+	}
+
+	return t.Value.Email, nil
+}
+
+// openEmail requires a session of the account, so that the recipient of a link cannot be tricked into verifying their address
+// for another user.
+func (s *Service) openEmail(ctx context.Context, actor hub.Actor, token string) (*ticket[emailLink], *hub.Account, error) {
+	if _, err := s.ownAccount(ctx, actor); err != nil {
+		return nil, nil, err
+	}
+
+	t, err := unseal[emailLink](ctx, s, emailPurpose, token)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	if t.Value.Holder.Account != actor.AccountID {
+		return nil, nil, hub.Errorf(hub.Forbidden, "this link is for another account").WithHint("sign in to the account that the email names")
+	}
+
+	a, err := s.holderAccount(ctx, t.Value.Holder)
+
+	return t, a, err
+}
+
+// VerifyEmail sets the address of a link, and tells the previous one. It fails with Exists if another account has the address.
+func (s *Service) VerifyEmail(ctx context.Context, actor hub.Actor, token string) error {
+	t, a, err := s.openEmail(ctx, actor, token)
+	if err != nil {
+		return err
+	}
+
+	trusted, err := s.EmailVerified(ctx, a)
+	if err != nil {
+		return err
+	}
+
+	if err := t.spend(ctx, s); err != nil {
+		return err
+	}
+
+	if old := a.Email; old != t.Value.Email {
+		a.Email = t.Value.Email
+
+		ev := actor.Event(ActionEmailChanged, a.ID, a.Name)
+		ev.Before, ev.After = hub.JSON(map[string]string{"email": old}), hub.JSON(map[string]string{"email": a.Email})
+
+		if err := s.store.UpdateAccount(ctx, a, ev); err != nil {
+			return err
+		}
+
+		if trusted {
+			s.Mail(ctx, old, s.securityNotice(ctx, a, "Your email address was changed", "The email address of your account is now "+a.Email+"."))
+		}
+	}
+
+	_, err = s.unverified().Take(ctx, a.ID, actor.Event(ActionEmailVerified, a.ID, a.Name))
+	if hub.KindOf(err) == hub.NotFound {
+		return nil
+	}
+
+	return err
+}

@@ -1,0 +1,154 @@
+package auth
+
+import (
+	"context"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// Events of second factors.
+const (
+	ActionPasskeyAdded     = "account.passkey_added"
+	ActionPasskeyRemoved   = "account.passkey_removed"
+	ActionTOTPAdded        = "account.totp_added"
+	ActionTOTPRemoved      = "account.totp_removed"
+	ActionRecoveryCreated  = "account.recovery_codes_created"
+	ActionRecoveryCodeUsed = "account.recovery_code_used"
+	ActionCodesLocked      = "account.codes_locked"
+	ActionMFAReset         = "account.mfa_reset"
+)
+
+// factors are the second factors of an account. They are one record, so that each change is atomic, also across hubs.
+type factors struct {
+	Passkeys []storedPasskey `json:"passkeys,omitempty"`
+	TOTP     string          `json:"totp,omitempty"`     // the shared secret
+	Step     int64           `json:"step,omitempty"`     // of the last accepted code
+	Recovery []string        `json:"recovery,omitempty"` // hashes of unused codes
+
+	Failures    int       `json:"failures,omitempty"` // wrong codes since FailedSince
+	FailedSince time.Time `json:"failedSince,omitzero"`
+}
+
+func (f *factors) strongest() hub.Factor {
+	switch {
+	case len(f.Passkeys) > 0:
+		return hub.PasskeyFactor
+	case f.TOTP != "":
+		return hub.SecondFactor
+	}
+
+	return hub.OneFactor
+}
+
+// Factors describes the second factors of an account, without secrets.
+type Factors struct {
+	Strongest     hub.Factor `json:"-"`
+	Passkeys      []Passkey  `json:"passkeys"`
+	TOTP          bool       `json:"authenticatorApp"`
+	RecoveryCodes int        `json:"recoveryCodesLeft"`
+}
+
+// FactorsOf returns the second factors of an account.
+func (s *Service) FactorsOf(ctx context.Context, accountID string) (Factors, error) {
+	row, err := s.factorsRow(ctx, accountID)
+	if err != nil {
+		return Factors{}, err
+	}
+
+	f := Factors{Strongest: row.Value.strongest(), Passkeys: []Passkey{}, TOTP: row.Value.TOTP != "", RecoveryCodes: len(row.Value.Recovery)}
+	for _, p := range row.Value.Passkeys {
+		f.Passkeys = append(f.Passkeys, p.Passkey)
+	}
+
+	return f, nil
+}
+
+func (s *Service) factorsTable() hub.Table[factors] {
+	return hub.Table[factors]{Store: s.store, Kind: "second factors"}
+}
+
+func (s *Service) factorsRow(ctx context.Context, accountID string) (*hub.Row[factors], error) {
+	row, err := s.factorsTable().Get(ctx, accountID)
+	if hub.KindOf(err) == hub.NotFound {
+		return &hub.Row[factors]{Key: accountID, Owner: accountID}, nil
+	}
+
+	return row, err
+}
+
+// maxRetries is how often a change of factors is repeated after another request changed them first.
+const maxRetries = 20
+
+// updateFactors stores what change does to the factors of an account, with the event that it returns.
+func (s *Service) updateFactors(ctx context.Context, accountID string, change func(*factors) (hub.Event, error)) error {
+	for try := 0; ; try++ {
+		row, err := s.factorsRow(ctx, accountID)
+		if err != nil {
+			return err
+		}
+
+		ev, err := change(&row.Value)
+		if err != nil {
+			return err
+		}
+
+		if row.Value.strongest() == hub.OneFactor {
+			row.Value.Recovery = nil
+		}
+
+		err = s.factorsTable().Save(ctx, row, ev)
+		if kind := hub.KindOf(err); try == maxRetries || (kind != hub.Conflict && kind != hub.Exists) {
+			return err
+		}
+	}
+}
+
+// enroll adds a factor that the actor has just used, and raises their session to it. With the first factor, it returns recovery
+// codes and ends the other sessions, which began without one.
+func (s *Service) enroll(ctx context.Context, actor hub.Actor, factor hub.Factor, add func(*factors) (hub.Event, error)) (codes []string, err error) {
+	err = s.updateFactors(ctx, actor.AccountID, func(f *factors) (hub.Event, error) {
+		if codes = nil; f.strongest() == hub.OneFactor {
+			codes, f.Recovery = newRecoveryCodes()
+		}
+
+		return add(f)
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	if codes != nil {
+		if err := s.EndOtherSessions(ctx, actor); err != nil {
+			return nil, err
+		}
+	}
+
+	actor.Login.Factor = max(actor.Login.Factor, factor)
+
+	return codes, s.store.UpdateSession(ctx, actor.SessionID, actor.Login)
+}
+
+// ResetMFA removes all second factors of an account and ends its sessions. The caller checks permissions.
+func (s *Service) ResetMFA(ctx context.Context, actor hub.Actor, a *hub.Account) error {
+	before, err := s.FactorsOf(ctx, a.ID)
+	if err != nil {
+		return err
+	}
+
+	err = s.updateFactors(ctx, a.ID, func(f *factors) (hub.Event, error) {
+		*f = factors{}
+
+		ev := actor.Event(ActionMFAReset, a.ID, a.Name)
+		ev.Before = hub.JSON(before)
+
+		return ev, nil
+	})
+	if err != nil {
+		return err
+	}
+
+	s.alert(ctx, a, "Your two-factor authentication was reset", "An administrator removed your passkeys, authenticator app, and recovery codes.")
+
+	return s.endSessions(ctx, actor, a.ID, func(*hub.Token) bool { return true })
+}

@@ -1,0 +1,142 @@
+package auth
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// InvitationTTL is the lifetime of an invitation to sign up.
+const InvitationTTL = 7 * 24 * time.Hour
+
+// maxInvitations is how many open invitations a user who is not an administrator can have.
+const maxInvitations = 100
+
+// Events of invitations to sign up.
+const (
+	ActionInvited           = "signup.invited"
+	ActionInvitationRevoked = "signup.revoked"
+	ActionInvitationUsed    = "signup.accepted"
+)
+
+// Invitation allows an account for the email address that is its key.
+type Invitation struct {
+	By      string `json:"by"`
+	ByAdmin bool   `json:"byAdmin,omitempty"`
+}
+
+func (s *Service) invitations() hub.Table[Invitation] {
+	return hub.Table[Invitation]{Store: s.store, Kind: "sign-up invitation"}
+}
+
+// Invite emails an invitation to sign up, after which the user lands on the local path next. The caller checks that the actor
+// may invite. It fails with Forbidden if the policy does not allow the address, unless the actor is an administrator.
+//
+// The returned link can be shown to the actor. An administrator's link creates the account directly. Other links lead to the
+// form that asks for the email again, so that the actor cannot claim the address.
+func (s *Service) Invite(ctx context.Context, actor hub.Actor, address, next string) (link string, err error) {
+	if err := validEmail(address); err != nil {
+		return "", err
+	}
+
+	address = strings.ToLower(address)
+	if err := s.mayInvite(ctx, actor, address); err != nil {
+		return "", err
+	}
+
+	row, err := s.invitations().Get(ctx, address)
+	if hub.KindOf(err) == hub.NotFound {
+		row, err = &hub.Row[Invitation]{Key: address}, nil
+	}
+
+	if err != nil {
+		return "", err
+	}
+
+	if actor.Admin() || !row.Value.ByAdmin { // others can neither weaken nor extend an administrator's invitation
+		row.Owner, row.ExpiresAt = actor.AccountID, s.now().Add(InvitationTTL)
+		row.Value = Invitation{By: actor.Name, ByAdmin: actor.Admin()}
+	}
+
+	if err := s.invitations().Save(ctx, row, actor.Event(ActionInvited, actor.AccountID, address)); err != nil {
+		return "", err
+	}
+
+	link = s.signUpURL(address, next, InvitationTTL)
+	if s.options.ProvidersOnly {
+		link = s.options.BaseURL + "/login?" + url.Values{"next": {next}}.Encode()
+	}
+
+	inviter := actor.Name
+	if actor.AccountID == hub.System("").AccountID {
+		inviter = "An administrator"
+	}
+
+	s.Mail(ctx, address, hub.Notice{Subject: "You are invited to mcphub", Text: fmt.Sprintf(
+		"%s invited you to %s. To create your account, open this link within 7 days:\n\n%s\n", inviter, s.options.BaseURL, link)})
+
+	if actor.Admin() || s.options.ProvidersOnly {
+		return link, nil
+	}
+
+	return s.options.BaseURL + "/signup?" + url.Values{"email": {address}, "next": {next}}.Encode(), nil
+}
+
+func (s *Service) mayInvite(ctx context.Context, actor hub.Actor, address string) error {
+	if actor.Admin() {
+		switch a, err := s.store.Account(ctx, address); {
+		case err == nil:
+			return hub.Errorf(hub.Exists, "%s already belongs to the account %s", address, a.Name)
+		case hub.KindOf(err) != hub.NotFound:
+			return err
+		}
+
+		return nil
+	}
+
+	if _, err := s.Account(ctx, actor); err != nil {
+		return err
+	}
+
+	if err := s.signUpPolicy(address, true); err != nil {
+		return err
+	}
+
+	open, err := s.invitations().List(ctx, actor.AccountID)
+	if err == nil && len(open) >= maxInvitations {
+		return hub.Errorf(hub.Conflict, "you have %d open invitations", len(open)).WithHint("wait until some are accepted or expire")
+	}
+
+	return err
+}
+
+// Invitations lists the open invitations for an administrator.
+func (s *Service) Invitations(ctx context.Context, actor hub.Actor) ([]*hub.Row[Invitation], error) {
+	if !actor.Admin() {
+		return nil, adminsOnly()
+	}
+
+	return s.invitations().List(ctx, "")
+}
+
+// RevokeInvitation deletes the invitation of an address, if there is one. Only administrators can.
+func (s *Service) RevokeInvitation(ctx context.Context, actor hub.Actor, address string) error {
+	if !actor.Admin() {
+		return adminsOnly()
+	}
+
+	_, err := s.invitations().Take(ctx, address, actor.Event(ActionInvitationRevoked, actor.AccountID, address))
+	if hub.KindOf(err) == hub.NotFound {
+		return nil
+	}
+
+	return err
+}
+
+func adminsOnly() error {
+	return hub.Errorf(hub.Forbidden, "only administrators can do this").WithHint("ask an administrator of this hub")
+}

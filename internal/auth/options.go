@@ -1,0 +1,92 @@
+package auth
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// SignUp says who can create an account.
+type SignUp string
+
+// Policies for signing up. An invitation from an administrator works with all of them.
+const (
+	SignUpClosed  SignUp = "closed"
+	SignUpInvited SignUp = "invite" // organizations can invite, too
+	SignUpDomains SignUp = "domain"
+	SignUpOpen    SignUp = "open"
+)
+
+// Mailer sends email without making the caller wait.
+type Mailer interface {
+	Mail(ctx context.Context, address string, n hub.Notice)
+}
+
+// Options are the operator's settings for accounts. The zero value turns all policies off.
+type Options struct {
+	BaseURL string // for links in email, and as the origin of passkeys
+	Mailer  Mailer // nil sends nothing
+	Log     *slog.Logger
+
+	SignUp        SignUp
+	Domains       []string // of email addresses, for SignUpDomains
+	ProvidersOnly bool     // users sign in only with identity providers
+
+	RequireMFA       bool  // for publishers and administrators
+	PasskeyThreshold int64 // installs or downloads from which changes to a server need a passkey; 0 for never
+
+	LeakedURL    string // of a range API, to which five characters of a hash are appended; "" for none
+	LeakedClient *http.Client
+}
+
+// Configure applies the operator's settings. Call it before the first request.
+func (s *Service) Configure(o Options) error {
+	if !slices.Contains([]SignUp{"", SignUpClosed, SignUpInvited, SignUpDomains, SignUpOpen}, o.SignUp) {
+		return hub.Errorf(hub.Invalid, "unknown signup setting %q: use closed, invite, domain, or open", o.SignUp)
+	}
+
+	if (o.SignUp == SignUpDomains) != (len(o.Domains) > 0) {
+		return hub.Errorf(hub.Invalid, "signup is %q, and signup-domains is %q", o.SignUp, o.Domains).
+			WithHint("use them together: --signup domain --signup-domains example.com")
+	}
+
+	if o.PasskeyThreshold < 0 {
+		return hub.Errorf(hub.Invalid, "passkey-threshold must be 0 or more, not %d", o.PasskeyThreshold)
+	}
+
+	o.Domains = slices.Clone(o.Domains)
+	for i, domain := range o.Domains {
+		o.Domains[i] = strings.ToLower(strings.TrimPrefix(strings.TrimSpace(domain), "@"))
+	}
+
+	s.options, s.relyingParty = o, newRelyingParty(o.BaseURL)
+	if o.PasskeyThreshold > 0 && !s.PasskeysWork() {
+		return hub.Errorf(hub.Invalid, "passkey-threshold requires passkeys, which do not work at %s", o.BaseURL).WithHint(passkeyURLHint)
+	}
+
+	return nil
+}
+
+// ProvidersOnly reports whether passwords, signing in with only a passkey, signing up, and resets are turned off.
+func (s *Service) ProvidersOnly() bool { return s.options.ProvidersOnly }
+
+// localSignIn fails if users must sign in with an identity provider.
+func (s *Service) localSignIn() error {
+	if s.options.ProvidersOnly {
+		return hub.Errorf(hub.Forbidden, "this hub only supports single sign-on").WithHint("sign in with your identity provider in the browser, or use an API key")
+	}
+
+	return nil
+}
+
+func (s *Service) log() *slog.Logger {
+	if s.options.Log == nil {
+		return slog.New(slog.DiscardHandler)
+	}
+
+	return s.options.Log
+}

@@ -1,0 +1,108 @@
+package auth
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// ActionExported is the event of a user who downloads their data.
+const ActionExported = "account.exported"
+
+// maxExportedEvents limits an export to the newest events.
+const maxExportedEvents = 50_000
+
+// PersonalData is what the hub stores about a user, without secrets.
+type PersonalData struct {
+	Account    exportedAccount `json:"account"`
+	Namespaces []string        `json:"namespaces"`
+	Roles      []hub.Grant     `json:"roles"`
+	Factors
+	Keys     []exportedKey   `json:"keys"`
+	Sessions []hub.Login     `json:"sessions"`
+	Events   []exportedEvent `json:"events"`
+}
+
+type exportedAccount struct {
+	ID            string    `json:"id"`
+	Name          string    `json:"name"`
+	Email         string    `json:"email"`
+	EmailVerified bool      `json:"emailVerified"`
+	Role          hub.Role  `json:"role"`
+	Created       time.Time `json:"created"`
+}
+
+type exportedKey struct {
+	ID       string      `json:"id"`
+	Name     string      `json:"name"`
+	Scopes   []hub.Scope `json:"scopes"`
+	Limit    *hub.Limit  `json:"limit,omitempty"`
+	Created  time.Time   `json:"created"`
+	Expires  time.Time   `json:"expires,omitzero"`
+	LastUsed time.Time   `json:"lastUsed,omitzero"`
+}
+
+type exportedEvent struct {
+	At      time.Time       `json:"at"`
+	Actor   string          `json:"actor"`
+	Action  string          `json:"action"`
+	Name    string          `json:"name"`
+	Before  json.RawMessage `json:"before,omitempty"`
+	After   json.RawMessage `json:"after,omitempty"`
+	Reason  string          `json:"reason,omitempty"`
+	Address string          `json:"address,omitempty"`
+}
+
+// Export returns the data of the actor's account.
+func (s *Service) Export(ctx context.Context, actor hub.Actor) (*PersonalData, error) {
+	a, err := s.ConfirmedAccount(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
+
+	d := &PersonalData{Account: exportedAccount{ID: a.ID, Name: a.Name, Email: a.Email, Role: a.Role, Created: a.CreatedAt},
+		Namespaces: append([]string{}, actor.Namespaces...), Roles: append([]hub.Grant{}, actor.Grants...), Keys: []exportedKey{}}
+
+	if d.Account.EmailVerified, err = s.EmailVerified(ctx, a); err != nil {
+		return nil, err
+	}
+
+	if d.Factors, err = s.FactorsOf(ctx, a.ID); err != nil {
+		return nil, err
+	}
+
+	keys, err := s.store.TokensOf(ctx, a.ID, s.now())
+	if err != nil {
+		return nil, err
+	}
+
+	for _, k := range keys {
+		d.Keys = append(d.Keys, exportedKey{k.ID, k.Name, k.Scopes, k.Limit, k.CreatedAt, k.ExpiresAt, k.LastUsed})
+	}
+
+	sessions, err := s.store.SessionsOf(ctx, a.ID, s.now())
+	if err != nil {
+		return nil, err
+	}
+
+	for _, t := range sessions {
+		d.Sessions = append(d.Sessions, t.Login)
+	}
+
+	events, err := s.store.AccountEvents(ctx, a.ID, maxExportedEvents)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, e := range events {
+		if e.Actor != a.ID {
+			e.Address = "" // of another person
+		}
+
+		d.Events = append(d.Events, exportedEvent{e.At, e.ActorName, e.Action, e.Name, e.Before, e.After, e.Reason, e.Address})
+	}
+
+	return d, s.store.WriteRecords(ctx, actor.Event(ActionExported, a.ID, a.Name))
+}

@@ -1,0 +1,133 @@
+package auth
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// Popularity is the part of the store that knows how much servers are used.
+type Popularity interface {
+	Server(ctx context.Context, ref string) (*hub.Server, error)
+	List(ctx context.Context, q hub.ServerQuery) ([]*hub.Server, error)
+	DownloadsByDay(ctx context.Context, serverID string, since time.Time) ([]hub.DayCount, error)
+}
+
+// Condition returns the condition for changes to servers and namespaces: a verified email address for publishing, and the
+// second factor that the operator requires. CI jobs and the hub itself are exempt.
+func (s *Service) Condition(servers Popularity) func(context.Context, hub.Actor, hub.Permission, string) error {
+	return func(ctx context.Context, actor hub.Actor, p hub.Permission, target string) error {
+		if actor.Build != nil || actor.AccountID == hub.System("").AccountID || actor.AccountID == "anonymous" {
+			return nil
+		}
+
+		if p == hub.MayPublish || p == hub.MayStage {
+			if err := s.requireEmail(ctx, actor); err != nil {
+				return err
+			}
+		}
+
+		return s.requireFactor(ctx, actor, servers, target)
+	}
+}
+
+func (s *Service) requireEmail(ctx context.Context, actor hub.Actor) error {
+	a, err := s.store.Account(ctx, actor.AccountID)
+	if err != nil || a.Role == hub.RoleOrganization {
+		return err
+	}
+
+	verified, err := s.EmailVerified(ctx, a)
+	if err == nil && !verified {
+		return hub.Errorf(hub.Forbidden, "publishing requires a verified email address").WithHint("verify one at %s/account", s.options.BaseURL)
+	}
+
+	return err
+}
+
+func (s *Service) requireFactor(ctx context.Context, actor hub.Actor, servers Popularity, target string) error {
+	if !s.options.RequireMFA && s.options.PasskeyThreshold == 0 {
+		return nil
+	}
+
+	have, hint := actor.Login.Factor, "add one at %s/account/security, then sign in with it: mcpm login"
+
+	if actor.KeyID != "" {
+		f, err := s.FactorsOf(ctx, actor.AccountID)
+		if err != nil {
+			return err
+		}
+
+		have, hint = f.Strongest, "add one to the account of this API key at %s/account/security"
+	}
+
+	if s.options.RequireMFA && have < hub.SecondFactor {
+		return hub.Errorf(hub.Forbidden, "this hub requires a second factor for publishers and administrators").WithHint(hint, s.options.BaseURL)
+	}
+
+	if s.options.PasskeyThreshold == 0 || have >= hub.PasskeyFactor {
+		return nil
+	}
+
+	popular, err := s.popular(ctx, servers, target)
+	if err == nil && popular {
+		return hub.Errorf(hub.Forbidden, "%s is popular, so changes require a passkey", target).WithHint(hint, s.options.BaseURL)
+	}
+
+	return err
+}
+
+// popular reports whether a server, or one of the 100 most installed in a namespace, has reached the threshold.
+func (s *Service) popular(ctx context.Context, servers Popularity, target string) (bool, error) {
+	var (
+		list = make([]*hub.Server, 1)
+		err  error
+	)
+
+	if strings.Contains(target, "/") {
+		list[0], err = servers.Server(ctx, target)
+	} else {
+		list, err = servers.List(ctx, hub.ServerQuery{Scope: target, Sort: hub.SortInstalls, Limit: 100})
+	}
+
+	if hub.KindOf(err) == hub.NotFound {
+		return false, nil
+	}
+
+	if err != nil {
+		return false, err
+	}
+
+	for _, srv := range list {
+		days, err := servers.DownloadsByDay(ctx, srv.ID, s.now().AddDate(-1, 0, 0))
+		if err != nil {
+			return false, err
+		}
+
+		var downloads int64
+		for _, day := range days {
+			downloads += day.Count
+		}
+
+		if max(srv.Installs, downloads) >= s.options.PasskeyThreshold {
+			return true, nil
+		}
+	}
+
+	return false, nil
+}
+
+// sessionScopes are the scopes of a user's own session. If the operator requires a second factor, an administrator without one
+// has only those of a user, which are enough to add it.
+func (s *Service) sessionScopes(a *hub.Account, l hub.Login) []hub.Scope {
+	if s.options.RequireMFA && l.Factor < hub.SecondFactor {
+		return []hub.Scope{hub.ScopePublish}
+	}
+
+	return passwordScopes(a)
+}
+
+// RequiresMFA reports whether publishers and administrators need a second factor.
+func (s *Service) RequiresMFA() bool { return s.options.RequireMFA }

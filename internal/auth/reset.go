@@ -1,0 +1,100 @@
+package auth
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// ResetTTL is the lifetime of the link that resets a password.
+const ResetTTL = time.Hour
+
+const resetPurpose = "reset password"
+
+// RequestReset sends a link that sets a new password. The result does not show whether the address has an account.
+func (s *Service) RequestReset(ctx context.Context, email string) error {
+	if err := join(s.localSignIn(), validEmail(email)); err != nil {
+		return err
+	}
+
+	a, err := s.store.Account(ctx, email)
+	if hub.KindOf(err) == hub.NotFound {
+		a, err = &hub.Account{}, nil // the same steps follow, so they take the same time
+	}
+
+	if err != nil {
+		return err
+	}
+
+	text := fmt.Sprintf("To set a new password for the account %s, open this link within one hour:\n\n%s/login/reset/finish?token=%s\n",
+		a.Name, s.options.BaseURL, s.seal(resetPurpose, ResetTTL, holderOf(a)))
+
+	// A password would be a way around the identity provider and its second factor.
+	if a.PasswordHash == "" {
+		text = fmt.Sprintf("The account %s has no password. Sign in with your identity provider or a passkey:\n\n%s/login\n", a.Name, s.options.BaseURL)
+	}
+
+	verified, err := s.EmailVerified(ctx, a)
+	if verified && !a.Disabled && a.Role != hub.RoleOrganization {
+		s.Mail(ctx, a.Email, hub.Notice{Subject: "Reset your password", Text: text + "\nIf you did not request this, ignore this email.\n"})
+	}
+
+	return err
+}
+
+// CheckReset returns the account that a link is for. It fails with Gone if the link no longer works.
+func (s *Service) CheckReset(ctx context.Context, token string) (*hub.Account, error) {
+	_, a, err := s.openReset(ctx, token)
+	return a, err
+}
+
+func (s *Service) openReset(ctx context.Context, token string) (*ticket[holder], *hub.Account, error) {
+	if err := s.localSignIn(); err != nil {
+		return nil, nil, err
+	}
+
+	t, err := unseal[holder](ctx, s, resetPurpose, token)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	a, err := s.holderAccount(ctx, t.Value)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	verified, err := s.EmailVerified(ctx, a)
+	if err == nil && !verified {
+		return nil, nil, ticketGone()
+	}
+
+	return t, a, err
+}
+
+// ResetPassword sets the password of a link's account and ends its sessions. It starts no session and leaves the second
+// factors alone, so access to the mailbox is not enough to get into an account that has one.
+func (s *Service) ResetPassword(ctx context.Context, token, password, requestID string) error {
+	t, a, err := s.openReset(ctx, token)
+	if err != nil {
+		return err
+	}
+
+	hash, err := s.newPasswordHash(ctx, password)
+	if err != nil {
+		return err
+	}
+
+	if err := t.spend(ctx, s); err != nil {
+		return err
+	}
+
+	if err := s.storePassword(ctx, a, hash, s.event(ActionPasswordReset, a.ID, a.Name, a.ID, a.Name, requestID)); err != nil {
+		return err
+	}
+
+	s.alert(ctx, a, "Your password was reset", "The password of your account was reset with a link sent to this address. All sessions have ended.")
+
+	return nil
+}

@@ -1,0 +1,235 @@
+package auth
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// Signing up starts with the email address, and the account is created from the link that is sent there. So no account ever
+// holds an address that its user does not own.
+
+// SignUpTTL is the lifetime of the link.
+const SignUpTTL = 24 * time.Hour
+
+const signUpPurpose = "sign up"
+
+// signUpLink is the content of the link.
+type signUpLink struct {
+	Email string `json:"m"`
+	Next  string `json:"n,omitempty"`
+}
+
+// SignUpOffered reports whether visitors without an invitation can sign up on the site.
+func (s *Service) SignUpOffered() bool {
+	return !s.options.ProvidersOnly && (s.options.SignUp == SignUpOpen || s.options.SignUp == SignUpDomains)
+}
+
+// MaySignUp fails with Forbidden unless the policy or an invitation allows an account for an address.
+func (s *Service) MaySignUp(ctx context.Context, email string) error {
+	email = strings.ToLower(email)
+
+	refusal := s.signUpPolicy(email, false)
+	if refusal == nil {
+		return nil
+	}
+
+	row, err := s.invitations().Get(ctx, email)
+
+	switch {
+	case hub.KindOf(err) == hub.NotFound:
+		return refusal
+	case err != nil:
+		return err
+	case row.Value.ByAdmin:
+		return nil
+	}
+
+	return s.signUpPolicy(email, true)
+}
+
+// signUpPolicy applies the policy to an address, which an organization may have invited.
+func (s *Service) signUpPolicy(email string, invited bool) error {
+	switch policy := s.options.SignUp; {
+	case policy == SignUpOpen, policy == SignUpInvited && invited, policy == SignUpDomains && slices.Contains(s.options.Domains, domainOf(email)):
+		return nil
+	case policy == SignUpDomains:
+		return hub.Errorf(hub.Forbidden, "signing up requires an email address at %s", strings.Join(s.options.Domains, " or ")).
+			WithHint("use such an address, or ask an administrator of this hub for an invitation")
+	}
+
+	return hub.Errorf(hub.Forbidden, "signing up requires an invitation from an administrator").WithHint("ask an administrator of this hub")
+}
+
+func domainOf(email string) string {
+	at := strings.LastIndexByte(email, '@')
+	if at < 0 {
+		return ""
+	}
+
+	return email[at+1:]
+}
+
+// RequestSignUp sends the link that creates an account. The result does not show whether the address has an account or an
+// invitation.
+func (s *Service) RequestSignUp(ctx context.Context, email, next string) error {
+	if err := join(s.localSignIn(), validEmail(email)); err != nil {
+		return err
+	}
+
+	email = strings.ToLower(email)
+
+	switch err := s.MaySignUp(ctx, email); {
+	case hub.KindOf(err) == hub.Forbidden:
+		return nil
+	case err != nil:
+		return err
+	}
+
+	n := hub.Notice{Subject: "Finish signing up", Text: "To verify your email address and create your account, open this link within 24 hours:\n\n" +
+		s.signUpURL(email, next, SignUpTTL) + "\n\nIf you did not request this, ignore this email.\n"}
+
+	switch a, err := s.store.Account(ctx, email); {
+	case err == nil:
+		n = hub.Notice{Subject: "You already have an account", Text: fmt.Sprintf(
+			"This address belongs to the account %s. Sign in or reset your password:\n\n%s/login\n\nIf you did not try to sign up, ignore this email.\n", a.Name, s.options.BaseURL)}
+	case hub.KindOf(err) != hub.NotFound:
+		return err
+	}
+
+	s.Mail(ctx, email, n)
+
+	return nil
+}
+
+// SignUpDomains returns the domains to which signing up is limited, if any.
+func (s *Service) SignUpDomains() []string { return s.options.Domains }
+
+func (s *Service) signUpURL(email, next string, ttl time.Duration) string {
+	return s.options.BaseURL + "/signup/finish?token=" + url.QueryEscape(s.seal(signUpPurpose, ttl, signUpLink{Email: email, Next: next}))
+}
+
+// CheckSignUp returns the address that a link is for. It fails with Gone if the link no longer works.
+func (s *Service) CheckSignUp(ctx context.Context, token string) (email string, err error) {
+	t, err := s.openSignUp(ctx, token)
+	if err != nil {
+		return "", err
+	}
+
+	return t.Value.Email, nil
+}
+
+func (s *Service) openSignUp(ctx context.Context, token string) (*ticket[signUpLink], error) {
+	if err := s.localSignIn(); err != nil {
+		return nil, err
+	}
+
+	t, err := unseal[signUpLink](ctx, s, signUpPurpose, token)
+	if err != nil {
+		return nil, err
+	}
+
+	err = s.MaySignUp(ctx, t.Value.Email)
+	if hub.KindOf(err) == hub.Forbidden { // the invitation was revoked, or the policy has changed
+		return nil, ticketGone()
+	}
+
+	return t, err
+}
+
+// FinishSignUp creates the account of a link, and returns the path to open next, if any.
+func (s *Service) FinishSignUp(ctx context.Context, token, name, password, requestID string) (a *hub.Account, next string, err error) {
+	t, err := s.openSignUp(ctx, token)
+	if err != nil {
+		return nil, "", err
+	}
+
+	if a, err = s.prepare(ctx, NewAccount{Name: name, Email: t.Value.Email, Password: password}); err != nil {
+		return nil, "", err
+	}
+
+	// Addresses are unique, so parallel requests create one account. A name that is taken does not use up the link.
+	if err := s.register(ctx, a, requestID); err != nil {
+		return nil, "", err
+	}
+
+	return a, t.Value.Next, t.spend(ctx, s)
+}
+
+// register stores an account that its user created, and uses up their invitation.
+func (s *Service) register(ctx context.Context, a *hub.Account, requestID string) error {
+	ev := s.event(hub.ActionAccountCreated, a.ID, a.Name, a.ID, a.Name, requestID)
+	ev.After = hub.JSON(map[string]any{"email": a.Email, "role": a.Role})
+
+	if err := s.store.CreateAccount(ctx, a, ev); err != nil {
+		return err
+	}
+
+	ev.Action, ev.After = ActionInvitationUsed, nil
+	if _, err := s.invitations().Take(ctx, a.Email, ev); err != nil && hub.KindOf(err) != hub.NotFound {
+		return err
+	}
+
+	return nil
+}
+
+// CreateExternal creates an account without a password for a user of an identity provider, with a free name near the wanted
+// one. The caller has verified the address, which may be empty, and checked MaySignUp. It fails with Exists if the address
+// belongs to an account.
+func (s *Service) CreateExternal(ctx context.Context, name, email, requestID string) (*hub.Account, error) {
+	if email != "" {
+		if err := validEmail(email); err != nil {
+			return nil, err
+		}
+
+		switch _, err := s.store.Account(ctx, email); {
+		case err == nil:
+			return nil, hub.Errorf(hub.Exists, "an account with the email address %q already exists", email).WithHint("sign in to that account")
+		case hub.KindOf(err) != hub.NotFound:
+			return nil, err
+		}
+	}
+
+	for _, candidate := range namesNear(name) {
+		if _, err := validName(NewAccount{Name: candidate}); err != nil {
+			continue
+		}
+
+		a := &hub.Account{ID: hub.NewID(), Name: candidate, Email: strings.ToLower(email), Role: hub.RoleUser, CreatedAt: s.now()}
+
+		switch err := s.register(ctx, a, requestID); {
+		case err == nil:
+			return a, nil
+		case hub.KindOf(err) != hub.Exists:
+			return nil, err
+		}
+	}
+
+	return nil, hub.Errorf(hub.Exists, "cannot find a free username near %q", name).WithHint("try again")
+}
+
+// namesNear returns usernames to try, the best first.
+func namesNear(wanted string) []string {
+	wanted, _, _ = strings.Cut(strings.ToLower(wanted), "@")
+	words := strings.FieldsFunc(wanted, func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') })
+
+	base := strings.Join(words, "-")
+	if base == "" {
+		base = "user"
+	}
+
+	names := []string{base}
+	base = strings.TrimRight(base[:min(len(base), hub.MaxScope-7)], "-")
+
+	for i := 2; i < 10; i++ {
+		names = append(names, fmt.Sprintf("%s-%d", base, i))
+	}
+
+	return append(names, base+"-"+strings.ToLower(rand.Text()[:6]))
+}
