@@ -26,8 +26,8 @@ func newAdmin() *cobra.Command {
 	user := &cobra.Command{Use: "user", Short: "Manage accounts", RunE: needsVerb}
 	cmd.RunE = needsVerb
 
-	user.AddCommand(newUserAdd(), newUserList(), newUserSwitch("disable", true), newUserSwitch("enable", false), newUserPassword())
-	cmd.AddCommand(user, newAdminKey(), newAdminNamespace(), newAdminServer(), newAdminList(false), newAdminList(true), newAdminJobs(), newAdminReindex(), newAdminImages(), newAdminClient(), newBackup(), newRestore())
+	user.AddCommand(newUserAdd(), newUserList(), newUserSwitch("disable", true), newUserSwitch("enable", false), newUserPassword(), newUserResetMFA())
+	cmd.AddCommand(user, newAdminInvite(), newAdminKey(), newAdminNamespace(), newAdminServer(), newAdminList(false), newAdminList(true), newAdminJobs(), newAdminReindex(), newAdminImages(), newAdminClient(), newBackup(), newRestore())
 
 	return cmd
 }
@@ -95,6 +95,12 @@ func atNewDesk(cmd *cobra.Command, fn func(context.Context, *desk) error) error 
 	if err != nil {
 		return err
 	}
+
+	outbox, err := configureAccounts(c, a, log)
+	if err != nil {
+		return err
+	}
+	defer outbox.Close()
 
 	blobs, err := openBlobs(ctx, c)
 	if err != nil {

@@ -96,23 +96,14 @@ func (s *site) setCookie(w http.ResponseWriter, name, value string, ttl time.Dur
 	http.SetCookie(w, &http.Cookie{Name: name, Value: value, Path: s.Prefix + "/", MaxAge: age, HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: strings.HasPrefix(s.BaseURL, "https://")})
 }
 
-// loginRate bounds guesses from one address, loginRateName those at one account from everywhere, as the API does.
-var (
-	loginRate     = hub.Rate{Limit: 10, Window: time.Minute}
-	loginRateName = hub.Rate{Limit: 100, Window: time.Minute}
-)
+// attempt runs check, which verifies a secret, within the limits for failed attempts.
+func (s *site) attempt(r *http.Request, user string, check func() error) error {
+	return s.Auth.Try(r.Context(), auth.Attempt{Limiter: s.Limiter, Network: s.caller(r), User: user}, check)
+}
 
-// mayTry fails when there were too many tries to sign in.
-func (s *site) mayTry(r *http.Request, user string) error {
-	if s.Limiter == nil {
-		return nil
-	}
-
-	if !s.Limiter.Allow(r.Context(), "l:"+s.caller(r), loginRate).OK || !s.Limiter.Allow(r.Context(), "u:"+strings.ToLower(user), loginRateName).OK {
-		return hub.Errorf(hub.RateLimited, "too many sign-in attempts").WithHint("try again in a minute")
-	}
-
-	return nil
+// mayMail fails if the visitor or the address has caused too much email.
+func (s *site) mayMail(r *http.Request, address string) error {
+	return auth.Attempt{Limiter: s.Limiter, Network: s.caller(r), User: address}.MayMail(r.Context())
 }
 
 // caller is the address of who is asking.

@@ -152,7 +152,7 @@ func (s *Store) UpdateAccount(ctx context.Context, a *hub.Account, ev hub.Event)
 // AccountEvents implements hub.Accounts.
 func (s *Store) AccountEvents(ctx context.Context, id string, limit int) ([]hub.Event, error) {
 	var rows []eventRow
-	if err := s.db.Read.NewSelect().Model(&rows).Where("actor = ? OR subject = ?", id, id).Order("seq DESC").Limit(limit).Scan(ctx); err != nil {
+	if err := s.db.Read.NewSelect().Model(&rows).Where("actor = ? OR subject = ?", id, id).Order("seq DESC").Limit(int64(limit)).Scan(ctx); err != nil {
 		return nil, s.db.Fail(err)
 	}
 

@@ -1,0 +1,78 @@
+package email
+
+import (
+	"context"
+	"errors"
+	"net/url"
+	"strconv"
+
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/wneessen/go-mail"
+)
+
+// server is an SMTP server that the operator named.
+type server struct {
+	host    string
+	options []mail.Option
+}
+
+// parseServer reads smtp://USER:PASSWORD@HOST:PORT or smtps://... TLS is required unless the server is on this machine or the
+// URL has ?tls=off. Errors do not repeat the URL, which may have a password.
+func parseServer(text string) (*server, error) {
+	invalid := hub.Errorf(hub.Invalid, "smtp-url is not a valid SMTP URL").
+		WithHint("use smtp://USER:PASSWORD@HOST:587 or smtps://USER:PASSWORD@HOST:465, with special characters percent-encoded")
+
+	u, err := url.Parse(text)
+	if err != nil || u.Hostname() == "" || (u.RawQuery != "" && u.RawQuery != "tls=off") {
+		return nil, invalid
+	}
+
+	port, known := map[string]int{"smtp": 587, "smtps": 465}[u.Scheme]
+	if u.Port() != "" {
+		port, err = strconv.Atoi(u.Port())
+	}
+
+	if !known || err != nil {
+		return nil, invalid
+	}
+
+	s := &server{host: u.Hostname(), options: []mail.Option{mail.WithPort(port), mail.WithTimeout(sendTimeout)}}
+	auth := mail.SMTPAuthAutoDiscover
+
+	switch {
+	case u.Scheme == "smtps":
+		s.options = append(s.options, mail.WithSSL())
+	case u.RawQuery == "tls=off" || hub.Loopback(u.Host):
+		s.options, auth = append(s.options, mail.WithTLSPolicy(mail.NoTLS)), mail.SMTPAuthPlainNoEnc
+	}
+
+	if u.User != nil {
+		password, _ := u.User.Password()
+		s.options = append(s.options, mail.WithSMTPAuth(auth), mail.WithUsername(u.User.Username()), mail.WithPassword(password))
+	}
+
+	if _, err := mail.NewClient(s.host, s.options...); err != nil {
+		return nil, invalid
+	}
+
+	return s, nil
+}
+
+func (s *server) deliver(ctx context.Context, m *mail.Msg) error {
+	c, err := mail.NewClient(s.host, s.options...)
+	if err != nil {
+		return err
+	}
+
+	if err := c.DialAndSendWithContext(ctx, m); err != nil && !m.IsDelivered() {
+		return err
+	}
+
+	return nil
+}
+
+// permanent reports whether the server has refused a message for good.
+func permanent(err error) bool {
+	e, ok := errors.AsType[*mail.SendError](err)
+	return ok && e.ErrorCode() >= 500
+}
