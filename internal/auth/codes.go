@@ -102,7 +102,7 @@ func (s *Service) RemoveTOTP(ctx context.Context, actor hub.Actor) error {
 		return err
 	}
 
-	err = s.updateFactors(ctx, a.ID, func(f *factors) (hub.Event, error) {
+	err = s.withdraw(ctx, actor, func(f *factors) (hub.Event, error) {
 		if f.TOTP == "" {
 			return hub.Event{}, hub.Errorf(hub.NotFound, "your account has no authenticator app")
 		}

@@ -118,6 +118,8 @@ func (s *Service) enroll(ctx context.Context, actor hub.Actor, factor hub.Factor
 		return nil, err
 	}
 
+	ctx = context.WithoutCancel(ctx) // the factor is stored, so the rest must follow
+
 	if codes != nil {
 		if err := s.EndOtherSessions(ctx, actor); err != nil {
 			return nil, err
@@ -127,6 +129,31 @@ func (s *Service) enroll(ctx context.Context, actor hub.Actor, factor hub.Factor
 	actor.Login.Factor = max(actor.Login.Factor, factor)
 
 	return codes, s.store.UpdateSession(ctx, actor.SessionID, actor.Login)
+}
+
+// withdraw removes a factor. It ends the other sessions, which may have begun with a lost device, and lowers the actor's
+// session to the factors that are left.
+func (s *Service) withdraw(ctx context.Context, actor hub.Actor, remove func(*factors) (hub.Event, error)) error {
+	var left hub.Factor
+
+	err := s.updateFactors(ctx, actor.AccountID, func(f *factors) (hub.Event, error) {
+		ev, err := remove(f)
+		left = f.strongest()
+
+		return ev, err
+	})
+	if err != nil {
+		return err
+	}
+
+	ctx = context.WithoutCancel(ctx) // as in enroll
+	if err := s.EndOtherSessions(ctx, actor); err != nil {
+		return err
+	}
+
+	actor.Login.Factor = min(actor.Login.Factor, left)
+
+	return s.store.UpdateSession(ctx, actor.SessionID, actor.Login)
 }
 
 // ResetMFA removes all second factors of an account and ends its sessions. The caller checks permissions.

@@ -199,7 +199,7 @@ func (s *Service) RemovePasskey(ctx context.Context, actor hub.Actor, id string)
 
 	var removed Passkey
 
-	err = s.updateFactors(ctx, a.ID, func(f *factors) (hub.Event, error) {
+	err = s.withdraw(ctx, actor, func(f *factors) (hub.Event, error) {
 		i := slices.IndexFunc(f.Passkeys, func(p storedPasskey) bool { return p.ID == id })
 		if i < 0 {
 			return hub.Event{}, hub.Errorf(hub.NotFound, "your account does not have this passkey")

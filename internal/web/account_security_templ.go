@@ -324,7 +324,7 @@ func passkeyList(v *accountSecurityView) templ.Component {
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
-				templ_7745c5c3_Err = securityButton(v.Frame, "Remove", p.Name, "/passkeys/remove", p.ID, "You can no longer sign in with this passkey.").Render(ctx, templ_7745c5c3_Buffer)
+				templ_7745c5c3_Err = securityButton(v.Frame, "Remove", p.Name, "/passkeys/remove", p.ID, "You can no longer sign in with this passkey. Your other sessions end.").Render(ctx, templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
@@ -372,7 +372,7 @@ func codeSettings(v *accountSecurityView) templ.Component {
 			return templ_7745c5c3_Err
 		}
 		if v.TOTP {
-			templ_7745c5c3_Err = securityButton(v.Frame, "Remove", "authenticator app", "/totp/remove", "", "Its codes stop working.").Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = securityButton(v.Frame, "Remove", "authenticator app", "/totp/remove", "", "Its codes stop working. Your other sessions end.").Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
