@@ -403,7 +403,7 @@ func TestSiteAccessible(t *testing.T) {
 		x := b.tab(t, h.url, c.width, c.theme, true)
 		x.open("/login")
 		x.do(chromedp.SendKeys(chromedp.CSS("#user"), "acme"), chromedp.SendKeys(chromedp.CSS("#password"), "correct horse battery"))
-		x.click("main form button")
+		x.click("#with-password button")
 		x.sees("acme@example.com")
 
 		for _, path := range []string{"/account", "/account/keys", "/account/servers", "/servers/@acme/db"} {
