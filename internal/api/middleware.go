@@ -153,7 +153,8 @@ var (
 // use cookies. HTML pages are excluded.
 func (s *server) cors(c *gin.Context) {
 	p := c.Request.URL.Path
-	if !strings.HasPrefix(p, "/v0") && !strings.HasPrefix(p, "/api/") && !strings.HasPrefix(p, "/openapi") && p != "/mcp" {
+	if !strings.HasPrefix(p, "/v0") && !strings.HasPrefix(p, "/api/") && !strings.HasPrefix(p, "/openapi") && p != "/mcp" &&
+		!strings.HasPrefix(p, "/oauth/") && !strings.HasPrefix(p, "/.well-known/") {
 		return
 	}
 
@@ -201,7 +202,7 @@ func (s *server) identify(c *gin.Context) {
 		return
 	}
 
-	actor, err := s.Auth.Actor(c.Request.Context(), header, requestIDOf(c))
+	actor, err := s.caller(c, header)
 	if hub.KindOf(err) == hub.Unauthenticated && hasBearer(c.Request) {
 		c.Header("WWW-Authenticate", `Bearer error="invalid_token"`)
 	}

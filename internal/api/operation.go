@@ -129,7 +129,11 @@ func credentialError(op *huma.Operation, r *http.Request) error {
 	}
 
 	if r.Header.Get("Authorization") != "" {
-		_, err := actorOf(r.Context())
+		actor, err := actorOf(r.Context())
+		if actor.Login.Application != "" && strings.HasPrefix(op.Path, "/api/v1/keys") { // a key would outlive the user's consent
+			return hub.Errorf(hub.Forbidden, "connected applications can't manage API keys").WithHint("sign in: mcpm login")
+		}
+
 		return err
 	}
 

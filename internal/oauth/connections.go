@@ -1,0 +1,109 @@
+package oauth
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// Connection is an application that can use an account.
+type Connection struct {
+	Client Client
+	Access
+	Since     time.Time
+	Refreshed time.Time
+}
+
+// Connections lists the actor's applications, the most recently used first. The sessions of an application are one entry, with
+// the widest access among them.
+func (s *Service) Connections(ctx context.Context, actor hub.Actor) ([]*Connection, error) {
+	sessions, err := s.sessionsOf(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
+
+	var all []*Connection
+
+	for _, t := range sessions {
+		id := t.Login.Application
+
+		i := slices.IndexFunc(all, func(c *Connection) bool { return c.Client.ID == id })
+		if i < 0 {
+			c, err := s.knownClient(ctx, id)
+			if CodeOf(err) == InvalidClient {
+				c.ID, c.Name = id, id
+			} else if err != nil {
+				return nil, err
+			}
+
+			i = len(all)
+			all = append(all, &Connection{Client: c, Access: Access{hub.ScopeRead, t.Login.Resource}, Since: t.Login.Started, Refreshed: t.CreatedAt})
+		}
+
+		all[i].include(t)
+	}
+
+	return all, nil
+}
+
+func (c *Connection) include(t *hub.Token) {
+	if slices.Contains(t.Scopes, hub.ScopePublish) {
+		c.Scope = hub.ScopePublish
+	}
+
+	if t.Login.Resource == "" {
+		c.Resource = ""
+	}
+
+	if t.Login.Started.Before(c.Since) {
+		c.Since = t.Login.Started
+	}
+}
+
+// Disconnect ends all sessions that an application has for the actor.
+func (s *Service) Disconnect(ctx context.Context, actor hub.Actor, clientID string) error {
+	sessions, err := s.sessionsOf(ctx, actor)
+	if err != nil {
+		return err
+	}
+
+	for _, t := range sessions {
+		if t.Login.Application != clientID {
+			continue
+		}
+
+		if err := s.end(ctx, actor, t.Family, "revoked by the user"); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+func (s *Service) sessionsOf(ctx context.Context, actor hub.Actor) ([]*hub.Token, error) {
+	if err := inPerson(actor); err != nil {
+		return nil, err
+	}
+
+	all, err := s.Store.SessionsOf(ctx, actor.AccountID, s.Now())
+
+	return slices.DeleteFunc(all, func(t *hub.Token) bool { return t.Login.Application == "" }), err
+}
+
+// end ends a session, unless it has ended.
+func (s *Service) end(ctx context.Context, by hub.Actor, sessionID, reason string) error {
+	t, err := s.Store.Session(ctx, sessionID, s.Now())
+	if err == nil {
+		ev := by.Event(ActionRevoked, t.AccountID, t.Login.Application)
+		ev.Before, ev.Reason = hub.JSON(t.Login), reason
+		err = s.Store.RevokeToken(ctx, t.AccountID, t.ID, ev)
+	}
+
+	if hub.KindOf(err) == hub.NotFound {
+		return nil
+	}
+
+	return err
+}
