@@ -2,6 +2,7 @@ package web
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -20,6 +21,12 @@ import (
 
 // csp lets a page load only what this hub serves, and no script or style in the page itself.
 const csp = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
+
+// allowFormsToLeave lets the response to a page's forms redirect to other sites. Browsers apply form-action to every redirect
+// that follows, including those of the other site, so no list of hosts would do.
+func allowFormsToLeave(w http.ResponseWriter) {
+	w.Header().Set("Content-Security-Policy", strings.Replace(csp, " form-action 'self';", "", 1))
+}
 
 // noStore is what a page says of itself that must not be kept, here or in between.
 const noStore = "no-store"
@@ -61,7 +68,9 @@ type pageFunc func(http.ResponseWriter, *http.Request) error
 // page makes a handler of a page's function: it knows who is asking, and shows errors as pages.
 func (s *site) page(fn pageFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		r = s.identify(w, r)
+		if known := s.identify(w, r); visitorOf(known).Login.Application == "" { // an application's token is not a cookie
+			r = known
+		}
 
 		a := s.draw(w.Header(), r, fn)
 		defer a.free()
@@ -231,7 +240,7 @@ func (s *site) send(w http.ResponseWriter, r *http.Request, kind string, status 
 	h.Set("Referrer-Policy", "no-referrer") // links with secrets, and what people search for, stay here
 
 	if kind == htmlType {
-		h.Set("Content-Security-Policy", csp)
+		h.Set("Content-Security-Policy", cmp.Or(h.Get("Content-Security-Policy"), csp))
 		h.Set("Permissions-Policy", "camera=(), microphone=(), geolocation=()")
 		h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	}

@@ -1,0 +1,180 @@
+package sso
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"encoding/json"
+	"net/url"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+	"golang.org/x/oauth2"
+)
+
+// FlowTTL is how long a user has to sign in at the provider.
+const FlowTTL = 10 * time.Minute
+
+const (
+	providerTimeout = 20 * time.Second
+	clockSkew       = time.Minute
+)
+
+// Purpose is why a user goes to a provider.
+type Purpose string
+
+// Purposes.
+const (
+	SignIn  Purpose = "sign-in"
+	Link    Purpose = "link"    // add the identity to the account that is signed in
+	Confirm Purpose = "confirm" // prove again who one is
+)
+
+// flow is a visit to a provider. The browser keeps it, encrypted, so visitors cannot fill the database.
+type flow struct {
+	Purpose                Purpose
+	State, Nonce, Verifier string
+	Session                string // that links or confirms
+	Next                   string
+	Started                time.Time
+}
+
+// Result is the end of a visit to a provider.
+type Result struct {
+	Next    string
+	Account *hub.Account // to sign in, with Login; nil for other purposes
+	Login   hub.Login
+}
+
+// Begin returns the URL to send the browser to, and the secret that the same browser must bring to Finish.
+func (s *Service) Begin(ctx context.Context, actor hub.Actor, id string, purpose Purpose, next string) (address, secret string, err error) {
+	p, err := s.provider(id)
+	if err != nil {
+		return "", "", err
+	}
+
+	if purpose == Link { // a new way to sign in
+		if _, err := s.Auth.ConfirmedAccount(ctx, actor); err != nil {
+			return "", "", err
+		}
+	}
+
+	ctx, cancel := s.providerContext(ctx)
+	defer cancel()
+
+	config, err := s.oauthConfig(ctx, p)
+	if err != nil {
+		return "", "", err
+	}
+
+	f := flow{Purpose: purpose, State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(), Session: actor.SessionID, Next: next, Started: s.Now()}
+	options := []oauth2.AuthCodeOption{oauth2.S256ChallengeOption(f.Verifier), oauth2.SetAuthURLParam("nonce", f.Nonce)}
+
+	switch {
+	case purpose != SignIn && !p.asksAgain():
+		options = append(options, oauth2.SetAuthURLParam("prompt", "select_account"))
+	case purpose == Confirm:
+		options = append(options, oauth2.SetAuthURLParam("prompt", "login"), oauth2.SetAuthURLParam("max_age", "0"))
+	}
+
+	return config.AuthCodeURL(f.State, options...), s.Auth.Encrypt("sso "+p.ID, string(hub.JSON(f))), nil
+}
+
+func (s *Service) providerContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.WithValue(ctx, oauth2.HTTPClient, s.HTTP), providerTimeout)
+}
+
+func (s *Service) oauthConfig(ctx context.Context, p *Provider) (*oauth2.Config, error) {
+	endpoint, err := p.protocol.endpoint(ctx)
+	if err != nil {
+		return nil, hub.Errorf(hub.Unavailable, "cannot reach %s", p.Name).WithHint("try again, or tell an administrator of this hub").WithCause(err)
+	}
+
+	// Each provider has its own callback, so that one cannot pass for another.
+	return &oauth2.Config{
+		ClientID: p.clientID, ClientSecret: p.clientSecret, Endpoint: endpoint, Scopes: p.scopes, RedirectURL: s.BaseURL + "/login/with/" + p.ID + "/callback",
+	}, nil
+}
+
+// Finish takes the query with which a provider sent the browser back, and does what Begin was called for.
+func (s *Service) Finish(ctx context.Context, actor hub.Actor, id, secret string, q url.Values) (*Result, error) {
+	p, err := s.provider(id)
+	if err != nil {
+		return nil, err
+	}
+
+	f, err := s.openFlow(actor, p, secret, q)
+	if err != nil {
+		return nil, err
+	}
+
+	user, err := s.exchange(ctx, p, f, q)
+	if err != nil {
+		return nil, err
+	}
+
+	if len(p.required) > 0 && !p.member(user, p.required...) {
+		return nil, s.turnAway(ctx, p, user, actor.RequestID)
+	}
+
+	out := &Result{Next: f.Next, Login: hub.Login{Method: p.ID, Factor: max(user.Factor, p.factor), At: s.Now()}}
+	if !user.At.IsZero() && user.At.Before(out.Login.At) {
+		out.Login.At = user.At
+	}
+
+	switch f.Purpose {
+	case Link:
+		err = s.linkOwn(ctx, actor, p, user)
+	case Confirm:
+		if p.asksAgain() && user.At.Before(f.Started.Add(-clockSkew)) {
+			return nil, hub.Errorf(hub.Forbidden, "%s did not ask you to sign in again", p.Name).WithHint("sign out there, and try again")
+		}
+
+		err = s.confirm(ctx, actor, p, user, out.Login)
+	default:
+		out.Account, err = s.signIn(ctx, p, user, actor.RequestID)
+	}
+
+	return out, err
+}
+
+func (s *Service) openFlow(actor hub.Actor, p *Provider, secret string, q url.Values) (*flow, error) {
+	f := &flow{}
+
+	text, ok := s.Auth.Decrypt("sso "+p.ID, secret)
+	ok = ok && json.Unmarshal([]byte(text), f) == nil && subtle.ConstantTimeCompare([]byte(f.State), []byte(q.Get("state"))) == 1
+
+	if !ok || s.Now().Sub(f.Started) > FlowTTL || f.Purpose != SignIn && (f.Session == "" || f.Session != actor.SessionID) {
+		return nil, hub.Errorf(hub.Forbidden, "this sign-in has expired, or began in another browser").WithHint("sign in again")
+	}
+
+	return f, nil
+}
+
+func (s *Service) exchange(ctx context.Context, p *Provider, f *flow, q url.Values) (*profile, error) {
+	if q.Has("error") {
+		return nil, hub.Errorf(hub.Forbidden, "%s did not sign you in: %.50q", p.Name, q.Get("error")).WithHint("try again, or sign in another way")
+	}
+
+	ctx, cancel := s.providerContext(ctx)
+	defer cancel()
+
+	config, err := s.oauthConfig(ctx, p)
+	if err != nil {
+		return nil, err
+	}
+
+	failed := hub.Errorf(hub.Forbidden, "cannot verify the sign-in with %s", p.Name).WithHint("try again, or tell an administrator of this hub")
+
+	token, err := config.Exchange(ctx, q.Get("code"), oauth2.VerifierOption(f.Verifier))
+	if err != nil {
+		return nil, failed.WithCause(err)
+	}
+
+	user, err := p.protocol.profile(ctx, token, f.Nonce, s.Now)
+	if err != nil {
+		return nil, failed.WithCause(err)
+	}
+
+	return user, nil
+}

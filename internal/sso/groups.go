@@ -1,0 +1,78 @@
+package sso
+
+import (
+	"context"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// applyGroups gives an account the role and the memberships of the user's groups, and takes back those of groups they left. An
+// administrator who was never in an admin group stays one.
+func (s *Service) applyGroups(ctx context.Context, p *Provider, row *hub.Row[Identity], acc *hub.Account, user *profile, requestID string) error {
+	was, is := row.Value.Admin, p.member(user, p.admins...)
+
+	// The record says "admin" whenever the role may come from it, so that a failure in between cannot leave a role forever.
+	if is && !was {
+		row.Value.Admin = true
+		if err := s.identities.Save(ctx, row, hub.Event{}); err != nil {
+			return err
+		}
+	}
+
+	if is || was {
+		if err := s.setRole(ctx, p, row, acc, is, requestID); err != nil {
+			return err
+		}
+	}
+
+	if was && !is {
+		row.Value.Admin = false
+		if err := s.identities.Save(ctx, row, hub.Event{}); err != nil {
+			return err
+		}
+	}
+
+	var want []hub.Affiliation
+
+	for _, m := range p.memberships {
+		if p.member(user, m.group) {
+			want = append(want, m.Affiliation)
+		}
+	}
+
+	return s.Affiliate(ctx, acc.ID, p.ID, want)
+}
+
+func (s *Service) withdrawGroups(ctx context.Context, p *Provider, row *hub.Row[Identity], requestID string) error {
+	acc, err := s.Store.Account(ctx, row.Owner)
+	if err != nil {
+		return err
+	}
+
+	return s.applyGroups(ctx, p, row, acc, &profile{}, requestID)
+}
+
+func (s *Service) setRole(ctx context.Context, p *Provider, row *hub.Row[Identity], acc *hub.Account, admin bool, requestID string) error {
+	all, err := s.identities.List(ctx, acc.ID)
+	if err != nil {
+		return err
+	}
+
+	role := hub.RoleUser
+	if admin || slices.ContainsFunc(all, func(other *hub.Row[Identity]) bool { return other.Key != row.Key && other.Value.Admin }) {
+		role = hub.RoleAdmin
+	}
+
+	if acc.Role == role {
+		return nil
+	}
+
+	ev := hub.System(requestID).Event(hub.ActionAccountUpdated, acc.ID, acc.Name)
+	ev.Before, ev.After = hub.JSON(map[string]any{"role": acc.Role}), hub.JSON(map[string]any{"role": role})
+	ev.Reason = "groups at " + p.Name
+
+	acc.Role = role
+
+	return s.Store.UpdateAccount(ctx, acc, ev)
+}

@@ -1,0 +1,177 @@
+package sso
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// Events.
+const (
+	ActionLinked   = "identity.linked"
+	ActionUnlinked = "identity.unlinked"
+)
+
+// Identity is a user of a provider who can sign in to an account.
+type Identity struct {
+	Issuer  string `json:"issuer"`
+	Subject string `json:"subject"`
+	Label   string `json:"label"`           // address or name when it was linked
+	Admin   bool   `json:"admin,omitempty"` // was in an admin group at the last sign-in
+}
+
+func (p *Provider) key(user *profile) string {
+	sum := sha256.Sum256([]byte(p.issuer + " " + user.Subject))
+	return hex.EncodeToString(sum[:])
+}
+
+// in returns the identity at the provider, or nil.
+func (p *Provider) in(rows []*hub.Row[Identity]) *hub.Row[Identity] {
+	if i := slices.IndexFunc(rows, func(r *hub.Row[Identity]) bool { return r.Value.Issuer == p.issuer }); i >= 0 {
+		return rows[i]
+	}
+
+	return nil
+}
+
+// Linkage is a provider, and whether an account can sign in with it.
+type Linkage struct {
+	ID, Name string
+	Label    string
+	Since    time.Time // zero if it is not linked
+}
+
+// Linkages lists all providers for an account.
+func (s *Service) Linkages(ctx context.Context, accountID string) ([]Linkage, error) {
+	rows, err := s.identities.List(ctx, accountID)
+	all := make([]Linkage, len(s.Providers))
+
+	for i, p := range s.Providers {
+		all[i] = Linkage{ID: p.ID, Name: p.Name}
+		if row := p.in(rows); row != nil {
+			all[i].Label, all[i].Since = row.Value.Label, row.CreatedAt
+		}
+	}
+
+	return all, err
+}
+
+// linkOwn adds an identity to the account that is signed in.
+func (s *Service) linkOwn(ctx context.Context, actor hub.Actor, p *Provider, user *profile) error {
+	if _, err := s.link(ctx, actor, p, user); err != nil {
+		return err
+	}
+
+	_, err := s.signIn(ctx, p, user, actor.RequestID) // applies the groups
+
+	return err
+}
+
+// link adds an identity to an account that existed before, and tells its owner.
+func (s *Service) link(ctx context.Context, actor hub.Actor, p *Provider, user *profile) (*hub.Row[Identity], error) {
+	rows, err := s.identities.List(ctx, actor.AccountID)
+	if err != nil {
+		return nil, err
+	}
+
+	if p.in(rows) != nil { // for example, an address that has passed to a new employee
+		return nil, hub.Errorf(hub.Exists, "this account is already linked to a user at %s", p.Name).WithHint("sign in to it, and unlink that user first")
+	}
+
+	row, err := s.saveIdentity(ctx, actor, p, user)
+	if err == nil {
+		s.notify(ctx, actor, p.Name+" was linked to your account", fmt.Sprintf("The user %q at %s can now sign in as %s.", row.Value.Label, p.Name, actor.Name))
+	}
+
+	return row, err
+}
+
+func (s *Service) saveIdentity(ctx context.Context, actor hub.Actor, p *Provider, user *profile) (*hub.Row[Identity], error) {
+	row := &hub.Row[Identity]{Key: p.key(user), Owner: actor.AccountID, Value: Identity{
+		Issuer: p.issuer, Subject: user.Subject, Label: fmt.Sprintf("%.254s", cmp.Or(user.Email, user.Username, user.Subject)),
+	}}
+
+	ev := actor.Event(ActionLinked, actor.AccountID, p.Name)
+	ev.After = hub.JSON(map[string]string{"issuer": p.issuer, "subject": user.Subject})
+
+	err := s.identities.Save(ctx, row, ev)
+	if hub.KindOf(err) == hub.Exists {
+		return nil, hub.Errorf(hub.Exists, "this user at %s is linked to another account", p.Name).WithHint("sign in with %s, and unlink it there first", p.Name)
+	}
+
+	return row, err
+}
+
+// Unlink removes the actor's identity at a provider, and what its groups gave them. It keeps the last way to sign in.
+func (s *Service) Unlink(ctx context.Context, actor hub.Actor, id string) error {
+	acc, err := s.Auth.ConfirmedAccount(ctx, actor)
+	if err != nil {
+		return err
+	}
+
+	p, err := s.provider(id)
+	if err != nil {
+		return err
+	}
+
+	rows, err := s.identities.List(ctx, acc.ID)
+
+	row := p.in(rows)
+	if err != nil || row == nil {
+		return err
+	}
+
+	kept, err := s.otherWays(ctx, acc, rows, row)
+	if err != nil {
+		return err
+	}
+
+	if err := s.withdrawGroups(ctx, p, row, actor.RequestID); err != nil {
+		return err
+	}
+
+	ev := actor.Event(ActionUnlinked, acc.ID, p.Name)
+	ev.Before = hub.JSON(map[string]string{"issuer": p.issuer, "subject": row.Value.Subject})
+
+	if err := s.Store.WriteRecords(ctx, ev, append(kept, s.identities.Deleting(row))...); err != nil {
+		return err
+	}
+
+	s.notify(ctx, actor, p.Name+" was unlinked from your account", fmt.Sprintf("The user %q at %s can no longer sign in as %s.", row.Value.Label, p.Name, actor.Name))
+
+	return nil
+}
+
+// otherWays fails unless an account can sign in without an identity. It returns changes that write the other identities as they
+// are, so that two requests cannot each remove one of the last two.
+func (s *Service) otherWays(ctx context.Context, acc *hub.Account, rows []*hub.Row[Identity], without *hub.Row[Identity]) (kept []hub.RecordChange, err error) {
+	for _, row := range rows {
+		if row != without && slices.ContainsFunc(s.Providers, func(p *Provider) bool { return p.issuer == row.Value.Issuer }) {
+			kept = append(kept, s.identities.Saving(row))
+		}
+	}
+
+	factors, err := s.Auth.FactorsOf(ctx, acc.ID)
+	if err != nil {
+		return nil, err
+	}
+
+	local := !s.Auth.ProvidersOnly() && (acc.PasswordHash != "" || factors.Strongest == hub.PasskeyFactor)
+	if len(kept) == 0 && !local {
+		return nil, hub.Errorf(hub.Conflict, "you can't unlink your only way to sign in").WithHint("add another one first")
+	}
+
+	return kept, nil
+}
+
+func (s *Service) notify(ctx context.Context, actor hub.Actor, subject, text string) {
+	s.Auth.Notify(ctx, actor.AccountID, hub.Notice{
+		Subject: subject, Text: text + "\n\nIf you did not expect this, review your account: " + s.BaseURL + "/account/connections",
+	})
+}

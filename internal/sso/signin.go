@@ -1,0 +1,136 @@
+package sso
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/auth"
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// signIn returns the account of a provider's user, which it creates if that is allowed.
+func (s *Service) signIn(ctx context.Context, p *Provider, user *profile, requestID string) (*hub.Account, error) {
+	row, err := s.identities.Get(ctx, p.key(user))
+	if hub.KindOf(err) == hub.NotFound {
+		row, err = s.firstSignIn(ctx, p, user, requestID)
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	acc, err := s.Store.Account(ctx, row.Owner)
+	if err != nil {
+		return nil, err
+	}
+
+	if acc.Disabled {
+		return nil, hub.Errorf(hub.Forbidden, "this account is disabled").WithHint("ask an administrator of this hub")
+	}
+
+	return acc, s.applyGroups(ctx, p, row, acc, user, requestID)
+}
+
+func (s *Service) firstSignIn(ctx context.Context, p *Provider, user *profile, requestID string) (*hub.Row[Identity], error) {
+	acc, err := s.sameEmail(ctx, p, user)
+	if err != nil {
+		return nil, err
+	}
+
+	if acc != nil {
+		return s.link(ctx, hub.Actor{AccountID: acc.ID, Name: acc.Name, RequestID: requestID}, p, user)
+	}
+
+	if !p.company {
+		if user.Email == "" {
+			return nil, hub.Errorf(hub.Forbidden, "your account at %s has no verified email address", p.Name).WithHint("verify it there, and try again")
+		}
+
+		if err := s.Auth.MaySignUp(ctx, user.Email); err != nil {
+			return nil, err
+		}
+	}
+
+	name, _, _ := strings.Cut(cmp.Or(user.Username, user.Email, "user"), "@")
+
+	if acc, err = s.Auth.CreateExternal(ctx, name, user.Email, requestID); err != nil {
+		return nil, err
+	}
+
+	return s.saveIdentity(ctx, hub.Actor{AccountID: acc.ID, Name: acc.Name, RequestID: requestID}, p, user)
+}
+
+// sameEmail returns the account with the user's address, or nil. A match is only enough if the operator trusts the provider, and
+// both sides have verified the address: otherwise, either side could claim the other's account.
+func (s *Service) sameEmail(ctx context.Context, p *Provider, user *profile) (*hub.Account, error) {
+	if !strings.Contains(user.Email, "@") { // the store would also find names and IDs
+		return nil, nil
+	}
+
+	acc, err := s.Store.Account(ctx, user.Email)
+	if hub.KindOf(err) == hub.NotFound {
+		return nil, nil
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	verified, err := s.Auth.EmailVerified(ctx, acc)
+	if err != nil {
+		return nil, err
+	}
+
+	// ToLower turns some other letters into those of ASCII, such as the Kelvin sign.
+	same := len(user.Email) == len(acc.Email) && strings.EqualFold(user.Email, acc.Email)
+	if !p.trustEmail || !verified || !same || acc.Disabled || acc.Role == hub.RoleOrganization {
+		return nil, hub.Errorf(hub.Exists, "an account with the email address %s already exists", user.Email).
+			WithHint("sign in to that account, and link %s under Connections", p.Name)
+	}
+
+	return acc, nil
+}
+
+// turnAway refuses a user who is in none of the required groups, and takes back what their groups gave them before.
+func (s *Service) turnAway(ctx context.Context, p *Provider, user *profile, requestID string) error {
+	row, err := s.identities.Get(ctx, p.key(user))
+	if err == nil {
+		err = s.withdrawGroups(ctx, p, row, requestID)
+	}
+
+	if err != nil && hub.KindOf(err) != hub.NotFound {
+		return err
+	}
+
+	return hub.Errorf(hub.Forbidden, "your account at %s is not in a group that can use this hub", p.Name).WithHint("ask an administrator of this hub")
+}
+
+// confirm records in the actor's session that they have just signed in again.
+func (s *Service) confirm(ctx context.Context, actor hub.Actor, p *Provider, user *profile, proof hub.Login) error {
+	row, err := s.identities.Get(ctx, p.key(user))
+	if hub.KindOf(err) == hub.NotFound || err == nil && (row.Owner != actor.AccountID || !actor.InPerson()) {
+		return hub.Errorf(hub.Forbidden, "this account at %s is not linked to %s", p.Name, actor.Name).WithHint("sign in there with the linked account")
+	}
+
+	if err != nil {
+		return err
+	}
+
+	if _, err := s.signIn(ctx, p, user, actor.RequestID); err != nil { // applies the groups
+		return err
+	}
+
+	// The factor is replaced, too. Otherwise a weak proof would renew a strong one.
+	l := actor.Login
+	l.At, l.Factor, l.Recovery = proof.At, proof.Factor, false
+
+	ev := actor.Event(auth.ActionSessionConfirmed, actor.AccountID, actor.Name)
+	ev.Before, ev.After = hub.JSON(actor.Login), hub.JSON(l)
+
+	if err := s.Store.WriteRecords(ctx, ev); err != nil {
+		return err
+	}
+
+	return s.Store.UpdateSession(ctx, actor.SessionID, l)
+}
