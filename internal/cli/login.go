@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/cli/authcmd"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
@@ -19,6 +20,9 @@ type loginOptions struct {
 	passwordStdin bool
 	tokenStdin    bool
 	token         string
+	code          string
+	browser       bool
+	noBrowser     bool
 	flagged       bool // --registry was used
 }
 
@@ -27,9 +31,11 @@ func newLogin(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "login",
 		Short: "Sign in to the hub",
-		Long: "Signs in to the hub and stores the credential in credentials.json under MCPM_HOME (default ~/.mcpm),\n" +
-			"which only you can read. MCPM_TOKEN takes precedence over it.",
-		Example: "  mcpm login\n  mcpm login --user acme --password-stdin < password.txt\n  mcpm login --token-stdin < key.txt",
+		Long: "Signs in to the hub with your browser. Over SSH or without a display, it shows a code to enter on another\n" +
+			"device. With --user, it asks for your password instead.\n\n" +
+			"The credential is stored in credentials.json under MCPM_HOME (default ~/.mcpm), which only you can read.\n" +
+			"MCPM_TOKEN takes precedence over it.",
+		Example: "  mcpm login\n  mcpm login --no-browser\n  mcpm login --user acme --password-stdin < password.txt\n  mcpm login --token-stdin < key.txt",
 		Args:    app.Args(0, 0, "no argument"),
 		RunE: func(c *cobra.Command, _ []string) error {
 			o.flagged = c.Flags().Changed("registry")
@@ -39,9 +45,16 @@ func newLogin(a *app.App) *cobra.Command {
 	f := c.Flags()
 	f.StringVarP(&o.user, "user", "u", "", "account name or email address")
 	f.BoolVar(&o.passwordStdin, "password-stdin", false, "read the password from stdin")
+	f.StringVar(&o.code, "code", "", "one-time `CODE` for an account with a second factor")
 	f.BoolVar(&o.tokenStdin, "token-stdin", false, "read an API key from stdin")
 	f.StringVar(&o.token, "token", "", "use an API `KEY`; other users of this machine may see it")
+	f.BoolVar(&o.browser, "browser", false, "open the browser, even over SSH or without a terminal")
+	f.BoolVar(&o.noBrowser, "no-browser", false, "show a code to enter on another device")
 	c.MarkFlagsMutuallyExclusive("token", "token-stdin", "password-stdin")
+
+	for _, other := range []string{"user", "token", "token-stdin", "password-stdin", "code"} {
+		c.MarkFlagsMutuallyExclusive("browser", "no-browser", other)
+	}
 
 	return c
 }
@@ -123,13 +136,7 @@ func (o *loginOptions) credential(ctx context.Context, registry string) (install
 	}
 
 	if token != "" {
-		c, err := wire.NewClient(registry, wire.ClientOptions{HTTP: o.HTTP, UserAgent: "mcpm/" + app.Version,
-			Token: func(context.Context, string) (string, error) { return token, nil }})
-		if err != nil {
-			return none, nil, err
-		}
-
-		account, err := c.Me(ctx)
+		account, err := o.accountOf(ctx, registry, token)
 		if hub.KindOf(err) == hub.Unauthenticated {
 			return none, nil, hub.Errorf(hub.Unauthenticated, "%s rejected this key", registry).WithHint("check that you copied the whole key, or create a new one on the hub")
 		}
@@ -141,22 +148,99 @@ func (o *loginOptions) credential(ctx context.Context, registry string) (install
 		return install.Credential{Account: account.Name, Token: token}, account, nil
 	}
 
-	user, password, err := o.ask(ctx, registry)
-	if err != nil {
-		return none, nil, err
+	session, err := o.withOAuth(ctx, registry)
+	if session == nil && err == nil {
+		session, err = o.withPassword(ctx, registry)
 	}
 
-	c, err := o.ClientAt(registry)
-	if err != nil {
-		return none, nil, err
-	}
-
-	session, err := c.Login(ctx, wire.Login{User: user, Password: password})
 	if err != nil {
 		return none, nil, err
 	}
 
 	return app.CredentialOf(session), &session.Account, nil
+}
+
+func (o *loginOptions) accountOf(ctx context.Context, registry, token string) (*wire.Account, error) {
+	c, err := wire.NewClient(registry, wire.ClientOptions{HTTP: o.HTTP, UserAgent: "mcpm/" + app.Version,
+		Token: func(context.Context, string) (string, error) { return token, nil }})
+	if err != nil {
+		return nil, err
+	}
+
+	return c.Me(ctx)
+}
+
+// withOAuth signs in with a browser, here or on another device. It returns nil if a password is the way to sign in.
+func (o *loginOptions) withOAuth(ctx context.Context, registry string) (*wire.Session, error) {
+	chosen := o.browser || o.noBrowser
+	if o.user+o.code != "" || o.passwordStdin || !chosen && !o.IO.Interactive() { // a script must not wait for a user
+		return nil, nil
+	}
+
+	c, err := o.ClientAt(registry)
+	if err != nil {
+		return nil, err
+	}
+
+	issuer := c.Issuer(ctx)
+	if !authcmd.SameHub(issuer, c.Base()) {
+		if issuer != "" {
+			o.IO.Warnf("this hub only supports the browser at its public address: mcpm login --registry %s", report.Quote(report.Clean(issuer)))
+		}
+
+		if chosen {
+			return nil, hub.Errorf(hub.Unavailable, "%s does not offer signing in with a browser", registry).WithHint("check the URL, or use a password: mcpm login --user NAME")
+		}
+
+		return nil, ctx.Err()
+	}
+
+	token, err := authcmd.HubLogin{App: o.App, Hub: c, Issuer: issuer}.Token(ctx, o.browser || !o.noBrowser && authcmd.HasBrowser(o.App))
+	if err != nil {
+		return nil, err
+	}
+
+	account, err := o.accountOf(ctx, registry, token.AccessToken)
+	if err != nil {
+		return nil, err
+	}
+
+	return &wire.Session{AccessToken: token.AccessToken, RefreshToken: token.RefreshToken, ExpiresAt: token.Expiry.UTC(), Account: *account}, nil
+}
+
+func (o *loginOptions) withPassword(ctx context.Context, registry string) (*wire.Session, error) {
+	user, password, err := o.ask(ctx, registry)
+	if err != nil {
+		return nil, err
+	}
+
+	c, err := o.ClientAt(registry)
+	if err != nil {
+		return nil, err
+	}
+
+	in := wire.Login{User: user, Password: password, Code: o.code}
+
+	session, err := c.Login(ctx, in)
+	if hub.KindOf(err) == hub.Unauthenticated && strings.Contains(err.Error(), "requires a second factor") {
+		if o.passwordStdin || !o.IO.Interactive() {
+			return nil, hub.Errorf(hub.Unauthenticated, "this account requires a second factor").WithHint("add --code CODE, or use an API key: mcpm login --token-stdin")
+		}
+
+		o.IO.Notef("Enter the code of your authenticator app, or a recovery code. To use a passkey, run mcpm login without --user.\n")
+
+		if in.Code, err = o.IO.Line(ctx, "Code", ""); err != nil {
+			return nil, err
+		}
+
+		session, err = c.Login(ctx, in)
+	}
+
+	if err == nil && session.Warning != "" {
+		o.IO.Warnf("%s", report.Clean(session.Warning))
+	}
+
+	return session, err
 }
 
 func (o *loginOptions) ask(ctx context.Context, registry string) (user, password string, err error) {
