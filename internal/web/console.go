@@ -123,14 +123,19 @@ func (c *consoleRequest) typedAgain(name string) error {
 	return nil
 }
 
-// seeing lets a request see the servers that its visitor can.
-func seeing(r *http.Request) *http.Request {
-	return r.WithContext(hub.WithViewer(r.Context(), visitorOf(r).Viewer()))
+// visit finds out who is asking, and lets the request see the servers that they can.
+func (s *site) visit(w http.ResponseWriter, r *http.Request) *http.Request {
+	known := s.identify(w, r)
+	if visitorOf(known).Login.Application != "" { // an application's token is not a cookie
+		return r
+	}
+
+	return known.WithContext(hub.WithViewer(known.Context(), visitorOf(known).Viewer()))
 }
 
 // forVisitor serves what is no page, but depends on the visitor.
 func (s *site) forVisitor(next http.HandlerFunc) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) { next(w, seeing(s.identify(w, r))) }
+	return func(w http.ResponseWriter, r *http.Request) { next(w, s.visit(w, r)) }
 }
 
 // cachingFor returns a Cache-Control header that keeps what a visitor may see from shared caches.
