@@ -68,26 +68,34 @@ func (s *Service) ImageActor(ctx context.Context, token, service, requestID stri
 		return hub.Actor{Scopes: []hub.Scope{hub.ScopeRead}, RequestID: requestID}, c.Access, nil
 	}
 
+	if c.KeyID != "" {
+		a, err := s.imageKeyActor(ctx, c.KeyID, requestID)
+		return a, c.Access, err
+	}
+
 	a, err := s.accountActor(ctx, c.Subject, requestID)
 	if err != nil {
 		return hub.Actor{}, nil, err
 	}
 
-	if c.KeyID != "" {
-		keys, err := s.store.TokensOf(ctx, c.Subject, s.now())
-		if err != nil {
-			return hub.Actor{}, nil, err
-		}
-
-		if !slices.ContainsFunc(keys, func(t *hub.Token) bool { return t.ID == c.KeyID }) {
-			return hub.Actor{}, nil, hub.Errorf(hub.Unauthenticated, "the API key of this token was revoked or has expired").
-				WithHint("sign in with another API key: docker login")
-		}
-	}
-
-	a.Scopes, a.KeyID = c.Scopes, c.KeyID
+	a.Scopes = c.Scopes
 
 	return a, c.Access, nil
+}
+
+// imageKeyActor returns the actor of the key that an image token was issued for, with the limits of that key.
+func (s *Service) imageKeyActor(ctx context.Context, id, requestID string) (hub.Actor, error) {
+	t, err := s.store.TokenByID(ctx, id, s.now())
+	if hub.KindOf(err) == hub.NotFound {
+		return hub.Actor{}, hub.Errorf(hub.Unauthenticated, "the API key of this token was revoked or has expired").
+			WithHint("sign in with another API key: docker login")
+	}
+
+	if err != nil {
+		return hub.Actor{}, err
+	}
+
+	return s.holderOf(ctx, t, requestID)
 }
 
 // Grants reports whether a token allows an action on a repository.

@@ -2,15 +2,21 @@ package auth
 
 import (
 	"context"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/hub"
 )
 
 func (s *Service) keyActor(ctx context.Context, secret, requestID string) (hub.Actor, error) {
+	if mistyped(secret) {
+		return hub.Actor{}, hub.Errorf(hub.Unauthenticated, "the checksum of the API key is wrong").WithHint("copy the key again")
+	}
+
 	t, err := s.store.TokenByHash(ctx, hashSecret(secret), s.now())
-	if hub.KindOf(err) == hub.NotFound || (err == nil && t.Kind != hub.TokenAPIKey) {
+	if hub.KindOf(err) == hub.NotFound || (err == nil && t.Kind != hub.TokenAPIKey && t.Kind != hub.TokenGuest) {
 		return hub.Actor{}, hub.Errorf(hub.Unauthenticated, "the API key is invalid, revoked or expired").
 			WithHint("create a new API key on your account page")
 	}
@@ -19,12 +25,11 @@ func (s *Service) keyActor(ctx context.Context, secret, requestID string) (hub.A
 		return hub.Actor{}, err
 	}
 
-	a, err := s.accountActor(ctx, t.AccountID, requestID)
+	a, err := s.holderOf(ctx, t, requestID)
 	if err != nil {
 		return hub.Actor{}, err
 	}
 
-	a.Scopes, a.KeyID, a.Limit, a.Build = t.Scopes, t.ID, t.Limit, t.Build
 	if s.now().Sub(t.LastUsed) >= time.Minute {
 		// Recording the last use is optional, so a database that cannot write neither fails nor stalls a read.
 		short, cancel := context.WithTimeout(ctx, 2*time.Second)
@@ -36,52 +41,179 @@ func (s *Service) keyActor(ctx context.Context, secret, requestID string) (hub.A
 	return a, nil
 }
 
-// NewKey creates an API key for the actor's account. Its scopes must be a subset of the actor's. The secret is only
-// returned once. It fails with Forbidden for anonymous requests, and for keys without the admin scope, so that a leaked
-// key cannot create others.
+// holderOf returns the actor of a valid API key or guest token.
+func (s *Service) holderOf(ctx context.Context, t *hub.Token, requestID string) (a hub.Actor, err error) {
+	if address := hub.ClientOf(ctx).Address; !allowsAddress(t.Limit, address) {
+		return a, hub.Errorf(hub.Unauthenticated, "this API key can't be used from the address %q", address).
+			WithHint("create an API key that allows this address")
+	}
+
+	if t.Guest != nil {
+		a = hub.Actor{AccountID: t.Guest.ID, Name: t.Name, Role: hub.RoleUser, Grants: t.Guest.Grants, RequestID: requestID}
+	} else if a, err = s.accountActor(ctx, t.AccountID, requestID); err != nil {
+		return hub.Actor{}, err
+	}
+
+	a.Scopes, a.KeyID, a.Limit, a.Build = t.Scopes, t.ID, t.Limit, t.Build
+
+	return a, nil
+}
+
+// KeyRequest describes a new API key.
+type KeyRequest struct {
+	Name   string
+	Scopes []hub.Scope   // default: what the actions of Limit need, or read
+	TTL    time.Duration // 0 for no expiration
+	Limit  hub.Limit
+}
+
+// NewKey is CreateKey for a key without limits.
 func (s *Service) NewKey(ctx context.Context, actor hub.Actor, name string, scopes []hub.Scope, ttl time.Duration) (*hub.Token, string, error) {
-	if actor.Anonymous() || actor.AccountID == "anonymous" {
+	return s.CreateKey(ctx, actor, KeyRequest{Name: name, Scopes: scopes, TTL: ttl})
+}
+
+// CreateKey creates an API key for the actor's account. Its scopes must be a subset of the actor's. The secret is only
+// returned once. It fails with Forbidden for applications, and for keys that have limits or lack the admin scope, so that
+// a leaked key cannot create others.
+func (s *Service) CreateKey(ctx context.Context, actor hub.Actor, r KeyRequest) (*hub.Token, string, error) {
+	switch {
+	case actor.Anonymous() || actor.AccountID == "anonymous":
 		return nil, "", hub.Errorf(hub.Unauthenticated, "API keys require an account").WithHint("sign in: mcpm login")
-	}
-
-	if actor.KeyID != "" && !actor.Admin() {
+	case actor.KeyID != "" && (!actor.Admin() || actor.Limit != nil):
 		return nil, "", hub.Errorf(hub.Forbidden, "API keys can't create other API keys").WithHint("sign in with your password: mcpm login")
+	case actor.Login.Application != "" && !actor.Admin():
+		return nil, "", hub.Errorf(hub.Forbidden, "connected applications can't create API keys").WithHint("create the key on your account page")
 	}
 
+	limit, err := parseLimit(r.Limit)
+	if err != nil {
+		return nil, "", err
+	}
+
+	scopes, err := keyScopes(actor, r)
+	if err != nil {
+		return nil, "", err
+	}
+
+	t := &hub.Token{AccountID: actor.AccountID, Name: r.Name, Scopes: scopes, TokenDetails: hub.TokenDetails{Limit: limit}}
+
+	return s.issueKey(ctx, actor, t, r.TTL)
+}
+
+// keyScopes returns the scopes of a new key.
+func keyScopes(actor hub.Actor, r KeyRequest) ([]hub.Scope, error) {
+	needed := hub.ScopeRead
+	if slices.ContainsFunc(r.Limit.Actions, func(p hub.Permission) bool { return p.Scope() == hub.ScopePublish }) {
+		needed = hub.ScopePublish
+	}
+
+	scopes := r.Scopes
 	if len(scopes) == 0 {
-		scopes = []hub.Scope{hub.ScopeRead}
+		scopes = []hub.Scope{needed}
 	}
 
 	for _, scope := range scopes {
 		if !slices.Contains(hub.Scopes, scope) {
-			return nil, "", hub.Errorf(hub.Invalid, "unknown scope %q: use read, publish or admin", scope)
+			return nil, hub.Errorf(hub.Invalid, "unknown scope %q: use read, publish or admin", scope)
 		}
 
 		if !actor.Can(scope) {
-			return nil, "", hub.Errorf(hub.Forbidden, "you can't grant the scope %q because you don't have it", scope)
+			return nil, hub.Errorf(hub.Forbidden, "you can't grant the scope %q because you don't have it", scope)
 		}
 	}
 
-	return s.IssueKey(ctx, actor, actor.AccountID, name, scopes, ttl)
+	if !(hub.Actor{Scopes: scopes}).Can(needed) {
+		return nil, hub.Errorf(hub.Invalid, "the actions of this key need the scope %q", needed)
+	}
+
+	return scopes, nil
 }
 
 // IssueKey creates a key for an account without checking permissions, which the caller must do.
 func (s *Service) IssueKey(ctx context.Context, actor hub.Actor, accountID, name string, scopes []hub.Scope, ttl time.Duration) (*hub.Token, string, error) {
-	secret := newSecret(KeyPrefix)
-	now := s.now()
+	return s.issueKey(ctx, actor, &hub.Token{AccountID: accountID, Name: name, Scopes: scopes}, ttl)
+}
 
-	t := &hub.Token{ID: hub.NewID(), AccountID: accountID, Kind: hub.TokenAPIKey, Name: name, Hash: hashSecret(secret),
-		Prefix: secret[:len(KeyPrefix)+4], Scopes: scopes, CreatedAt: now}
-	if ttl > 0 {
-		t.ExpiresAt = now.Add(ttl)
-	}
+func (s *Service) issueKey(ctx context.Context, actor hub.Actor, t *hub.Token, ttl time.Duration) (*hub.Token, string, error) {
+	t.Kind = hub.TokenAPIKey
 
-	ev := s.event(hub.ActionTokenCreated, actor.AccountID, actor.Name, t.ID, name, actor.RequestID)
-	if err := s.store.CreateToken(ctx, t, ev); err != nil {
+	secret, err := s.storeKey(ctx, actor, t, ttl)
+	if err != nil {
 		return nil, "", err
 	}
 
+	s.Notify(ctx, t.AccountID, hub.Notice{Subject: "New API key", Text: fmt.Sprintf(
+		"The API key %q (%s...) was created for your account.\n\nIf you did not expect this, revoke it on your account page and change your password.", t.Name, t.Prefix)})
+
 	return t, secret, nil
+}
+
+// IssueGuestToken creates a token for a caller without an account, whose rights the caller has established. It can only
+// do the given actions.
+func (s *Service) IssueGuestToken(ctx context.Context, name string, g hub.Guest, actions []hub.Permission, build *hub.Build, ttl time.Duration, requestID string) (*hub.Token, string, error) {
+	limit := &hub.Limit{Actions: actions}
+	for _, grant := range g.Grants {
+		limit.Targets = append(limit.Targets, grant.Target)
+	}
+
+	t := &hub.Token{AccountID: g.ID, Kind: hub.TokenGuest, Name: name, Scopes: []hub.Scope{hub.ScopePublish}, LastUsed: s.now(),
+		TokenDetails: hub.TokenDetails{Limit: limit, Build: build, Guest: &g}}
+	secret, err := s.storeKey(ctx, hub.Actor{AccountID: g.ID, Name: name, RequestID: requestID}, t, ttl)
+
+	return t, secret, err
+}
+
+// storeKey completes and stores a token, and returns its secret.
+func (s *Service) storeKey(ctx context.Context, actor hub.Actor, t *hub.Token, ttl time.Duration) (string, error) {
+	secret := newKeySecret()
+
+	t.ID, t.Hash, t.Prefix, t.CreatedAt = hub.NewID(), hashSecret(secret), secret[:len(KeyPrefix)+4], s.now()
+	if ttl > 0 {
+		t.ExpiresAt = t.CreatedAt.Add(ttl)
+	}
+
+	ev := s.event(hub.ActionTokenCreated, actor.AccountID, actor.Name, t.ID, t.Name, actor.RequestID)
+	ev.After = hub.JSON(struct {
+		Account string      `json:"account"`
+		Scopes  []hub.Scope `json:"scopes"`
+		Expires time.Time   `json:"expiresAt,omitzero"`
+		Limit   *hub.Limit  `json:"limit,omitempty"`
+		Build   *hub.Build  `json:"build,omitempty"`
+	}{t.AccountID, t.Scopes, t.ExpiresAt, t.Limit, t.Build})
+
+	if err := s.store.CreateToken(ctx, t, ev); err != nil {
+		return "", err
+	}
+
+	return secret, nil
+}
+
+// RevokeLeaked revokes a key that was found in a public place, and notifies its owner. It ignores unknown keys.
+func (s *Service) RevokeLeaked(ctx context.Context, secret, place, requestID string) error {
+	if !strings.HasPrefix(secret, KeyPrefix) || mistyped(secret) {
+		return nil
+	}
+
+	t, err := s.store.TokenByHash(ctx, hashSecret(secret), s.now())
+	if err == nil {
+		ev := hub.System(requestID).Event(hub.ActionTokenRevoked, t.ID, t.Name)
+		ev.Reason = "reported by a secret scanner: " + place
+		err = s.store.RevokeToken(ctx, t.AccountID, t.ID, ev)
+	}
+
+	if hub.KindOf(err) == hub.NotFound {
+		return nil
+	}
+
+	if err != nil || t.Guest != nil {
+		return err
+	}
+
+	s.Notify(ctx, t.AccountID, hub.Notice{Subject: "Leaked API key revoked", Text: fmt.Sprintf(
+		"A secret scanner found your API key %q (%s...), so it was revoked.\n\nFound at: %s\n\nCheck the recent versions of your servers, and create a new key on your account page.",
+		t.Name, t.Prefix, place)})
+
+	return nil
 }
 
 // Keys lists the API keys of the actor's account. Keys without the admin scope only see themselves.

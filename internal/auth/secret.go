@@ -5,6 +5,8 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
+	"fmt"
+	"hash/crc32"
 )
 
 // Prefixes of secrets, so that people and secret scanners recognize them.
@@ -20,6 +22,26 @@ func newSecret(prefix string) string {
 	rand.Read(b)
 
 	return prefix + base64.RawURLEncoding.EncodeToString(b)
+}
+
+// Lengths of the parts of an API key after its prefix. Keys of earlier releases are shorter and have no checksum.
+const (
+	keyRandom   = 52 // base32
+	keyChecksum = 8  // hex
+)
+
+// newKeySecret returns an API key. Its checksum lets scanners tell keys from random text without asking the hub.
+func newKeySecret() string {
+	body := KeyPrefix + (rand.Text() + rand.Text())[:keyRandom]
+	return body + checksum(body)
+}
+
+func checksum(body string) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(body))) }
+
+// mistyped reports whether a key has a checksum that is wrong.
+func mistyped(key string) bool {
+	end := len(KeyPrefix) + keyRandom
+	return len(key) == end+keyChecksum && key[end:] != checksum(key[:end])
 }
 
 // hashSecret returns the stored form of a secret.

@@ -39,6 +39,9 @@ func (s State) Pending() bool {
 	return s == Submitted || s == Validating || s == Scanning || s == InReview
 }
 
+// Checking reports whether the hub's own checks of the version are not finished. A version in review waits for a person.
+func (s State) Checking() bool { return s.Pending() && s != InReview }
+
 // Visible reports whether the version was ever published, so that its number is public.
 func (s State) Visible() bool {
 	switch s {

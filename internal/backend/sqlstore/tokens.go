@@ -86,9 +86,18 @@ func (s *Store) CreateToken(ctx context.Context, t *hub.Token, ev hub.Event) err
 
 // TokenByHash implements hub.Tokens.
 func (s *Store) TokenByHash(ctx context.Context, hash string, now time.Time) (*hub.Token, error) {
+	return s.validToken(ctx, "SELECT * FROM tokens WHERE hash = ? AND NOT used AND "+unexpired, hash, now)
+}
+
+// TokenByID implements hub.Tokens.
+func (s *Store) TokenByID(ctx context.Context, id string, now time.Time) (*hub.Token, error) {
+	return s.validToken(ctx, "SELECT * FROM tokens WHERE id = ? AND NOT used AND "+unexpired, id, now)
+}
+
+func (s *Store) validToken(ctx context.Context, query, key string, now time.Time) (*hub.Token, error) {
 	row := new(tokenRow)
 
-	err := s.db.One(ctx, row, "SELECT * FROM tokens WHERE hash = ? AND NOT used AND (expires_at = 0 OR expires_at > ?)", hash, micros(now))
+	err := s.db.One(ctx, row, query, key, micros(now))
 	if errors.Is(err, sql.ErrNoRows) {
 		return nil, tokenNotFound()
 	}
@@ -97,7 +106,16 @@ func (s *Store) TokenByHash(ctx context.Context, hash string, now time.Time) (*h
 		return nil, err
 	}
 
-	return row.hub(), nil
+	t := row.hub()
+	if t.Guest == nil {
+		return t, nil
+	}
+
+	if err := s.checkGuest(ctx, t.Guest); err != nil {
+		return nil, err
+	}
+
+	return t, nil
 }
 
 func tokenNotFound() error { return hub.Errorf(hub.NotFound, "invalid token") }
@@ -109,7 +127,7 @@ func (s *Store) Spend(ctx context.Context, hash string, now time.Time) (*hub.Tok
 
 	err := s.db.Tx(ctx, func(tx bun.Tx) error {
 		err := tx.NewRaw("SELECT * FROM tokens WHERE hash = ?"+s.db.RowLock, hash).Scan(ctx, row)
-		if errors.Is(err, sql.ErrNoRows) || err == nil && row.Kind == string(hub.TokenAPIKey) {
+		if errors.Is(err, sql.ErrNoRows) || err == nil && (row.Kind == string(hub.TokenAPIKey) || row.Kind == string(hub.TokenGuest)) {
 			return tokenNotFound()
 		}
 
