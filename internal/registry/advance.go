@@ -13,7 +13,7 @@ import (
 // maxAttempts is the number of tries before a job is parked for manual review.
 const maxAttempts = 8
 
-// advance moves a submitted version through its stages to published or rejected, in one transaction, and completes the
+// advance moves a submitted version through its stages to published, in review, or rejected, in one transaction, and completes the
 // job, whose lease the caller holds. It logs failures and returns the job to the queue.
 func (s *Service) advance(ctx context.Context, job *hub.Job, v *hub.Version) {
 	ctx, cancel := context.WithTimeout(ctx, publishLease-10*time.Second)
@@ -27,13 +27,19 @@ func (s *Service) advance(ctx context.Context, job *hub.Job, v *hub.Version) {
 		return
 	}
 
+	origin, hold, err := s.Submission(ctx, v)
+	if err != nil {
+		s.giveBack(ctx, job, err)
+		return
+	}
+
 	t := hub.Transition{VersionID: v.ID, From: v.State, Steps: steps, DoneJob: job.ID,
 		Event: hub.Event{At: s.now(), Actor: "system", ActorName: "system", Subject: v.ID, Name: label(v.Name, v.Version)}}
 	if verdict != nil {
 		t.Message = short(verdict.Message)
 		t.Steps = append(t.Steps, hub.Step{To: hub.Rejected, Reason: t.Message})
 	} else {
-		t.Steps = append(t.Steps, hub.Step{To: hub.Published, Reason: "passed all checks"})
+		t.Steps = append(t.Steps, hold.lastStep())
 		if t.Server, err = s.facts(ctx, work); err != nil {
 			s.giveBack(ctx, job, err)
 			return
@@ -44,12 +50,14 @@ func (s *Service) advance(ctx context.Context, job *hub.Job, v *hub.Version) {
 		}
 	}
 
-	if _, err := s.store.Transition(ctx, t); err != nil {
+	done, err := s.store.Transition(ctx, t)
+	if err != nil {
 		s.giveBack(ctx, job, err)
 		return
 	}
 
 	s.Changed()
+	s.afterChecks(ctx, done, origin, hold)
 }
 
 // runStages runs the checks in order. It returns the states that the version passed through, the verdict if a check

@@ -28,10 +28,13 @@ type Publish struct {
 	Name         string         // the name the request was addressed to, or ""
 	Visibility   hub.Visibility // of a new server; "" for the default of its namespace
 	Retry        bool           // the client says that this may be a repetition: the same content again is no error
+	Stage        bool           // wait for approval, even if the actor may publish
+	Tag          string         // dist-tag that the version gets when it is published, or ""
 }
 
 // Publish takes a version without a bundle through its stages and stores it published; one with a bundle
-// is stored as submitted, its stages run as a job, and the version returned is still on its way. The
+// is stored as submitted, its stages run as a job, and the version returned is still on its way. One that needs
+// approval ends in review instead of published. The
 // version is stored whole or not at all. Errors: Invalid with the findings, Forbidden, Exists when the
 // number was ever used, Integrity when the bundle is not what BundleDigest says, TooLarge.
 func (s *Service) Publish(ctx context.Context, actor hub.Actor, p Publish) (*hub.Version, error) {
@@ -41,8 +44,12 @@ func (s *Service) Publish(ctx context.Context, actor hub.Actor, p Publish) (*hub
 	}
 
 	name := draft.version.Name
-	if err := s.Authorize(ctx, actor, hub.MayPublish, string(name)); err != nil {
+	if err := s.Authorize(ctx, actor, hub.MayStage, string(name)); err != nil {
 		return nil, err
+	}
+
+	if p.Tag != "" && (p.Tag == "latest" || !validTag(p.Tag)) {
+		return nil, hub.Errorf(hub.Invalid, "invalid dist-tag %q: use letters, digits, and hyphens, starting with a letter. latest is reserved", p.Tag)
 	}
 
 	found := s.lookUp(ctx, name) // the database answers while the draft is completed
@@ -68,6 +75,10 @@ func (s *Service) Publish(ctx context.Context, actor hub.Actor, p Publish) (*hub
 		return nil, err
 	}
 
+	if draft.hold, err = s.holdFor(ctx, actor, name, old.server, p.Stage); err != nil {
+		return nil, err
+	}
+
 	if p.Bundle != nil {
 		if draft.version.Bundle, err = s.storeBundle(ctx, p); err != nil {
 			return nil, err
@@ -87,6 +98,7 @@ type draft struct {
 	manifest *manifest.Manifest
 	server   *hub.Server
 	version  *hub.Version
+	hold     *Hold // nil if it needs no approval
 }
 
 // complete adds to a draft what follows from its manifest, and who published it.
@@ -284,14 +296,22 @@ func (s *Service) submit(ctx context.Context, actor hub.Actor, d *draft, p Publi
 			return nil, verdict // nothing is stored of what can be refused at once
 		}
 
-		sub.Steps = append(steps, hub.Step{To: hub.Published, Reason: "passed all checks"})
+		sub.Steps = append(steps, d.hold.lastStep())
 		d.server.Score = hub.Score(d.server, v.Facts, false)
 	}
 
-	err := s.store.Submit(ctx, sub)
+	origin := Origin{Build: actor.Build, Tag: p.Tag}
+
+	undo, err := s.noteSubmission(ctx, v, origin, d.hold)
+	if err != nil {
+		return nil, err
+	}
+
+	err = s.store.Submit(ctx, sub)
 	if hub.KindOf(err) == hub.Exists {
 		moved, terr := s.retarget(ctx, d)
 		if terr != nil {
+			undo()
 			return nil, terr
 		}
 
@@ -302,6 +322,7 @@ func (s *Service) submit(ctx context.Context, actor hub.Actor, d *draft, p Publi
 	}
 
 	if hub.KindOf(err) == hub.Exists {
+		undo()
 		return s.again(ctx, actor, d, p, err)
 	}
 
@@ -313,6 +334,8 @@ func (s *Service) submit(ctx context.Context, actor hub.Actor, d *draft, p Publi
 
 	if len(sub.Steps) == 0 {
 		s.wakeWorker()
+	} else {
+		s.afterChecks(ctx, v, origin, d.hold)
 	}
 
 	return v, nil
@@ -345,7 +368,7 @@ func (s *Service) again(ctx context.Context, actor hub.Actor, d *draft, p Publis
 		return nil, exists
 	}
 
-	if !old.State.Pending() {
+	if !old.State.Checking() {
 		return old, nil
 	}
 
@@ -362,7 +385,7 @@ func sameBundle(a, b *hub.Bundle) bool {
 	return a.Digest == b.Digest
 }
 
-// settled waits until a version is no longer pending, at most so long, and returns it as it is then.
+// settled waits until a version has been checked, at most so long, and returns it as it is then.
 func (s *Service) settled(ctx context.Context, id string, wait time.Duration) (*hub.Version, error) {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
@@ -372,7 +395,7 @@ func (s *Service) settled(ctx context.Context, id string, wait time.Duration) (*
 
 	for {
 		v, err := s.store.VersionByID(context.WithoutCancel(ctx), id)
-		if err != nil || !v.State.Pending() {
+		if err != nil || !v.State.Checking() {
 			return v, err
 		}
 

@@ -61,6 +61,8 @@ type Service struct {
 	seen       atomic.Int64  // the latest event seen, from any process
 	installs   installCounts
 	names      nameList
+	popular    popularNames
+	baseURL    string // for links in notices
 
 	holdsLost atomic.Bool // the store may have a lease of this process that it does not know about
 }

@@ -1,0 +1,286 @@
+package registry
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// Actions in the event log.
+const (
+	ActionStagingChanged = "namespace.staging_changed"
+	ActionNameApproved   = "server.name_approved"
+)
+
+// maxHeld is how many versions of a namespace can wait for approval.
+const maxHeld = 100
+
+// Hold is why a version waits for a person.
+type Hold struct {
+	Namespace string   `json:"namespace"`
+	By        string   `json:"by"`                  // name of the account or job that uploaded it
+	Staged    bool     `json:"staged,omitempty"`    // a maintainer must approve the version
+	Resembles hub.Name `json:"resembles,omitempty"` // an administrator must approve the name
+}
+
+// Origin is what the hub knows about the upload of a version.
+type Origin struct {
+	Build *hub.Build `json:"build,omitempty"`
+	Tag   string     `json:"tag,omitempty"`
+}
+
+// holds and origins have the ID of the version as key, and its server as owner.
+func (s *Service) holds() hub.Table[Hold] { return hub.Table[Hold]{Store: s.store, Kind: "review"} }
+
+func (s *Service) origins() hub.Table[Origin] {
+	return hub.Table[Origin]{Store: s.store, Kind: "version origin"}
+}
+
+// stagingRules has a row for each namespace that requires staging.
+func (s *Service) stagingRules() hub.Table[struct{}] {
+	return hub.Table[struct{}]{Store: s.store, Kind: "staging rule"}
+}
+
+// SetBaseURL sets the address of the hub for links in notices. Call it before the first request.
+func (s *Service) SetBaseURL(url string) { s.baseURL = url }
+
+// ReviewPath returns the path of the page on which a version is approved.
+func ReviewPath(versionID string) string { return "/account/approvals/" + versionID }
+
+// StagingRequired reports whether all versions in a namespace need approval.
+func (s *Service) StagingRequired(ctx context.Context, namespace string) (bool, error) {
+	_, err := s.stagingRules().Get(ctx, strings.ToLower(namespace))
+	if hub.KindOf(err) == hub.NotFound {
+		return false, nil
+	}
+
+	return err == nil, err
+}
+
+// RequireStaging sets whether all versions in a namespace need approval. Turning it off takes a passkey, like the
+// approvals that it would avoid.
+func (s *Service) RequireStaging(ctx context.Context, actor hub.Actor, namespace string, required bool) error {
+	namespace, err := hub.ParseScope(namespace)
+	if err != nil {
+		return err
+	}
+
+	if err := s.Authorize(ctx, actor, hub.MayManage, namespace); err != nil {
+		return err
+	}
+
+	rule, err := s.stagingRules().Get(ctx, namespace)
+	if err != nil && hub.KindOf(err) != hub.NotFound {
+		return err
+	}
+
+	if required == (rule != nil) {
+		return nil
+	}
+
+	ev := actor.Event(ActionStagingChanged, namespace, shownTarget(namespace))
+	ev.Before, ev.After = hub.JSON(map[string]bool{"required": !required}), hub.JSON(map[string]bool{"required": required})
+
+	if required {
+		return s.stagingRules().Save(ctx, &hub.Row[struct{}]{Key: namespace}, ev)
+	}
+
+	if err := s.confirmed(actor, hub.PasskeyFactor, "/account/publishing"); err != nil {
+		return err
+	}
+
+	if err := s.stagingRules().Delete(ctx, rule, ev); err != nil {
+		return err
+	}
+
+	s.Notify(ctx, hub.MayManage, namespace, hub.Notice{Subject: shownTarget(namespace) + " no longer requires approval",
+		Text: fmt.Sprintf("%s turned off required staging for %s.\n\n%s/account/publishing", actor.Name, shownTarget(namespace), s.baseURL)})
+
+	return nil
+}
+
+// holdFor returns why a new version must wait, or nil. old is the server, or nil for a new one.
+func (s *Service) holdFor(ctx context.Context, actor hub.Actor, name hub.Name, old *hub.Server, stage bool) (*Hold, error) {
+	h := &Hold{Namespace: strings.ToLower(name.Scope()), By: actor.Name, Staged: stage || !actor.May(hub.MayPublish, string(name))}
+
+	var err error
+	if !h.Staged {
+		if h.Staged, err = s.StagingRequired(ctx, h.Namespace); err != nil {
+			return nil, err
+		}
+	}
+
+	if !h.Staged { // conditions can differ between staging and publishing
+		if err := s.Authorize(ctx, actor, hub.MayPublish, string(name)); err != nil {
+			return nil, err
+		}
+	}
+
+	if first := old == nil || old.Latest.Version == ""; first && !actor.Admin() {
+		if h.Resembles, err = s.resembled(ctx, name); err != nil {
+			return nil, err
+		}
+	}
+
+	if !h.Staged && h.Resembles == "" {
+		return nil, nil
+	}
+
+	return h, s.queueHasRoom(ctx, h.Namespace)
+}
+
+func (s *Service) queueHasRoom(ctx context.Context, namespace string) error {
+	rows, err := s.holds().List(ctx, "")
+	if err != nil {
+		return err
+	}
+
+	waiting := 0
+
+	for _, r := range rows {
+		if r.Value.Namespace == namespace {
+			waiting++
+		}
+	}
+
+	if waiting >= maxHeld || len(rows) >= hub.MaxRecords {
+		return hub.Errorf(hub.Conflict, "too many versions wait for approval (%d in %s)", waiting, shownTarget(namespace)).
+			WithHint("approve or reject some at %s/account/approvals", s.baseURL)
+	}
+
+	return nil
+}
+
+// lastStep returns the step of a version that passed all checks. The hold may be nil.
+func (h *Hold) lastStep() hub.Step {
+	switch {
+	case h == nil:
+		return hub.Step{To: hub.Published, Reason: "passed all checks"}
+	case h.Resembles != "":
+		return hub.Step{To: hub.InReview, Reason: "the name resembles that of a popular server"}
+	}
+
+	return hub.Step{To: hub.InReview, Reason: "staged for approval"}
+}
+
+// noteSubmission stores the origin and the hold of a version. It runs before the version is stored, so that a worker never
+// finds a version without its hold. undo deletes both again.
+func (s *Service) noteSubmission(ctx context.Context, v *hub.Version, origin Origin, hold *Hold) (undo func(), err error) {
+	var changes []hub.RecordChange
+
+	if origin != (Origin{}) {
+		changes = append(changes, s.origins().Saving(&hub.Row[Origin]{Key: v.ID, Owner: v.ServerID, Value: origin}))
+	}
+
+	if hold != nil {
+		changes = append(changes, s.holds().Saving(&hub.Row[Hold]{Key: v.ID, Owner: v.ServerID, Value: *hold}))
+	}
+
+	if len(changes) == 0 {
+		return func() {}, nil
+	}
+
+	return func() {
+		for i := range changes {
+			changes[i].Delete, changes[i].Revision = true, 1
+		}
+
+		if err := s.store.WriteRecords(context.WithoutCancel(ctx), hub.Event{}, changes...); err != nil {
+			s.log.ErrorContext(ctx, "could not delete the records of a failed upload", "version", v.ID, "error", err)
+		}
+	}, s.store.WriteRecords(ctx, hub.Event{}, changes...)
+}
+
+// Submission returns the origin of a version, and its hold or nil. The caller checks who may see them.
+func (s *Service) Submission(ctx context.Context, v *hub.Version) (origin Origin, hold *Hold, err error) {
+	switch row, err := s.origins().Get(ctx, v.ID); {
+	case err == nil:
+		origin = row.Value
+	case hub.KindOf(err) != hub.NotFound:
+		return origin, nil, err
+	}
+
+	if !v.State.Pending() {
+		return origin, nil, nil
+	}
+
+	switch row, err := s.holds().Get(ctx, v.ID); {
+	case err == nil:
+		hold = &row.Value
+	case hub.KindOf(err) != hub.NotFound:
+		return origin, nil, err
+	}
+
+	return origin, hold, nil
+}
+
+// afterChecks does what follows when a version is in review, published, or rejected. That state is stored, so it only logs
+// errors.
+func (s *Service) afterChecks(ctx context.Context, v *hub.Version, origin Origin, hold *Hold) {
+	var err error
+
+	switch {
+	case v.State == hub.InReview:
+		err = s.askForReview(ctx, v, hold)
+	case hold != nil:
+		_, err = s.holds().Take(ctx, v.ID, hub.Event{})
+	}
+
+	if err != nil {
+		s.log.ErrorContext(ctx, "could not update the queue of approvals", "version", v.ID, "error", err)
+	}
+
+	if v.State != hub.Published || origin.Tag == "" {
+		return
+	}
+
+	if err := s.tagPublished(ctx, v, origin.Tag); err != nil {
+		s.log.ErrorContext(ctx, "could not set the dist-tag of a new version", "version", v.ID, "error", err)
+	}
+}
+
+func (s *Service) tagPublished(ctx context.Context, v *hub.Version, tag string) error {
+	srv, err := s.store.Server(ctx, v.ServerID)
+	if err != nil {
+		return err
+	}
+
+	tags := map[string]string{}
+	maps.Copy(tags, srv.DistTags)
+	tags[tag] = v.Version
+
+	ev := s.event(hub.System(""), hub.ActionServerUpdated, srv.ID, srv.Name.String())
+	ev.Reason = "dist-tag " + tag + " -> " + v.Version
+
+	defer s.Changed()
+
+	return s.store.SetTags(ctx, srv.ID, tags, ev)
+}
+
+// askForReview notifies those who can approve a version.
+func (s *Service) askForReview(ctx context.Context, v *hub.Version, hold *Hold) error {
+	what, link := label(v.Name, v.Version), s.baseURL+ReviewPath(v.ID)
+
+	if hold.Staged {
+		s.Notify(ctx, hub.MayMaintain, string(v.Name), hub.Notice{Subject: what + " needs approval",
+			Text: fmt.Sprintf("%s uploaded %s. Review the changes, then approve or reject it:\n\n%s", hold.By, what, link)})
+	}
+
+	if hold.Resembles == "" || s.notifier == nil {
+		return nil
+	}
+
+	accounts, err := s.store.Accounts(ctx)
+
+	for _, a := range accounts {
+		if a.Role == hub.RoleAdmin && !a.Disabled {
+			s.notifier.Notify(ctx, a.ID, hub.Notice{Subject: v.Name.String() + " needs a name review",
+				Text: fmt.Sprintf("%s uploaded %s, whose name resembles %s. Approve or reject it:\n\n%s", hold.By, what, hold.Resembles, link)})
+		}
+	}
+
+	return err
+}
