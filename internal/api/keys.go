@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
+	"github.com/mcphub/mcphub/internal/auth"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/wire"
 )
@@ -45,6 +46,10 @@ func (s *server) listKeys(ctx context.Context, _ *struct{}) (*jsonOut[wire.KeyLi
 
 func key(t *hub.Token) wire.Key {
 	k := wire.Key{ID: t.ID, Name: t.Name, Prefix: t.Prefix, Scopes: orEmpty(t.Scopes), CreatedAt: t.CreatedAt.UTC()}
+	if t.Limit != nil {
+		k.KeyLimits = wire.KeyLimits{Targets: t.Limit.Targets, Actions: t.Limit.Actions, Addresses: t.Limit.Addresses}
+	}
+
 	if !t.ExpiresAt.IsZero() {
 		at := t.ExpiresAt.UTC()
 		k.ExpiresAt = &at
@@ -66,7 +71,10 @@ func (s *server) newKey(ctx context.Context, in *newKeyIn) (*jsonOut[wire.NewKey
 		return nil, err
 	}
 
-	t, secret, err := s.Auth.NewKey(ctx, actor, in.Body.Name, in.Body.Scopes, time.Duration(in.Body.Days)*24*time.Hour)
+	b := in.Body
+
+	t, secret, err := s.Auth.CreateKey(ctx, actor, auth.KeyRequest{Name: b.Name, Scopes: b.Scopes, TTL: time.Duration(b.Days) * 24 * time.Hour,
+		Limit: hub.Limit{Targets: b.Targets, Actions: b.Actions, Addresses: b.Addresses}})
 	if err != nil {
 		return nil, err
 	}

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
-	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/mcphub/mcphub/internal/digest"
@@ -66,6 +65,7 @@ func officialProblem(ctx context.Context, err error) *wire.Problem {
 
 type officialPublishIn struct {
 	Bearer
+	PublishOptions
 	Key     string `header:"Idempotency-Key" maxLength:"200" doc:"Repeated requests with the same key return the first result." example:"release-1.0.0"`
 	Body    apiv0.ServerJSON
 	RawBody []byte
@@ -78,12 +78,15 @@ func (s *server) officialPublish(ctx context.Context, in *officialPublishIn) (*r
 	}
 
 	publish := func(again bool) (int, []byte, error) {
-		v, err := s.Registry.Publish(ctx, actor, registry.Publish{Format: hub.FormatServer, Manifest: in.RawBody, Retry: again})
+		v, err := s.Registry.Publish(ctx, actor, registry.Publish{Format: hub.FormatServer, Manifest: in.RawBody, Retry: again,
+			Stage: in.Stage, Visibility: in.Visibility})
 		switch {
 		case err != nil:
 			return 0, nil, err
 		case v.State == hub.Rejected:
 			return 0, nil, hub.Errorf(hub.Invalid, "%s was rejected: %s", v.Name, v.Message)
+		case v.State == hub.InReview:
+			return 0, nil, s.inReview(v)
 		case v.State.Pending():
 			return 0, nil, hub.Errorf(hub.Unavailable, "%s %s was uploaded and is still being checked", v.Name, v.Version).WithHint("send the same request again in a minute")
 		}
@@ -95,7 +98,7 @@ func (s *server) officialPublish(ctx context.Context, in *officialPublishIn) (*r
 	if in.Key == "" {
 		_, body, err = publish(false)
 	} else {
-		_, body, err = s.Registry.Once(ctx, actor, in.Key, digest.SHA256(in.RawBody), publish)
+		_, body, err = s.Registry.Once(ctx, actor, in.Key, digest.SHA256(in.RawBody)+in.fingerprint(), publish)
 	}
 
 	if err != nil {
@@ -290,12 +293,14 @@ func (s *server) officialValidate(_ context.Context, in *officialValidateIn) (*j
 // officialMeta registers health, ping, version and token routes.
 func (s *server) officialMeta(api huma.API, version string) {
 	register(s, api, officialOp(version, "registryGetHealth", "GET /health", "Health", "Responds while the hub runs. `/readyz` checks its dependencies, too."),
-		constant(registryHealth{Status: "ok"}))
+		constant(registryHealth{Status: "ok", GitHubClientID: s.githubClientID()}))
 	register(s, api, officialOp(version, "registryPing", "GET /ping", "Ping", "Tests the connection."), constant(pong{Pong: true}))
 	register(s, api, officialOp(version, "registryGetBuild", "GET /version", "Get the version of this hub", "Returns the release of mcphub and its commit."),
 		constant(buildInfo{Version: s.Version, Commit: s.Commit}))
 	register(s, api, officialOp(version, "registryCreateToken", "POST /auth/{method}", "Get a registry token",
-		"Returns an anonymous token if the hub allows that. Otherwise, use an API key as the registry token.", http.StatusNotImplemented), s.officialToken)
+		"The logins of mcp-publisher. A proof gives rights to a namespace whose owner verified it with the same key or GitHub account, "+
+			"and to free namespaces if the hub allows that. An API key also works as a registry token.",
+		http.StatusUnauthorized, http.StatusForbidden, http.StatusConflict, http.StatusNotImplemented), s.officialToken)
 }
 
 // constant returns a handler that always responds with body.
@@ -304,7 +309,8 @@ func constant[T any](body T) func(context.Context, *struct{}) (*jsonOut[T], erro
 }
 
 type registryHealth struct {
-	Status string `json:"status" doc:"Always ok." example:"ok"`
+	Status         string `json:"status" doc:"Always ok." example:"ok"`
+	GitHubClientID string `json:"github_client_id,omitempty" doc:"The OAuth app with which mcp-publisher signs in to GitHub." example:"Iv23liExample"`
 }
 
 type pong struct {
@@ -315,35 +321,4 @@ type buildInfo struct {
 	Version string `json:"version" doc:"Version of mcphub." example:"1.4.2"`
 	Commit  string `json:"git_commit" doc:"Commit that it was built from." example:"5f2c9a1"`
 	Built   string `json:"build_time" doc:"Always empty, since builds are reproducible." example:""`
-}
-
-type officialTokenIn struct {
-	Method string `path:"method" example:"none" maxLength:"50" doc:"Login method. This hub supports only none."`
-}
-
-type registryToken struct {
-	Token   string `json:"registry_token" doc:"Send it in the header Authorization: Bearer." example:"eyJhbGciOiJFZERTQSJ9.e30.c2ln"`
-	Expires int64  `json:"expires_at" doc:"When the token expires, in Unix seconds." example:"1767225600"`
-}
-
-func (s *server) officialToken(ctx context.Context, in *officialTokenIn) (*jsonOut[registryToken], error) {
-	if in.Method != "none" {
-		p := wire.NewProblem(hub.Errorf(hub.Conflict, "this hub does not support the login method %s", strings.ToValidUTF8(in.Method, "")).
-			WithHint("create an API key with the publish scope and use it as the registry token"), contextRequestID(ctx))
-		p.Status, p.Title = http.StatusNotImplemented, http.StatusText(http.StatusNotImplemented)
-
-		return nil, &statusError{p}
-	}
-
-	if !s.AllowAnonymous {
-		return nil, hub.Errorf(hub.NotFound, "publishing requires an account").
-			WithHint("for development, start the hub with --allow-anonymous-publish")
-	}
-
-	token, expires, err := s.Auth.RegistryToken()
-	if err != nil {
-		return nil, err
-	}
-
-	return &jsonOut[registryToken]{Body: registryToken{Token: token, Expires: expires.Unix()}}, nil
 }

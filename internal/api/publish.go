@@ -43,7 +43,7 @@ func (s *server) publishRoutes(api huma.API) {
 			"A `Content-Digest` header on the bundle part (RFC 9530, sha-256) is verified. "+
 			"Repeated requests with the same `Idempotency-Key` return the first result.", http.StatusConflict, http.StatusGone, http.StatusRequestEntityTooLarge))
 	register(s, api, op("getPublication", "GET /api/v1/servers/{id}/versions/{version}/publication", "Get the status of a publish",
-		"Poll this after a 202 until `state` is `published` or `rejected`. `message` has the reason for a rejection."), s.publication)
+		"Poll this after a 202 until `state` is `published`, `rejected`, or `in_review`, which waits for a person. `message` has the reason for a rejection."), s.publication)
 
 	register(s, api, op("withdrawVersion", "DELETE /api/v1/servers/{id}/versions/{version}", "Deprecate, yank or unpublish a version",
 		"Deprecates the version. With yank=true, new installs skip it and existing lockfiles keep working. "+
@@ -64,7 +64,7 @@ const formParts = `{
 func (s *server) publishRoute(api huma.API, op huma.Operation) {
 	op.DefaultStatus = http.StatusCreated
 	op = returns[wire.Publication](api, op, http.StatusCreated, "The checks are finished; see state.")
-	op = returns[wire.Publication](api, op, http.StatusAccepted, "The version is being checked. Poll the URL in Location.")
+	op = returns[wire.Publication](api, op, http.StatusAccepted, "The version is being checked, or waits for approval. Poll the URL in Location.")
 	register(s, api, op, s.postVersion)
 
 	// documented after registration: Huma would read the body, which must be streamed
@@ -89,8 +89,30 @@ func (s *server) nameOf(ctx context.Context, ref string) (string, error) {
 	return string(srv.Name), nil
 }
 
+// PublishOptions are the parameters of all operations that publish.
+type PublishOptions struct {
+	Stage      bool           `query:"stage" doc:"Make the version wait until a maintainer approves it."`
+	Visibility hub.Visibility `query:"visibility" enum:"public,internal,private" doc:"Who can see a new server. Default: the setting of its namespace."`
+}
+
+// fingerprint returns the options as part of the digest of a request, or "" for the defaults.
+func (o PublishOptions) fingerprint() string {
+	if o == (PublishOptions{}) {
+		return ""
+	}
+
+	return string(hub.JSON(o))
+}
+
+// inReview is the response of operations that can only describe published versions.
+func (s *server) inReview(v *hub.Version) error {
+	return hub.Errorf(hub.Conflict, "%s %s was uploaded and waits for approval at %s%s", v.Name, v.Version, s.BaseURL, registry.ReviewPath(v.ID)).
+		WithHint("it is published when it is approved; do not upload it again")
+}
+
 type putServerIn struct {
 	ServerRef
+	PublishOptions
 	Body wire.PutServer
 }
 
@@ -107,9 +129,14 @@ func (s *server) putServer(ctx context.Context, in *putServerIn) (*jsonOut[wire.
 			return nil, err
 		}
 
-		_, err = s.Registry.Publish(ctx, actor, registry.Publish{Format: hub.FormatMCP, Manifest: b.Manifest, Name: name, Retry: true})
+		v, err := s.Registry.Publish(ctx, actor, registry.Publish{Format: hub.FormatMCP, Manifest: b.Manifest, Name: name, Retry: true,
+			Stage: in.Stage, Visibility: in.Visibility})
 		if err != nil {
 			return nil, err
+		}
+
+		if v.State == hub.InReview {
+			return nil, s.inReview(v)
 		}
 	}
 
@@ -131,6 +158,8 @@ func stripAt(ref string) string { return strings.TrimPrefix(ref, "@") }
 // postVersionIn gives access to the body, which is streamed.
 type postVersionIn struct {
 	ServerRef
+	PublishOptions
+	Tag  string `query:"tag" maxLength:"64" doc:"A dist-tag that the version gets when it is published." example:"beta"`
 	Key  string `header:"Idempotency-Key" maxLength:"200" doc:"Any unique string. Use the same one when you retry." example:"release-2.3.1"`
 	body io.Reader
 	mime string
@@ -169,6 +198,8 @@ func (s *server) postVersion(ctx context.Context, in *postVersionIn) (*publicati
 		return nil, err
 	}
 
+	p.Stage, p.Visibility, p.Tag = in.Stage, in.Visibility, in.Tag
+
 	publish := func(again bool) (int, []byte, error) {
 		p.Retry = again
 
@@ -177,7 +208,12 @@ func (s *server) postVersion(ctx context.Context, in *postVersionIn) (*publicati
 			return 0, nil, err
 		}
 
-		body, err := json.Marshal(wire.Publication{Version: wire.NewVersion(v)})
+		pub, err := s.publicationOf(ctx, v)
+		if err != nil {
+			return 0, nil, err
+		}
+
+		body, err := json.Marshal(pub)
 		if v.State.Pending() {
 			return http.StatusAccepted, body, err
 		}
@@ -191,7 +227,7 @@ func (s *server) postVersion(ctx context.Context, in *postVersionIn) (*publicati
 	if in.Key == "" {
 		out.Status, body, err = publish(false)
 	} else {
-		digest := digest.SHA256([]byte(p.Name + "\n" + p.BundleDigest + "\n" + string(p.Manifest)))
+		digest := digest.SHA256([]byte(p.Name + "\n" + p.BundleDigest + "\n" + string(p.Manifest) + in.fingerprint()))
 		out.Status, body, err = s.Registry.Once(ctx, actor, in.Key, digest, publish)
 	}
 
@@ -299,7 +335,10 @@ func (s *server) publication(ctx context.Context, in *VersionRef) (*jsonOut[wire
 		return nil, err
 	}
 
-	out := &jsonOut[wire.Publication]{Body: wire.Publication{Version: wire.NewVersion(v)}}
+	out := &jsonOut[wire.Publication]{}
+	if out.Body, err = s.publicationOf(ctx, v); err != nil {
+		return nil, err
+	}
 
 	for _, e := range events {
 		state := hub.State(strings.TrimPrefix(e.Action, "version."))
@@ -307,6 +346,19 @@ func (s *server) publication(ctx context.Context, in *VersionRef) (*jsonOut[wire
 	}
 
 	return out, nil
+}
+
+// publicationOf describes a version for its publishers. They are not told which name theirs resembles, since that server
+// can be private.
+func (s *server) publicationOf(ctx context.Context, v *hub.Version) (wire.Publication, error) {
+	origin, hold, err := s.Registry.Submission(ctx, v)
+
+	out := wire.Publication{Version: wire.NewVersion(v), Build: (*wire.Build)(origin.Build)}
+	if hold != nil && v.State == hub.InReview {
+		out.Review = &wire.Review{URL: s.BaseURL + registry.ReviewPath(v.ID), Maintainer: hold.Staged, Administrator: hold.Resembles != ""}
+	}
+
+	return out, err
 }
 
 type deleteIn struct {

@@ -2,9 +2,11 @@ package web
 
 import (
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/auth"
 	"github.com/mcphub/mcphub/internal/hub"
 )
 
@@ -17,9 +19,9 @@ func (s *site) keyRoutes(mux router) {
 type keysView struct {
 	*accountView
 	Keys   []*hub.Token
-	Secret string   // of a new key, shown once
-	Grants []choice // scopes that can be given to a key; URL is the value
-	Name   string   // of the key that was not made
+	Secret string     // of a new key, shown once
+	Grants []choice   // scopes that can be given to a key; URL is the value
+	Form   url.Values // of the key that was not made
 }
 
 func (s *site) keys(w http.ResponseWriter, r *http.Request) error {
@@ -70,9 +72,15 @@ func (s *site) newKey(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 
-	v := &keysView{accountView: frame, Name: strings.TrimSpace(form.Get("name"))}
+	v := &keysView{accountView: frame, Form: form}
 
-	_, secret, err := s.Auth.NewKey(r.Context(), actor, v.Name, []hub.Scope{hub.Scope(form.Get("scope"))}, ttl)
+	key := auth.KeyRequest{Name: strings.TrimSpace(form.Get("name")), Scopes: []hub.Scope{hub.Scope(form.Get("scope"))}, TTL: ttl,
+		Limit: hub.Limit{Targets: listed(form.Get("targets")), Addresses: listed(form.Get("addresses"))}}
+	for _, action := range form["action"] {
+		key.Limit.Actions = append(key.Limit.Actions, hub.Permission(action))
+	}
+
+	_, secret, err := s.Auth.CreateKey(r.Context(), actor, key)
 	switch kind := hub.KindOf(err); {
 	case kind == hub.Invalid || kind == hub.Forbidden:
 		v.Problem = err.Error()
@@ -81,9 +89,43 @@ func (s *site) newKey(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	v.Secret, v.Name = secret, ""
+	v.Secret, v.Form = secret, nil
 
 	return s.showKeys(w, r, http.StatusCreated, v, actor)
+}
+
+// listed splits the text of a field at commas and spaces.
+func listed(text string) []string { return strings.Fields(strings.ReplaceAll(text, ",", " ")) }
+
+// keyActions are the actions to which a key can be limited; URL is the value.
+var keyActions = []choice{
+	{Label: "Stage versions", URL: "stage"}, {Label: "Publish versions", URL: "publish"}, {Label: "Deprecate, yank, and tag", URL: "maintain"},
+	{Label: "Manage access", URL: "manage"}, {Label: "Read the audit log", URL: "audit"},
+}
+
+// limitLines describes the limit of a key, which may be nil.
+func limitLines(l *hub.Limit) []string {
+	if l == nil {
+		return nil
+	}
+
+	var lines, actions []string
+
+	for _, p := range l.Actions {
+		actions = append(actions, string(p))
+	}
+
+	add := func(label string, values []string) {
+		if len(values) > 0 {
+			lines = append(lines, label+strings.Join(values, ", "))
+		}
+	}
+
+	add("Only to ", actions)
+	add("Only for ", l.Targets)
+	add("Only from ", l.Addresses)
+
+	return lines
 }
 
 func (s *site) revokeKey(w http.ResponseWriter, r *http.Request) error {

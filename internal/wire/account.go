@@ -46,13 +46,15 @@ type Key struct {
 	CreatedAt time.Time   `json:"createdAt" doc:"When the key was created."`
 	ExpiresAt *time.Time  `json:"expiresAt,omitempty" doc:"When the key expires. Missing if it does not."`
 	LastUsed  *time.Time  `json:"lastUsed,omitempty" doc:"When the key was last used, accurate to one minute. Missing if it was never used."`
+	KeyLimits
 }
 
 // NewKeyRequest is the body of POST /keys.
 type NewKeyRequest struct {
 	Name   string      `json:"name" minLength:"1" maxLength:"100" example:"ci" doc:"What the key is for."`
-	Scopes []hub.Scope `json:"scopes,omitempty" doc:"Permissions of the key. Default: read." maxItems:"3"`
+	Scopes []hub.Scope `json:"scopes,omitempty" doc:"Permissions of the key. Default: what its actions need, or read." maxItems:"3"`
 	Days   int         `json:"expiresInDays,omitempty" minimum:"0" maximum:"3650" doc:"Days until the key expires. 0 means no expiration." example:"90"`
+	KeyLimits
 }
 
 // NewKey is a key with its secret, shown once.
@@ -83,6 +85,8 @@ type PutServer struct {
 type Publication struct {
 	Version
 	Stages []Stage `json:"stages,omitempty" doc:"Completed steps, in order."`
+	Build  *Build  `json:"build,omitempty" doc:"The CI job that uploaded the version. Missing if it used a key or a session."`
+	Review *Review `json:"review,omitempty" doc:"What the version waits for. Only in the state in_review."`
 }
 
 // Stage is one step of a publication.

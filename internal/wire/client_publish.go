@@ -9,6 +9,7 @@ import (
 	"mime/multipart"
 	"net/http"
 	"net/textproto"
+	"net/url"
 	"strconv"
 
 	"github.com/mcphub/mcphub/internal/hub"
@@ -20,6 +21,11 @@ type Upload struct {
 	Name     string
 	Manifest []byte // canonical mcp.json
 	Key      string // Idempotency-Key
+
+	// Hubs without Client.Publishing ignore these.
+	Stage      bool
+	Visibility hub.Visibility
+	Tag        string
 
 	// Bundle opens the .tgz from its start, for every try again; nil when there is none.
 	Bundle   func() (io.ReadCloser, error)
@@ -42,7 +48,7 @@ func (c *Client) Publish(ctx context.Context, u Upload) (*Publication, error) {
 	}
 
 	r := call{
-		method: http.MethodPost, path: []string{"servers", u.Name, "versions"}, repeat: u.Key != "",
+		method: http.MethodPost, path: []string{"servers", u.Name, "versions"}, query: u.query(), repeat: u.Key != "",
 		header: http.Header{"Content-Type": {contentType}},
 		body: func() (io.ReadCloser, int64, error) {
 			if u.Bundle == nil {
@@ -66,6 +72,35 @@ func (c *Client) Publish(ctx context.Context, u Upload) (*Publication, error) {
 	out := &Publication{}
 
 	return out, c.do(ctx, r, out)
+}
+
+func (u Upload) query() url.Values {
+	q := url.Values{}
+	if u.Stage {
+		q.Set("stage", "true")
+	}
+
+	if u.Visibility != "" {
+		q.Set("visibility", string(u.Visibility))
+	}
+
+	if u.Tag != "" {
+		q.Set("tag", u.Tag)
+	}
+
+	return q
+}
+
+// Publishing returns how the hub accepts versions. It fails with NotFound for hubs that know neither staging nor visibility.
+func (c *Client) Publishing(ctx context.Context) (*Publishing, error) {
+	out := &Publishing{}
+	return out, c.do(ctx, call{method: http.MethodGet, path: []string{"publishing"}, noToken: true}, out)
+}
+
+// ExchangeIdentity returns a token for one server in exchange for the identity token of a CI job.
+func (c *Client) ExchangeIdentity(ctx context.Context, in IdentityExchange) (*JobToken, error) {
+	out := &JobToken{}
+	return out, c.do(ctx, call{method: http.MethodPost, path: []string{"auth", "trusted-publishing"}, in: in, noToken: true}, out)
 }
 
 // form makes what goes before and after the bundle's bytes, so that the length is known beforehand.

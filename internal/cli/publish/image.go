@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages/images"
 	"github.com/mcphub/mcphub/internal/report"
+	"github.com/mcphub/mcphub/internal/wire"
 )
 
 // imageEntry returns the key of the entry to publish as a container image. It returns false if mcp.json has none, or
@@ -206,7 +207,7 @@ func labels(m *manifest.Manifest) map[string]string {
 }
 
 // pushImage uploads the image, except for the layers that the hub has.
-func (o *publishOptions) pushImage(ctx context.Context, p *parcel) error {
+func (o *publishOptions) pushImage(ctx context.Context, c *wire.Client, p *parcel) error {
 	if p.image == nil {
 		return nil
 	}
@@ -214,6 +215,10 @@ func (o *publishOptions) pushImage(ctx context.Context, p *parcel) error {
 	access, err := o.Packages().ImageAccess()
 	if err != nil {
 		return err
+	}
+
+	if p.job != nil {
+		access.Hubs, access.Token = []string{c.Base()}, func(context.Context, string) (string, error) { return p.job.Token, nil }
 	}
 
 	m := images.Meter{Report: o.IO, Label: "pushing"}

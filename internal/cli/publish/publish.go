@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/packages/images"
 	"github.com/mcphub/mcphub/internal/project"
 	"github.com/mcphub/mcphub/internal/report"
+	"github.com/mcphub/mcphub/internal/wire"
 	"github.com/spf13/cobra"
 )
 
@@ -29,6 +31,8 @@ type publishOptions struct {
 	noTest       bool
 	noBuild      bool
 	tag          string
+	stage        bool
+	access       string
 	timeout      time.Duration
 	base         string
 	fromImage    string
@@ -45,6 +49,7 @@ func NewPublish(a *app.App) *cobra.Command {
 		Long: "Checks mcp.json, builds the server, locks its dependencies, tests the result in the sandbox, uploads it, and\n" +
 			"waits for the checks of the hub. It skips files in .gitignore and .mcpmignore, and stops if a file looks like\n" +
 			"a secret. If the connection fails, run it again.\n\n" +
+			"In GitHub Actions and GitLab CI, it uses trusted publishing if it has no other credential.\n\n" +
 			"With -w and --filter, it publishes members of a workspace in order of dependency, and replaces\n" +
 			"\"workspace:^\" with the published range.\n\n" +
 			"With \"runtime\": \"docker\", it publishes a container image: a static Linux program (and NAME-linux-arm64\n" +
@@ -60,6 +65,8 @@ func NewPublish(a *app.App) *cobra.Command {
 	c.Flags().StringArrayVar(&o.allowSecret, "allow-secret", nil, "publish a `FILE` that looks like a secret; repeatable")
 	c.Flags().BoolVar(&o.noBuild, "no-build", false, "do not run npm run build or go build")
 	c.Flags().StringVar(&o.tag, "tag", "", "give the version a `TAG`, such as next")
+	c.Flags().BoolVar(&o.stage, "stage", false, "upload the version for approval by a maintainer")
+	c.Flags().StringVar(&o.access, "access", "", "the `VISIBILITY` of a new server: public, internal or private")
 	c.Flags().BoolVar(&o.noTest, "no-test", false, "do not start the server to check its tools")
 	c.Flags().StringVar(&o.base, "base", "", "the base `IMAGE`, with its digest, for \"runtime\": \"docker\"")
 	c.Flags().BoolVar(&o.assemble, "assemble", false, "build the image without a container engine or Dockerfile")
@@ -86,7 +93,8 @@ type parcel struct {
 	packages  int                // locked dependencies
 	installed *project.Installed // for the test, or nil
 	warnings  []hub.Issue
-	there     bool // the hub already has this version
+	job       *wire.JobToken // from trusted publishing, or nil
+	there     bool           // the hub already has this version
 
 	image      *images.Image // the image to push, or nil
 	repository string        // its repository
@@ -107,6 +115,10 @@ func (p *parcel) close() {
 
 // run publishes the server in this directory, or the selected workspace members. It stops at the first error.
 func (o *publishOptions) run(ctx context.Context) error {
+	if o.access != "" && !slices.Contains(hub.Visibilities, hub.Visibility(o.access)) {
+		return app.Usage("%q is not a visibility", o.access).WithHint("use --access public, internal or private")
+	}
+
 	if !o.members.Any() {
 		err := o.one(ctx)
 		if o.JSON && len(o.published) > 0 {
@@ -157,6 +169,16 @@ func (o *publishOptions) one(ctx context.Context) error {
 		return err
 	}
 
+	if !o.dryRun {
+		if err := o.checkSupport(ctx, c); err != nil {
+			return err
+		}
+
+		if c, err = o.asJob(ctx, c, p); err != nil {
+			return err
+		}
+	}
+
 	if c != nil {
 		if err := o.checkWithHub(ctx, c, p); err != nil {
 			return err
@@ -167,7 +189,7 @@ func (o *publishOptions) one(ctx context.Context) error {
 		return o.preview(p)
 	}
 
-	if err := o.pushImage(ctx, p); err != nil {
+	if err := o.pushImage(ctx, c, p); err != nil {
 		return err
 	}
 
@@ -176,8 +198,12 @@ func (o *publishOptions) one(ctx context.Context) error {
 		return err
 	}
 
-	if err := o.follow(ctx, c, p, pub); err != nil {
+	if pub, err = o.follow(ctx, c, p, pub); err != nil {
 		return err
+	}
+
+	if err := o.conclude(c, p, pub); err != nil || pub.State == hub.InReview || p.job != nil {
+		return err // the hub sets the tag of the upload
 	}
 
 	return o.setTag(ctx, c, p)

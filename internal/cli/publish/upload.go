@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,15 +14,25 @@ import (
 	"github.com/mcphub/mcphub/internal/digest"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
+	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/wire"
 )
 
 // upload sends the version. Its idempotency key depends on the content, so sending it twice publishes it once, even
 // from different processes.
 func (o *publishOptions) upload(ctx context.Context, c *wire.Client, p *parcel) (*wire.Publication, error) {
-	sum := sha256.Sum256([]byte(p.name + "\n" + hub.Name(p.manifest.Version) + "\n" + hub.Name(digest.SHA256(p.canonical)) + "\n" + hub.Name(p.bundle.Digest)))
+	content := string(p.name) + "\n" + p.manifest.Version + "\n" + digest.SHA256(p.canonical) + "\n" + p.bundle.Digest + o.access
+	if o.stage {
+		content += "\nstage"
+	}
 
-	u := wire.Upload{Name: string(p.name), Manifest: p.canonical, Key: hex.EncodeToString(sum[:16])}
+	sum := sha256.Sum256([]byte(content))
+
+	u := wire.Upload{Name: string(p.name), Manifest: p.canonical, Key: hex.EncodeToString(sum[:16]), Stage: o.stage, Visibility: hub.Visibility(o.access)}
+	if o.tag != "latest" {
+		u.Tag = o.tag
+	}
+
 	if p.archive != nil {
 		u.Size = p.bundle.Size
 		u.SHA256, _ = hex.DecodeString(strings.TrimPrefix(p.bundle.Digest, "sha256:"))
@@ -40,7 +51,30 @@ func (o *publishOptions) upload(ctx context.Context, c *wire.Client, p *parcel) 
 		return nil, hub.Errorf(hub.Unauthenticated, "sign in to %s to publish", c.Base()).WithHint("mcpm login").WithCause(err)
 	}
 
+	if err == nil && pub.State == hub.InReview { // this can be the stored answer to an earlier upload
+		return c.Publication(ctx, string(p.name), p.manifest.Version)
+	}
+
 	return pub, err
+}
+
+// checkSupport refuses options that an older hub would ignore, which would publish the version for everyone.
+func (o *publishOptions) checkSupport(ctx context.Context, c *wire.Client) error {
+	flag := "--access " + o.access
+
+	switch {
+	case o.stage:
+		flag = "--stage"
+	case o.access == "" || o.access == string(hub.Public):
+		return nil
+	}
+
+	has, err := c.Publishing(ctx)
+	if hub.KindOf(err) == hub.NotFound || err == nil && (!has.Staging || o.access != "" && !slices.Contains(has.Visibilities, hub.Visibility(o.access))) {
+		return app.No(hub.Errorf(hub.Conflict, "the hub at %s does not support %s, so nothing was uploaded", c.Base(), flag).WithHint("ask its operator to update mcphub"))
+	}
+
+	return err
 }
 
 // stageWords are the labels of the stages.
@@ -48,48 +82,51 @@ var stageWords = map[hub.State]string{
 	hub.Submitted: "uploading", hub.Validating: "validating", hub.Scanning: "scanning", hub.InReview: "review",
 }
 
-// follow prints each stage when it ends, until the version is published or rejected.
-func (o *publishOptions) follow(ctx context.Context, c *wire.Client, p *parcel, pub *wire.Publication) error {
+// follow prints each stage when it ends, until the version is published, rejected, or in review.
+func (o *publishOptions) follow(ctx context.Context, c *wire.Client, p *parcel, pub *wire.Publication) (*wire.Publication, error) {
 	shown := 0
 	deadline := time.Now().Add(o.timeout)
 
 	for wait := 100 * time.Millisecond; ; wait = min(wait*3/2, 2*time.Second) {
 		for ; shown < len(pub.Stages); shown++ {
 			st := pub.Stages[shown]
-			if p.there && !pub.State.Pending() {
+			if p.there && !pub.State.Checking() {
 				continue // already printed
 			}
 
-			if word := stageWords[st.State]; word != "" && (shown+1 < len(pub.Stages) || !pub.State.Pending()) {
+			if word := stageWords[st.State]; word != "" && (shown+1 < len(pub.Stages) || !pub.State.Checking()) {
 				o.step(word, "%s", cmp.Or(st.Reason, "done"))
 			} else if word != "" {
 				break // still running
 			}
 		}
 
-		if !pub.State.Pending() {
-			break
+		if !pub.State.Checking() {
+			return pub, nil
 		}
 
 		if time.Now().After(deadline) {
-			return hub.Errorf(hub.Unavailable, "%s %s is still %s after %s", p.name, p.manifest.Version, app.StateWord(pub.State), o.timeout).
+			return nil, hub.Errorf(hub.Unavailable, "%s %s is still %s after %s", p.name, p.manifest.Version, app.StateWord(pub.State), o.timeout).
 				WithHint("the hub continues the checks; to follow them, run mcpm publish again. If it has no worker, %s/readyz says so", c.Base())
 		}
 
 		select {
 		case <-ctx.Done():
-			return ctx.Err()
+			return nil, ctx.Err()
 		case <-time.After(wait):
 		}
 
 		next, err := c.Publication(ctx, string(p.name), p.manifest.Version)
 		if err != nil {
-			return err
+			return nil, err
 		}
 
 		pub = next
 	}
+}
 
+// conclude prints the result of the checks.
+func (o *publishOptions) conclude(c *wire.Client, p *parcel, pub *wire.Publication) error {
 	if o.JSON {
 		o.published = append(o.published, pub)
 	}
@@ -99,7 +136,14 @@ func (o *publishOptions) follow(ctx context.Context, c *wire.Client, p *parcel, 
 			WithHint("correct the problem and publish a new version; version numbers cannot be reused"))
 	}
 
-	if !o.JSON {
+	if pub.Review != nil && !o.JSON {
+		who := "a maintainer"
+		if pub.Review.Administrator {
+			who = "an administrator"
+		}
+
+		o.IO.Printf("%s waits for approval by %s: %s\n", o.IO.Accent(p.name.String()+" "+p.manifest.Version), who, report.Clean(pub.Review.URL))
+	} else if !o.JSON {
 		mark := o.IO.Green("+")
 		if p.there {
 			mark = o.IO.Dim("=")

@@ -1,0 +1,135 @@
+package trusted
+
+import (
+	"cmp"
+	"context"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// JobTTL is the lifetime of the token of a CI job.
+const JobTTL = 15 * time.Minute
+
+// Exchange returns a token for one server in exchange for the identity token of a CI job, which it uses up. It fails with
+// Unauthenticated if that is invalid or used, and with Forbidden if no trusted publisher matches. The errors are the same
+// whether or not the server exists.
+func (s *Service) Exchange(ctx context.Context, server, token, requestID string) (*Token, error) {
+	name, err := hub.ParseMirrorName(server)
+	if err != nil {
+		return nil, err
+	}
+
+	claimed, err := claimedIssuer(token)
+	if err != nil {
+		return nil, err
+	}
+
+	issuer, err := s.issuer(ctx, name.Scope(), claimed)
+	if err != nil {
+		return nil, err
+	}
+
+	if issuer == nil {
+		return nil, hub.Errorf(hub.Unauthenticated, "%s does not accept tokens of the issuer %.100q", Shown(name.Scope()), claimed).
+			WithHint("add the issuer at %s/account/publishing", s.BaseURL)
+	}
+
+	id, err := s.verify(ctx, *issuer, token)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := id.checkTrigger(); err != nil {
+		return nil, err
+	}
+
+	row, err := s.match(ctx, name, id)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := s.useOnce(ctx, id.expires, id.issuer.URL, id.id); err != nil {
+		return nil, err
+	}
+
+	return s.jobToken(ctx, row, id.build(), requestID)
+}
+
+// match returns the publisher of a server that a job is. Of several, one that can only stage takes precedence.
+func (s *Service) match(ctx context.Context, name hub.Name, id *identity) (*hub.Row[Publisher], error) {
+	b := id.build()
+
+	rows, err := s.publishersIn(ctx, name.Scope(), func(p *Publisher) bool { return p.matches(id, b) })
+	if err != nil {
+		return nil, err
+	}
+
+	var found *hub.Row[Publisher]
+
+	for _, r := range rows {
+		if r.Value.Server.Claim() == name.Claim() && (found == nil || r.Value.StageOnly) {
+			found = r
+		}
+	}
+
+	if found != nil {
+		if ok, err := s.active(ctx, found.Owner); ok || err != nil {
+			return found, err
+		}
+	}
+
+	e := hub.Errorf(hub.Forbidden, "no trusted publisher of %s matches this job", name).WithHint("add one at %s/account/publishing", s.BaseURL)
+	if id.issuer.Kind != Generic {
+		e.Message += ": repository " + b.Repository + " (ID " + b.RepositoryID + ", owner ID " + b.OwnerID + "), workflow " +
+			cmp.Or(b.Workflow, "from another repository") + ", environment " + cmp.Or(b.Environment, "none")
+	}
+
+	return nil, e
+}
+
+func (p *Publisher) matches(id *identity, b *hub.Build) bool {
+	if p.Issuer != id.issuer {
+		return false
+	}
+
+	for name, want := range p.Claims {
+		if id.claim(name) != want {
+			return false
+		}
+	}
+
+	if p.Issuer.Kind == Generic {
+		return len(p.Claims) > 0
+	}
+
+	environment := id.claim("environment")
+	inEnvironment := p.Environment == "" || p.Environment == environment || p.Issuer.Kind == GitHub && strings.EqualFold(p.Environment, environment)
+
+	return p.RepositoryID == b.RepositoryID && p.OwnerID == b.OwnerID && p.Workflow == id.workflow() && inEnvironment
+}
+
+func (s *Service) jobToken(ctx context.Context, row *hub.Row[Publisher], b *hub.Build, requestID string) (*Token, error) {
+	p := &row.Value
+
+	// Store the ID of a server that did not exist when the publisher was added. A concurrent job stores the same.
+	if err := s.publishers().Save(ctx, row, hub.Event{}); err != nil && hub.KindOf(err) != hub.Conflict {
+		return nil, err
+	}
+
+	action := hub.MayPublish
+	if p.StageOnly {
+		action = hub.MayStage
+	}
+
+	guest := hub.Guest{ID: hub.GuestPrefix + "job:" + p.ID, Publisher: p.ID, Grants: []hub.Grant{{Target: string(p.Server), Role: hub.Publisher}},
+		Owners: map[string]string{strings.ToLower(p.Server.Scope()): row.Owner}}
+
+	t, secret, err := s.Auth.IssueGuestToken(ctx, "CI job of "+cmp.Or(b.Repository, b.Issuer), guest, []hub.Permission{action}, b, JobTTL, requestID)
+	if err != nil {
+		return nil, err
+	}
+
+	return &Token{Secret: secret, Expires: t.ExpiresAt, StageOnly: p.StageOnly}, nil
+}

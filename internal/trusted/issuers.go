@@ -1,0 +1,187 @@
+package trusted
+
+import (
+	"context"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// Kind says which claims the tokens of an issuer have.
+type Kind string
+
+// Kinds of issuers.
+const (
+	GitHub  Kind = "github"
+	GitLab  Kind = "gitlab"
+	Generic Kind = "oidc"
+)
+
+// Issuer is an OpenID Connect provider that signs the identity tokens of CI jobs.
+type Issuer struct {
+	Kind Kind   `json:"kind"`
+	URL  string `json:"url"` // exactly as in the claim iss
+}
+
+// ActionIssuersChanged is the event of an issuer that was added to a namespace, or removed.
+const ActionIssuersChanged = "namespace.issuers_changed"
+
+const maxIssuers = 10 // of a namespace
+
+// Validate fails with Invalid unless the issuer has a known kind and a plain https URL.
+func (i Issuer) Validate() error {
+	if i.Kind != GitHub && i.Kind != GitLab && i.Kind != Generic {
+		return hub.Errorf(hub.Invalid, "unknown kind of issuer %.40q: use github, gitlab or oidc", i.Kind)
+	}
+
+	u, err := url.Parse(i.URL)
+	if err != nil || len(i.URL) > 300 || u.Host == "" || u.User != nil || strings.ContainsAny(i.URL, "?# ") ||
+		u.Scheme != "https" && (u.Scheme != "http" || !hub.Loopback(u.Host)) {
+		return hub.Errorf(hub.Invalid, "the issuer %.100q is not an https URL without a query", i.URL).WithHint("use the claim iss of its tokens")
+	}
+
+	return nil
+}
+
+// issuerLists has the issuers of each namespace. A row counts while its owner owns the namespace.
+func (s *Service) issuerLists() hub.Table[[]Issuer] {
+	return hub.Table[[]Issuer]{Store: s.Store, Kind: "list of issuers"}
+}
+
+func (s *Service) issuersOf(ctx context.Context, namespace string) (*hub.Row[[]Issuer], error) {
+	owner, err := s.ownerOf(ctx, namespace)
+	if err != nil {
+		return nil, err
+	}
+
+	row, err := s.issuerLists().Get(ctx, namespace)
+	if hub.KindOf(err) == hub.NotFound {
+		return &hub.Row[[]Issuer]{Key: namespace, Owner: owner}, nil
+	}
+
+	if err == nil && row.Owner != owner {
+		row.Owner, row.Value = owner, nil
+	}
+
+	return row, err
+}
+
+// issuer returns the issuer with a URL if a namespace can use it, or else nil.
+func (s *Service) issuer(ctx context.Context, namespace, url string) (*Issuer, error) {
+	own, err := s.issuersOf(ctx, strings.ToLower(namespace))
+	if err != nil {
+		return nil, err
+	}
+
+	for _, i := range slices.Concat(s.Issuers, own.Value) {
+		if i.URL == url {
+			return &i, nil
+		}
+	}
+
+	return nil, nil
+}
+
+// Settings are the rules for publishing to a namespace.
+type Settings struct {
+	Namespace       string
+	StagingRequired bool
+	Issuers         []Issuer // in addition to those of the hub
+}
+
+// SettingsOf returns the rules of a namespace that the actor may manage.
+func (s *Service) SettingsOf(ctx context.Context, actor hub.Actor, namespace string) (*Settings, error) {
+	row, err := s.managedIssuers(ctx, actor, namespace)
+	if err != nil {
+		return nil, err
+	}
+
+	required, err := s.Registry.StagingRequired(ctx, row.Key)
+
+	return &Settings{Namespace: row.Key, StagingRequired: required, Issuers: row.Value}, err
+}
+
+// AllSettings returns the rules of all namespaces that the actor manages through a role.
+func (s *Service) AllSettings(ctx context.Context, actor hub.Actor) ([]*Settings, error) {
+	var out []*Settings
+
+	for _, namespace := range namespacesWith(actor, hub.MayManage) {
+		settings, err := s.SettingsOf(ctx, actor, namespace)
+		if hub.KindOf(err) == hub.Forbidden { // it manages only some servers there
+			continue
+		}
+
+		if err != nil {
+			return nil, err
+		}
+
+		out = append(out, settings)
+	}
+
+	return out, nil
+}
+
+func (s *Service) managedIssuers(ctx context.Context, actor hub.Actor, namespace string) (*hub.Row[[]Issuer], error) {
+	namespace, err := hub.ParseScope(namespace)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := s.Registry.Authorize(ctx, actor, hub.MayManage, namespace); err != nil {
+		return nil, err
+	}
+
+	return s.issuersOf(ctx, namespace)
+}
+
+// AddIssuer lets the trusted publishers of a namespace use an issuer. It fails with Invalid if the issuer does not answer.
+func (s *Service) AddIssuer(ctx context.Context, actor hub.Actor, namespace string, i Issuer) error {
+	row, err := s.managedIssuers(ctx, actor, namespace)
+	if err != nil {
+		return err
+	}
+
+	if err := i.Validate(); err != nil {
+		return err
+	}
+
+	if slices.ContainsFunc(slices.Concat(s.Issuers, row.Value), func(have Issuer) bool { return have.URL == i.URL }) {
+		return hub.Errorf(hub.Exists, "%s can already use the issuer %s", Shown(row.Key), i.URL)
+	}
+
+	if len(row.Value) >= maxIssuers {
+		return hub.Errorf(hub.Conflict, "%s has %d issuers, which is the maximum", Shown(row.Key), maxIssuers).WithHint("remove one first")
+	}
+
+	if _, err := s.verifier(ctx, i); err != nil {
+		return hub.Errorf(hub.Invalid, "cannot read the OpenID configuration of %s", i.URL).
+			WithHint("check the URL; only the operator of the hub can add issuers in private networks").WithCause(err)
+	}
+
+	return s.saveIssuers(ctx, actor, row, append(slices.Clone(row.Value), i))
+}
+
+// RemoveIssuer removes an issuer from a namespace. Its trusted publishers stop working.
+func (s *Service) RemoveIssuer(ctx context.Context, actor hub.Actor, namespace, url string) error {
+	row, err := s.managedIssuers(ctx, actor, namespace)
+	if err != nil {
+		return err
+	}
+
+	rest := slices.DeleteFunc(slices.Clone(row.Value), func(i Issuer) bool { return i.URL == url })
+	if len(rest) == len(row.Value) {
+		return hub.Errorf(hub.NotFound, "%s has no issuer %.100q", Shown(row.Key), url)
+	}
+
+	return s.saveIssuers(ctx, actor, row, rest)
+}
+
+func (s *Service) saveIssuers(ctx context.Context, actor hub.Actor, row *hub.Row[[]Issuer], list []Issuer) error {
+	ev := actor.Event(ActionIssuersChanged, row.Key, Shown(row.Key))
+	ev.Before, ev.After = hub.JSON(row.Value), hub.JSON(list)
+	row.Value = list
+
+	return s.issuerLists().Save(ctx, row, ev)
+}

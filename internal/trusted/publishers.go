@@ -1,0 +1,330 @@
+package trusted
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/lazyregexp"
+)
+
+// Actions in the event log.
+const (
+	ActionPublisherAdded   = "publisher.added"
+	ActionPublisherRemoved = "publisher.removed"
+)
+
+const (
+	maxPublishers = 1000 // of an account
+	maxClaims     = 10
+)
+
+// Publisher is a CI workflow that may publish one server.
+type Publisher struct {
+	ID       string   `json:"id"`
+	Server   hub.Name `json:"server"`
+	ServerID string   `json:"serverId,omitempty"` // "" until the server exists
+	Issuer   Issuer   `json:"issuer"`
+
+	Repository   string `json:"repository,omitempty"` // only for people: names can be registered again
+	RepositoryID string `json:"repositoryId,omitempty"`
+	OwnerID      string `json:"ownerId,omitempty"`
+	Workflow     string `json:"workflow,omitempty"`
+	Environment  string `json:"environment,omitempty"` // "" for any
+
+	Claims    map[string]string `json:"claims,omitempty"` // further claims that must be equal
+	StageOnly bool              `json:"stageOnly,omitempty"`
+	AddedBy   string            `json:"addedBy"`
+	AddedAt   time.Time         `json:"addedAt"`
+}
+
+// Source returns what the publisher is bound to, for people.
+func (p *Publisher) Source() string {
+	var parts []string
+	if p.Repository != "" {
+		parts = append(parts, p.Repository, p.Workflow)
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(p.Claims)) {
+		parts = append(parts, name+"="+p.Claims[name])
+	}
+
+	return strings.Join(parts, ", ")
+}
+
+// publishers belong to the account that owned the namespace when they were added. They are looked up by the current owner,
+// so they stop working when the namespace or the server is transferred.
+func (s *Service) publishers() hub.Table[Publisher] {
+	return hub.Table[Publisher]{Store: s.Store, Kind: hub.KindPublisher}
+}
+
+// follow updates the name and the ID of a publisher's server, which can have been created or renamed.
+func (s *Service) follow(p *Publisher) error {
+	// The caller of an exchange has no rights yet, so the server is read as the hub itself.
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	defer cancel()
+
+	srv, err := s.Store.Server(ctx, cmp.Or(p.ServerID, string(p.Server)))
+	if hub.KindOf(err) == hub.NotFound {
+		return nil
+	}
+
+	if err == nil {
+		p.Server, p.ServerID = srv.Name, srv.ID
+	}
+
+	return err
+}
+
+// publishersIn returns the publishers of the servers in a namespace that pass a test.
+func (s *Service) publishersIn(ctx context.Context, namespace string, keep func(*Publisher) bool) ([]*hub.Row[Publisher], error) {
+	owner, err := s.ownerOf(ctx, namespace)
+	if err != nil || owner == "" {
+		return nil, err
+	}
+
+	rows, err := s.publishers().List(ctx, owner)
+	if err != nil {
+		return nil, err
+	}
+
+	rows = slices.DeleteFunc(rows, func(r *hub.Row[Publisher]) bool { return !keep(&r.Value) })
+	for _, r := range rows {
+		if err := s.follow(&r.Value); err != nil {
+			return nil, err
+		}
+	}
+
+	return slices.DeleteFunc(rows, func(r *hub.Row[Publisher]) bool { return !strings.EqualFold(r.Value.Server.Scope(), namespace) }), nil
+}
+
+// Publishers returns the publishers that the actor may manage in a namespace, or with "" in all where it has a role.
+func (s *Service) Publishers(ctx context.Context, actor hub.Actor, namespace string) ([]*Publisher, error) {
+	namespaces := namespacesWith(actor, hub.MayManage)
+
+	if namespace != "" {
+		one, err := hub.ParseScope(namespace)
+		if err != nil {
+			return nil, err
+		}
+
+		namespaces = []string{one}
+	}
+
+	var out []*Publisher
+
+	for _, namespace := range namespaces {
+		rows, err := s.publishersIn(ctx, namespace, func(*Publisher) bool { return true })
+		if err != nil {
+			return nil, err
+		}
+
+		for _, r := range rows {
+			if actor.May(hub.MayManage, string(r.Value.Server)) {
+				out = append(out, &r.Value)
+			}
+		}
+	}
+
+	return out, nil
+}
+
+// AddPublisher lets a workflow publish a server, which need not exist. The issuer is given by its URL, or as "github" or
+// "gitlab". The IDs of a public repository are looked up if they are missing.
+func (s *Service) AddPublisher(ctx context.Context, actor hub.Actor, p Publisher) (_ *Publisher, err error) {
+	if p.Server, err = hub.ParseMirrorName(string(p.Server)); err != nil {
+		return nil, err
+	}
+
+	if err := s.Registry.Authorize(ctx, actor, hub.MayManage, string(p.Server)); err != nil {
+		return nil, err
+	}
+
+	asked := p.Server
+	p.ID, p.ServerID, p.AddedBy, p.AddedAt = hub.NewID(), "", actor.Name, s.Now()
+
+	if err := s.follow(&p); err != nil {
+		return nil, err
+	}
+
+	if p.Server.Claim() != asked.Claim() {
+		return nil, hub.Errorf(hub.Conflict, "%s was renamed", asked).WithHint("use its current name")
+	}
+
+	if err := s.complete(ctx, &p); err != nil {
+		return nil, err
+	}
+
+	owner, err := s.ownerWithRoom(ctx, p.Server.Scope())
+	if err != nil {
+		return nil, err
+	}
+
+	ev := p.event(actor, ActionPublisherAdded)
+	ev.After = hub.JSON(p)
+
+	if err := s.publishers().Save(ctx, &hub.Row[Publisher]{Key: p.ID, Owner: owner, Value: p}, ev); err != nil {
+		return nil, err
+	}
+
+	s.Registry.Notify(ctx, hub.MayManage, string(p.Server), hub.Notice{Subject: "New trusted publisher for " + p.Server.String(), Text: fmt.Sprintf(
+		"%s allowed %s (%s) to upload versions of %s.\n\nIf you did not expect this, remove it: %s/account/publishing", actor.Name, p.Source(), p.Issuer.URL, p.Server, s.BaseURL)})
+
+	return &p, nil
+}
+
+func (p *Publisher) event(actor hub.Actor, action string) hub.Event {
+	return actor.Event(action, cmp.Or(p.ServerID, strings.ToLower(p.Server.Scope())), p.Server.String())
+}
+
+// ownerWithRoom returns the owner of a namespace if it can have another publisher.
+func (s *Service) ownerWithRoom(ctx context.Context, namespace string) (string, error) {
+	owner, err := s.ownerOf(ctx, namespace)
+	if err != nil {
+		return "", err
+	}
+
+	if owner == "" {
+		return "", hub.Errorf(hub.Invalid, "the namespace %s has no owner", Shown(namespace)).WithHint("verify it first: %s/account/namespaces", s.BaseURL)
+	}
+
+	rows, err := s.publishers().List(ctx, owner)
+	if err == nil && len(rows) >= maxPublishers {
+		return "", hub.Errorf(hub.Conflict, "the owner of %s has %d trusted publishers, which is the maximum", Shown(namespace), maxPublishers).WithHint("remove one first")
+	}
+
+	return owner, err
+}
+
+var (
+	numberRE     = lazyregexp.New(`^[1-9][0-9]{0,19}$`)
+	repositoryRE = lazyregexp.New(`^\w[\w.-]{0,99}(/\.?\w[\w.-]{0,99}){1,20}$`)
+	workflowRE   = lazyregexp.New(`^[\w./ -]{1,200}\.ya?ml$`)
+)
+
+// complete validates a new publisher, and fills in its issuer and IDs.
+func (s *Service) complete(ctx context.Context, p *Publisher) error {
+	if i := slices.IndexFunc(s.Issuers, func(i Issuer) bool { return string(i.Kind) == p.Issuer.URL }); i >= 0 {
+		p.Issuer = s.Issuers[i]
+	}
+
+	issuer, err := s.issuer(ctx, p.Server.Scope(), p.Issuer.URL)
+	if err != nil {
+		return err
+	}
+
+	if issuer == nil {
+		return hub.Errorf(hub.Invalid, "%s can't use the issuer %.100q", Shown(p.Server.Scope()), p.Issuer.URL).WithHint("add the issuer to the namespace first")
+	}
+
+	p.Issuer = *issuer
+	if err := p.checkClaims(); err != nil || issuer.Kind == Generic {
+		return err
+	}
+
+	if issuer.Kind == GitHub {
+		p.Workflow = strings.TrimPrefix(p.Workflow, ".github/workflows/")
+	}
+
+	switch {
+	case !repositoryRE.MatchString(p.Repository):
+		return hub.Errorf(hub.Invalid, "the repository %.100q is not in the form owner/name", p.Repository)
+	case !workflowRE.MatchString(p.Workflow):
+		return hub.Errorf(hub.Invalid, "the workflow %.100q is not a file such as release.yml or .gitlab-ci.yml", p.Workflow)
+	case clip(p.Environment, 255) != p.Environment:
+		return hub.Errorf(hub.Invalid, "the environment %.100q is not a name of up to 255 characters", p.Environment)
+	case p.RepositoryID == "" && p.OwnerID == "":
+		return s.lookUpIDs(ctx, p)
+	case !numberRE.MatchString(p.RepositoryID) || !numberRE.MatchString(p.OwnerID):
+		return hub.Errorf(hub.Invalid, "the repository ID and the owner ID must be numbers, not %.30q and %.30q", p.RepositoryID, p.OwnerID)
+	}
+
+	return nil
+}
+
+// anyJobsClaims do not identify a workflow. The format of sub is configurable, and its names can be registered again.
+var anyJobsClaims = []string{"sub", "iss", "aud", "exp", "iat", "nbf", "jti"}
+
+func (p *Publisher) checkClaims() error {
+	if p.Issuer.Kind == Generic && (len(p.Claims) == 0 || p.Repository+p.RepositoryID+p.OwnerID+p.Workflow+p.Environment != "") {
+		return hub.Errorf(hub.Invalid, "a publisher of %s is bound by claims only, and needs at least one", p.Issuer.URL).WithHint("use IDs that never change, such as pipeline_id=42")
+	}
+
+	if len(p.Claims) > maxClaims {
+		return hub.Errorf(hub.Invalid, "a publisher can have up to %d claims, not %d", maxClaims, len(p.Claims))
+	}
+
+	for name, value := range p.Claims {
+		if slices.Contains(anyJobsClaims, name) {
+			return hub.Errorf(hub.Invalid, "a publisher can't be bound to the claim %q", name).WithHint("use IDs that never change")
+		}
+
+		if name == "" || value == "" || clip(name, 200) != name || clip(value, 300) != value {
+			return hub.Errorf(hub.Invalid, "the claim %.100q needs a name of up to 200 characters and a value of up to 300", name)
+		}
+	}
+
+	return nil
+}
+
+// lookUpIDs asks GitHub or GitLab for the IDs of a public repository.
+func (s *Service) lookUpIDs(ctx context.Context, p *Publisher) error {
+	var (
+		status int
+		err    error
+		found  struct {
+			ID               int64
+			Owner, Namespace struct{ ID int64 }
+		}
+	)
+
+	switch {
+	case p.Issuer.Kind == GitLab:
+		status, err = getJSON(ctx, s.clientFor(p.Issuer), strings.TrimSuffix(p.Issuer.URL, "/")+"/api/v4/projects/"+url.PathEscape(p.Repository), "", &found)
+		found.Owner = found.Namespace
+	case p.Issuer.URL == s.GitHubIssuer:
+		status, err = getJSON(ctx, s.OperatorHTTP, s.GitHubAPI+"/repos/"+p.Repository, "", &found)
+	}
+
+	if err != nil || status != http.StatusOK || found.ID <= 0 || found.Owner.ID <= 0 {
+		return hub.Errorf(hub.Invalid, "cannot look up the IDs of %s", p.Repository).
+			WithHint("if the repository is private, enter its ID and the ID of its owner").WithCause(err)
+	}
+
+	p.RepositoryID, p.OwnerID = strconv.FormatInt(found.ID, 10), strconv.FormatInt(found.Owner.ID, 10)
+
+	return nil
+}
+
+// RemovePublisher removes a publisher, which ends its tokens. It fails with NotFound unless the actor may manage it.
+func (s *Service) RemovePublisher(ctx context.Context, actor hub.Actor, id string) error {
+	row, err := s.publishers().Get(ctx, id)
+	if err == nil {
+		err = s.follow(&row.Value)
+	}
+
+	if hub.KindOf(err) == hub.NotFound || err == nil && !actor.RolesAllow(hub.MayManage, string(row.Value.Server)) {
+		return hub.Errorf(hub.NotFound, "no trusted publisher with the ID %.40q", id)
+	}
+
+	if err != nil {
+		return err
+	}
+
+	if err := s.Registry.Authorize(ctx, actor, hub.MayManage, string(row.Value.Server)); err != nil {
+		return err
+	}
+
+	ev := row.Value.event(actor, ActionPublisherRemoved)
+	ev.Before = hub.JSON(row.Value)
+
+	return s.publishers().Delete(ctx, row, ev)
+}
