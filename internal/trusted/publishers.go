@@ -206,7 +206,7 @@ func (s *Service) ownerWithRoom(ctx context.Context, namespace string) (string, 
 
 var (
 	numberRE     = lazyregexp.New(`^[1-9][0-9]{0,19}$`)
-	repositoryRE = lazyregexp.New(`^\w[\w.-]{0,99}(/\.?\w[\w.-]{0,99}){1,20}$`)
+	repositoryRE = lazyregexp.New(`^\w[\w.-]*(/\.?\w[\w.-]*)+$`)
 	workflowRE   = lazyregexp.New(`^[\w./ -]{1,200}\.ya?ml$`)
 )
 
@@ -235,7 +235,7 @@ func (s *Service) complete(ctx context.Context, p *Publisher) error {
 	}
 
 	switch {
-	case !repositoryRE.MatchString(p.Repository):
+	case len(p.Repository) > 300 || !repositoryRE.MatchString(p.Repository):
 		return hub.Errorf(hub.Invalid, "the repository %.100q is not in the form owner/name", p.Repository)
 	case !workflowRE.MatchString(p.Workflow):
 		return hub.Errorf(hub.Invalid, "the workflow %.100q is not a file such as release.yml or .gitlab-ci.yml", p.Workflow)
