@@ -58,7 +58,6 @@ func (p *hubProgram) openPublishing(_ context.Context, pages *web.Config, apis *
 	})
 
 	pages.Trusted, apis.Trusted = service, service
-	p.registry.SetBaseURL(p.config.BaseURL)
 
 	return nil
 }

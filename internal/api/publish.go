@@ -348,8 +348,7 @@ func (s *server) publication(ctx context.Context, in *VersionRef) (*jsonOut[wire
 	return out, nil
 }
 
-// publicationOf describes a version for its publishers. They are not told which name theirs resembles, since that server
-// can be private.
+// publicationOf describes a version for its publishers.
 func (s *server) publicationOf(ctx context.Context, v *hub.Version) (wire.Publication, error) {
 	origin, hold, err := s.Registry.Submission(ctx, v)
 

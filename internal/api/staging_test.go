@@ -100,3 +100,19 @@ func TestStagingRequired(t *testing.T) {
 	must(t, o.registry.RequireStaging(t.Context(), afterPasskey(actor, 0), "acme", false))
 	o.release(owner, "acme/weather", "1.0.0", 200)
 }
+
+// TestStagingOutlastsMoves: renaming an account keeps its rule, and a transfer releases no version.
+func TestStagingOutlastsMoves(t *testing.T) {
+	o := newOutside(t, false)
+	owner, actor := o.user("acme", hub.RoleUser)
+	other, _ := o.user("other", hub.RoleUser)
+
+	o.release(owner, "acme/weather", "1.0.0", 200)
+	must(t, o.registry.RequireStaging(t.Context(), actor, "acme", true))
+	must(t, o.registry.RenameAccount(t.Context(), actor, "acme", "apex"))
+	o.release(owner, "apex/weather", "1.1.0", 400)
+
+	_, err := o.registry.MoveServer(t.Context(), hub.System(""), "apex/weather", "@other/weather")
+	must(t, err)
+	o.held(other, "other/weather", "1.1.0")
+}

@@ -1,7 +1,6 @@
 package api_test
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -138,34 +137,53 @@ func TestTrustedOwnIssuers(t *testing.T) {
 	}
 }
 
-// ownedBy is a store in which all namespaces were transferred to one account.
-type ownedBy struct {
-	trusted.Store
-	account string
-}
-
-func (s ownedBy) Namespace(_ context.Context, scope string) (*hub.Namespace, error) {
-	return &hub.Namespace{Scope: scope, AccountID: s.account}, nil
-}
-
-// TestTrustedFollowsOwner: a publisher depends on the owner of the namespace, and not on who added it.
+// TestTrustedFollowsOwner: a publisher outlasts the person who added it and a rename, but no transfer.
 func TestTrustedFollowsOwner(t *testing.T) {
 	o := newOutside(t, false)
-	o.user("acme", hub.RoleUser)
-	boss, actor := o.user("boss", hub.RoleAdmin)
-	o.trust(boss, nil)
+	owner, _ := o.user("acme", hub.RoleUser)
+	o.user("other", hub.RoleUser)
+	boss, _ := o.user("boss", hub.RoleAdmin)
+	ctx, system := t.Context(), hub.System("")
 
-	account, err := o.store.Account(t.Context(), "boss")
+	must(t, o.registry.ClaimNamespace(ctx, system, "example.acme", "acme"))
+	o.trust(boss, nil)
+	o.trust(boss, claims{"server": "example.acme/db"})
+
+	account, err := o.store.Account(ctx, "boss")
 	must(t, err)
 
-	transferred := o.trusted.Config
-	transferred.Store = ownedBy{o.store, actor.AccountID}
+	account.Disabled = true
+	must(t, o.store.UpdateAccount(ctx, account, hub.Event{}))
 
-	if _, err := trusted.New(transferred).Exchange(t.Context(), "@acme/weather", o.sign(o.actions, actionsJob), ""); hub.KindOf(err) != hub.Forbidden {
-		t.Errorf("after a transfer: %v", err)
+	job := func(server string, status int) string {
+		return o.exchange(server, o.sign(o.actions, actionsJob), status)
 	}
 
-	account.Disabled = true
-	must(t, o.store.UpdateAccount(t.Context(), account, hub.Event{}))
-	o.release(o.exchange("@acme/weather", o.sign(o.actions, actionsJob), 200), "acme/weather", "1.0.0", 200)
+	o.do("POST", "/v0.1/publish?visibility=private", job("@acme/weather", 200), serverJSON("acme/weather", "1.0.0")).want(t, 200)
+
+	if m := o.do("GET", "/api/v1/servers/acme%2Fweather", owner, nil).want(t, 200).json(t); m["visibility"] != "private" {
+		t.Errorf("the server is %v", m["visibility"])
+	}
+
+	_, err = o.registry.MoveServer(ctx, system, "acme/weather", "@acme/forecast")
+	must(t, err)
+	o.release(job("@acme/forecast", 200), "acme/forecast", "1.1.0", 200)
+	job("@acme/weather", 403)
+
+	before := job("@acme/forecast", 200)
+	_, err = o.registry.MoveServer(ctx, system, "acme/forecast", "@other/forecast")
+	must(t, err)
+	job("@other/forecast", 403)
+	job("@acme/forecast", 403)
+	o.release(before, "other/forecast", "1.2.0", 403)
+
+	before = job("example.acme/db", 200)
+	_, err = o.registry.MoveNamespace(ctx, system, "example.acme", "other")
+	must(t, err)
+	job("example.acme/db", 403)
+	o.release(before, "example.acme/db", "1.0.0", 401)
+
+	if list := o.do("GET", "/api/v1/publishers", owner, nil).want(t, 200).json(t)["publishers"].([]any); len(list) != 0 {
+		t.Errorf("the former owner sees %v", list)
+	}
 }

@@ -24,9 +24,8 @@ type popularNames struct {
 	read  time.Time
 }
 
-// mostInstalled returns the names of popular servers. The list is shared by all requests, so it is not read with the
-// context of one.
-func (s *Service) mostInstalled() ([]hub.Name, error) {
+// mostInstalled returns the names of popular public servers.
+func (s *Service) mostInstalled(ctx context.Context) ([]hub.Name, error) {
 	p := &s.popular
 
 	p.mu.Lock()
@@ -36,13 +35,10 @@ func (s *Service) mostInstalled() ([]hub.Name, error) {
 		return p.names, nil
 	}
 
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-	defer cancel()
-
 	var names []hub.Name
 
 	for q := (hub.ServerQuery{Sort: hub.SortInstalls, Limit: 100}); len(names) < maxPopular; {
-		page, err := s.store.List(ctx, q)
+		page, err := s.store.List(hub.SeeingPublic(ctx), q)
 		if err != nil {
 			return nil, err
 		}
@@ -64,7 +60,7 @@ func (s *Service) mostInstalled() ([]hub.Name, error) {
 
 // resembled returns a popular name of another owner that a new name could be mistaken for, or "".
 func (s *Service) resembled(ctx context.Context, name hub.Name) (hub.Name, error) {
-	popular, err := s.mostInstalled()
+	popular, err := s.mostInstalled(ctx)
 	if err != nil {
 		return "", err
 	}

@@ -71,7 +71,6 @@ type Service struct {
 	installs   installCounts
 	names      nameList
 	popular    popularNames
-	baseURL    string // for links in notices
 
 	holdsLost atomic.Bool // the store may have a lease of this process that it does not know about
 }

@@ -32,7 +32,8 @@ type Origin struct {
 	Tag   string     `json:"tag,omitempty"`
 }
 
-// holds and origins have the ID of the version as key, and its server as owner.
+// holds and origins have the ID of the version as key, and no owner: a transfer deletes the records of a
+// server, which must not release a version or erase who built it.
 func (s *Service) holds() hub.Table[Hold] { return hub.Table[Hold]{Store: s.store, Kind: "review"} }
 
 func (s *Service) origins() hub.Table[Origin] {
@@ -44,15 +45,36 @@ func (s *Service) stagingRules() hub.Table[struct{}] {
 	return hub.Table[struct{}]{Store: s.store, Kind: "staging rule"}
 }
 
-// SetBaseURL sets the address of the hub for links in notices. Call it before the first request.
-func (s *Service) SetBaseURL(url string) { s.baseURL = url }
+// RuleKey returns the key under which the rules of a namespace are stored. A scope changes its name with its account, so it is
+// identified by its owner and by when the owner got it.
+func (s *Service) RuleKey(ctx context.Context, namespace string) (string, error) {
+	if namespace = strings.ToLower(namespace); strings.Contains(namespace, ".") {
+		return namespace, nil
+	}
+
+	n, err := s.store.Namespace(ctx, namespace)
+	if hub.KindOf(err) == hub.NotFound {
+		return namespace, nil
+	}
+
+	if err != nil {
+		return "", err
+	}
+
+	return fmt.Sprint(n.AccountID, " ", n.CreatedAt.UnixMicro()), nil
+}
 
 // ReviewPath returns the path of the page on which a version is approved.
 func ReviewPath(versionID string) string { return "/account/approvals/" + versionID }
 
 // StagingRequired reports whether all versions in a namespace need approval.
 func (s *Service) StagingRequired(ctx context.Context, namespace string) (bool, error) {
-	_, err := s.stagingRules().Get(ctx, strings.ToLower(namespace))
+	key, err := s.RuleKey(ctx, namespace)
+	if err != nil {
+		return false, err
+	}
+
+	_, err = s.stagingRules().Get(ctx, key)
 	if hub.KindOf(err) == hub.NotFound {
 		return false, nil
 	}
@@ -72,7 +94,12 @@ func (s *Service) RequireStaging(ctx context.Context, actor hub.Actor, namespace
 		return err
 	}
 
-	rule, err := s.stagingRules().Get(ctx, namespace)
+	key, err := s.RuleKey(ctx, namespace)
+	if err != nil {
+		return err
+	}
+
+	rule, err := s.stagingRules().Get(ctx, key)
 	if err != nil && hub.KindOf(err) != hub.NotFound {
 		return err
 	}
@@ -85,7 +112,7 @@ func (s *Service) RequireStaging(ctx context.Context, actor hub.Actor, namespace
 	ev.Before, ev.After = hub.JSON(map[string]bool{"required": !required}), hub.JSON(map[string]bool{"required": required})
 
 	if required {
-		return s.stagingRules().Save(ctx, &hub.Row[struct{}]{Key: namespace}, ev)
+		return s.stagingRules().Save(ctx, &hub.Row[struct{}]{Key: key}, ev)
 	}
 
 	if err := s.confirmed(actor, hub.PasskeyFactor, "/account/publishing"); err != nil {
@@ -172,11 +199,11 @@ func (s *Service) noteSubmission(ctx context.Context, v *hub.Version, origin Ori
 	var changes []hub.RecordChange
 
 	if origin != (Origin{}) {
-		changes = append(changes, s.origins().Saving(&hub.Row[Origin]{Key: v.ID, Owner: v.ServerID, Value: origin}))
+		changes = append(changes, s.origins().Saving(&hub.Row[Origin]{Key: v.ID, Value: origin}))
 	}
 
 	if hold != nil {
-		changes = append(changes, s.holds().Saving(&hub.Row[Hold]{Key: v.ID, Owner: v.ServerID, Value: *hold}))
+		changes = append(changes, s.holds().Saving(&hub.Row[Hold]{Key: v.ID, Value: *hold}))
 	}
 
 	if len(changes) == 0 {

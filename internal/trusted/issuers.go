@@ -50,22 +50,33 @@ func (s *Service) issuerLists() hub.Table[[]Issuer] {
 	return hub.Table[[]Issuer]{Store: s.Store, Kind: "list of issuers"}
 }
 
-func (s *Service) issuersOf(ctx context.Context, namespace string) (*hub.Row[[]Issuer], error) {
+// issuerList is the row of a namespace, whose key is not always its name.
+type issuerList struct {
+	*hub.Row[[]Issuer]
+	namespace string
+}
+
+func (s *Service) issuersOf(ctx context.Context, namespace string) (*issuerList, error) {
 	owner, err := s.ownerOf(ctx, namespace)
 	if err != nil {
 		return nil, err
 	}
 
-	row, err := s.issuerLists().Get(ctx, namespace)
+	key, err := s.Registry.RuleKey(ctx, namespace)
+	if err != nil {
+		return nil, err
+	}
+
+	row, err := s.issuerLists().Get(ctx, key)
 	if hub.KindOf(err) == hub.NotFound {
-		return &hub.Row[[]Issuer]{Key: namespace, Owner: owner}, nil
+		row, err = &hub.Row[[]Issuer]{Key: key, Owner: owner}, nil
 	}
 
 	if err == nil && row.Owner != owner {
 		row.Owner, row.Value = owner, nil
 	}
 
-	return row, err
+	return &issuerList{row, namespace}, err
 }
 
 // issuer returns the issuer with a URL if a namespace can use it, or else nil.
@@ -98,9 +109,9 @@ func (s *Service) SettingsOf(ctx context.Context, actor hub.Actor, namespace str
 		return nil, err
 	}
 
-	required, err := s.Registry.StagingRequired(ctx, row.Key)
+	required, err := s.Registry.StagingRequired(ctx, row.namespace)
 
-	return &Settings{Namespace: row.Key, StagingRequired: required, Issuers: row.Value}, err
+	return &Settings{Namespace: row.namespace, StagingRequired: required, Issuers: row.Value}, err
 }
 
 // AllSettings returns the rules of all namespaces that the actor manages through a role.
@@ -123,7 +134,7 @@ func (s *Service) AllSettings(ctx context.Context, actor hub.Actor) ([]*Settings
 	return out, nil
 }
 
-func (s *Service) managedIssuers(ctx context.Context, actor hub.Actor, namespace string) (*hub.Row[[]Issuer], error) {
+func (s *Service) managedIssuers(ctx context.Context, actor hub.Actor, namespace string) (*issuerList, error) {
 	namespace, err := hub.ParseScope(namespace)
 	if err != nil {
 		return nil, err
@@ -148,11 +159,11 @@ func (s *Service) AddIssuer(ctx context.Context, actor hub.Actor, namespace stri
 	}
 
 	if slices.ContainsFunc(slices.Concat(s.Issuers, row.Value), func(have Issuer) bool { return have.URL == i.URL }) {
-		return hub.Errorf(hub.Exists, "%s can already use the issuer %s", Shown(row.Key), i.URL)
+		return hub.Errorf(hub.Exists, "%s can already use the issuer %s", Shown(row.namespace), i.URL)
 	}
 
 	if len(row.Value) >= maxIssuers {
-		return hub.Errorf(hub.Conflict, "%s has %d issuers, which is the maximum", Shown(row.Key), maxIssuers).WithHint("remove one first")
+		return hub.Errorf(hub.Conflict, "%s has %d issuers, which is the maximum", Shown(row.namespace), maxIssuers).WithHint("remove one first")
 	}
 
 	if _, err := s.verifier(ctx, i); err != nil {
@@ -172,16 +183,16 @@ func (s *Service) RemoveIssuer(ctx context.Context, actor hub.Actor, namespace, 
 
 	rest := slices.DeleteFunc(slices.Clone(row.Value), func(i Issuer) bool { return i.URL == url })
 	if len(rest) == len(row.Value) {
-		return hub.Errorf(hub.NotFound, "%s has no issuer %.100q", Shown(row.Key), url)
+		return hub.Errorf(hub.NotFound, "%s has no issuer %.100q", Shown(row.namespace), url)
 	}
 
 	return s.saveIssuers(ctx, actor, row, rest)
 }
 
-func (s *Service) saveIssuers(ctx context.Context, actor hub.Actor, row *hub.Row[[]Issuer], list []Issuer) error {
-	ev := actor.Event(ActionIssuersChanged, row.Key, Shown(row.Key))
+func (s *Service) saveIssuers(ctx context.Context, actor hub.Actor, row *issuerList, list []Issuer) error {
+	ev := actor.Event(ActionIssuersChanged, row.namespace, Shown(row.namespace))
 	ev.Before, ev.After = hub.JSON(row.Value), hub.JSON(list)
 	row.Value = list
 
-	return s.issuerLists().Save(ctx, row, ev)
+	return s.issuerLists().Save(ctx, row.Row, ev)
 }

@@ -67,12 +67,8 @@ func (s *Service) publishers() hub.Table[Publisher] {
 }
 
 // follow updates the name and the ID of a publisher's server, which can have been created or renamed.
-func (s *Service) follow(p *Publisher) error {
-	// The caller of an exchange has no rights yet, so the server is read as the hub itself.
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-	defer cancel()
-
-	srv, err := s.Store.Server(ctx, cmp.Or(p.ServerID, string(p.Server)))
+func (s *Service) follow(ctx context.Context, p *Publisher) error {
+	srv, err := s.Store.Server(hub.SeeingAll(ctx), cmp.Or(p.ServerID, string(p.Server))) // the caller of an exchange has no rights yet
 	if hub.KindOf(err) == hub.NotFound {
 		return nil
 	}
@@ -98,7 +94,7 @@ func (s *Service) publishersIn(ctx context.Context, namespace string, keep func(
 
 	rows = slices.DeleteFunc(rows, func(r *hub.Row[Publisher]) bool { return !keep(&r.Value) })
 	for _, r := range rows {
-		if err := s.follow(&r.Value); err != nil {
+		if err := s.follow(ctx, &r.Value); err != nil {
 			return nil, err
 		}
 	}
@@ -151,7 +147,7 @@ func (s *Service) AddPublisher(ctx context.Context, actor hub.Actor, p Publisher
 	asked := p.Server
 	p.ID, p.ServerID, p.AddedBy, p.AddedAt = hub.NewID(), "", actor.Name, s.Now()
 
-	if err := s.follow(&p); err != nil {
+	if err := s.follow(ctx, &p); err != nil {
 		return nil, err
 	}
 
@@ -308,7 +304,7 @@ func (s *Service) lookUpIDs(ctx context.Context, p *Publisher) error {
 func (s *Service) RemovePublisher(ctx context.Context, actor hub.Actor, id string) error {
 	row, err := s.publishers().Get(ctx, id)
 	if err == nil {
-		err = s.follow(&row.Value)
+		err = s.follow(ctx, &row.Value)
 	}
 
 	if hub.KindOf(err) == hub.NotFound || err == nil && !actor.RolesAllow(hub.MayManage, string(row.Value.Server)) {
