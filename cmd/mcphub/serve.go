@@ -363,6 +363,7 @@ func (p *hubProgram) handler(ctx context.Context) (http.Handler, error) {
 	}
 
 	p.registry.SetNotifier(p.auth)
+	p.registry.SetPeople(p.auth)
 
 	apis.Pages = web.New(pages)
 

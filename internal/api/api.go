@@ -98,7 +98,7 @@ func New(c Config) (http.Handler, error) {
 	engine.NoMethod(s.noMethod)
 	s.routes(engine)
 
-	return stripPrefix(c.Prefix, s.withViewer(s.withImages(plainRequest(s.serveKept(s.withClient(engine)))))), nil
+	return routed{stripPrefix(c.Prefix, s.withViewer(s.withImages(plainRequest(s.serveKept(s.withClient(engine)))))), s, engine}, nil
 }
 
 // routes lists all routes of the hub.

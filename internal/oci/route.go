@@ -113,20 +113,38 @@ func short(s string) string {
 	return s
 }
 
-// serve handles a request for a repository.
-func (s *Service) serve(w http.ResponseWriter, r *http.Request, q *request) error {
-	type handler func(http.ResponseWriter, *http.Request, *request) error
+type handler func(http.ResponseWriter, *http.Request, *request) error
 
-	handlers := map[string]map[string]handler{
+// handlers returns the handlers by kind and method. An "upload" is one that has begun.
+func (s *Service) handlers() map[string]map[string]handler {
+	return map[string]map[string]handler{
 		"manifests": {http.MethodGet: s.getManifest, http.MethodHead: s.getManifest, http.MethodPut: s.putManifest, http.MethodDelete: s.deleteManifest},
 		"blobs":     {http.MethodGet: s.getBlob, http.MethodHead: s.getBlob},
 		"tags":      {http.MethodGet: s.listTags, http.MethodHead: s.listTags},
 		"uploads":   {http.MethodPost: s.startUpload},
-		"referrers": {},
-	}[q.kind]
+		"upload": {http.MethodGet: s.uploadStatus, http.MethodHead: s.uploadStatus, http.MethodPatch: s.continueUpload,
+			http.MethodPut: s.finishUpload, http.MethodDelete: s.cancelUpload},
+	}
+}
+
+// Routes returns the methods and kinds of all requests.
+func (s *Service) Routes() []string {
+	routes := []string{"GET /v2/", "GET " + TokenPath}
+
+	for kind, methods := range s.handlers() {
+		for method := range methods {
+			routes = append(routes, method+" /v2/{repository}/"+kind)
+		}
+	}
+
+	return routes
+}
+
+// serve handles a request for a repository.
+func (s *Service) serve(w http.ResponseWriter, r *http.Request, q *request) error {
+	handlers := s.handlers()[q.kind]
 	if q.kind == "uploads" && q.ref != "" {
-		handlers = map[string]handler{http.MethodGet: s.uploadStatus, http.MethodHead: s.uploadStatus, http.MethodPatch: s.continueUpload,
-			http.MethodPut: s.finishUpload, http.MethodDelete: s.cancelUpload}
+		handlers = s.handlers()["upload"]
 	}
 
 	h, ok := handlers[r.Method]

@@ -79,6 +79,26 @@ type router interface {
 	HandleFunc(pattern string, handler func(http.ResponseWriter, *http.Request))
 }
 
+// listedMux remembers its routes.
+type listedMux struct {
+	*http.ServeMux
+	routes []string
+}
+
+// HandleFunc implements router.
+func (m *listedMux) HandleFunc(pattern string, handler func(http.ResponseWriter, *http.Request)) {
+	m.routes = append(m.routes, pattern)
+	m.ServeMux.HandleFunc(pattern, handler)
+}
+
+type handler struct {
+	http.HandlerFunc
+	routes []string
+}
+
+// Routes returns the patterns of all pages and forms.
+func (h handler) Routes() []string { return h.routes }
+
 func (s *site) routes(mux router) {
 	s.findRoutes(mux)
 	s.serverRoutes(mux)
@@ -102,10 +122,10 @@ func New(c Config) http.Handler {
 
 	s := &site{Config: c, directory: registry.NewDirectory(c.Registry), manual: sync.OnceValue(func() *manual { return newManual(c.Prefix) })}
 	s.ui = &ui.Site{Prefix: c.Prefix, BaseURL: c.BaseURL, Version: c.Version, Assets: static.Load(), Now: c.Now, Icons: c.Pictures.Remote()}
-	mux := http.NewServeMux()
+	mux := &listedMux{ServeMux: http.NewServeMux()}
 	s.routes(mux)
 	mux.Handle("GET /assets/", s.ui.Assets)
-	mux.HandleFunc("/", s.page(s.nothing))
+	mux.ServeMux.HandleFunc("/", s.page(s.nothing))
 
 	guard := http.NewCrossOriginProtection()
 	if u, err := url.Parse(c.BaseURL); err == nil && u.Host != "" {
@@ -115,7 +135,7 @@ func New(c Config) http.Handler {
 	guard.SetDenyHandler(s.page(s.foreign))
 	pages := guard.Handler(mux)
 
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	return handler{routes: mux.routes, HandlerFunc: func(w http.ResponseWriter, r *http.Request) {
 		r = r.WithContext(hub.SeeingPublic(r.Context())) // only cookies count, since pages without them are cached
 
 		if p := r.URL.Path; path.Clean(p) != p { // the mux would send it elsewhere, without our prefix
@@ -124,7 +144,7 @@ func New(c Config) http.Handler {
 		}
 
 		pages.ServeHTTP(w, r)
-	})
+	}}
 }
 
 func (s *site) findRoutes(mux router) {

@@ -1,0 +1,39 @@
+package api
+
+import (
+	"net/http"
+	"slices"
+
+	"github.com/gin-gonic/gin"
+)
+
+// Router is a handler that knows its routes, such as "GET /api/v1/servers/:id". The handler of New is one, so that a test can
+// require a rule of access for every route of the hub.
+type Router interface{ Routes() []string }
+
+type routed struct {
+	http.Handler
+	server *server
+	engine *gin.Engine
+}
+
+// Routes implements Router.
+func (r routed) Routes() (routes []string) {
+	forPages := map[string][]string{http.MethodGet: r.server.PagePaths, http.MethodPost: r.server.FormPaths}
+
+	for _, route := range r.engine.Routes() {
+		if !slices.Contains(forPages[route.Method], route.Path) {
+			routes = append(routes, route.Method+" "+route.Path)
+		}
+	}
+
+	for _, part := range []http.Handler{r.server.Pages, r.server.Images} {
+		if part, ok := part.(Router); ok {
+			routes = append(routes, part.Routes()...)
+		}
+	}
+
+	slices.Sort(routes)
+
+	return routes
+}
