@@ -284,7 +284,7 @@ func TestFactorPolicies(t *testing.T) {
 		m.configure(c.options)
 
 		for factor, actors := range map[hub.Factor][]hub.Actor{
-			hub.OneFactor:     {m.actor(plain.Access), keyOf(plain)},
+			hub.OneFactor:     {m.actor(plain.Access), keyOf(plain), {AccountID: "guest", KeyID: "key"}},
 			hub.SecondFactor:  {m.actor(app.Access), keyOf(app), withCode},
 			hub.PasskeyFactor: {m.actor(passkey.Access), keyOf(passkey), job, hub.System("test")},
 		} {

@@ -35,6 +35,10 @@ func (s *Service) Condition(servers Popularity) func(context.Context, hub.Actor,
 
 func (s *Service) requireEmail(ctx context.Context, actor hub.Actor) error {
 	a, err := s.store.Account(ctx, actor.AccountID)
+	if hub.KindOf(err) == hub.NotFound { // a guest, who proved control of a domain or a GitHub account instead
+		return nil
+	}
+
 	if err != nil || a.Role == hub.RoleOrganization {
 		return err
 	}
