@@ -6,7 +6,9 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/mcphub/mcphub/internal/backend/memcache"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/oci"
 )
@@ -93,7 +95,8 @@ func TestTokenGrantsNoMoreThanTheRight(t *testing.T) {
 }
 
 func TestTokenRefusals(t *testing.T) {
-	f := newFixture(t, "", nil)
+	start := time.Now() // the limit must not recover while a slow machine works
+	f := newFixture(t, "", func(c *oci.Config) { c.Limiter = memcache.NewLimiter(100, func() time.Time { return start }) })
 	ask := func(user, secret, query string) answer {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, f.url+oci.TokenPath+query, nil)
 		must(t, err)
