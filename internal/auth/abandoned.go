@@ -52,6 +52,7 @@ func (s *Service) CheckEmailDomains(ctx context.Context, dns Resolver) error {
 	}
 
 	var failures []error
+
 	for domain, users := range byDomain {
 		if ctx.Err() != nil {
 			return ctx.Err()
