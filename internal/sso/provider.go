@@ -59,8 +59,8 @@ func ParseProviders(descriptions []string) ([]*Provider, error) {
 		}
 
 		p, problem := parseProvider(text)
-		if problem == "" && slices.ContainsFunc(all, func(other *Provider) bool { return other.ID == p.ID }) {
-			problem = "the id " + p.ID + " is used twice"
+		if problem == "" && slices.ContainsFunc(all, func(other *Provider) bool { return other.ID == p.ID || other.issuer == p.issuer }) {
+			problem = "the id " + p.ID + " or its issuer is used twice"
 		}
 
 		if problem != "" {

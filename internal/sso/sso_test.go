@@ -232,6 +232,7 @@ func TestProviderSettings(t *testing.T) {
 		"id=github factor=2":                "unknown factor 2",
 		"id=github colour=red":              "unknown option colour",
 		"id=github client-secret=a hunter":  "NAME=VALUE",
+		"id=second type=github":             "used twice",
 		"id=github":                         "used twice",
 	} {
 		_, err := sso.ParseProviders([]string{"id=github client-id=a", text + " client-id=a client-secret=hunter"})
