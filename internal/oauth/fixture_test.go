@@ -58,6 +58,7 @@ func newFixture(t *testing.T, prefix string, documents *http.Client) *fixture {
 	f.must(err)
 
 	server := httptest.NewUnstartedServer(nil)
+
 	t.Cleanup(func() { server.Close(); index.Close(); store.Close() })
 
 	if documents == nil {
