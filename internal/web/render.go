@@ -68,9 +68,7 @@ type pageFunc func(http.ResponseWriter, *http.Request) error
 // page makes a handler of a page's function: it knows who is asking, and shows errors as pages.
 func (s *site) page(fn pageFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		if known := s.identify(w, r); visitorOf(known).Login.Application == "" { // an application's token is not a cookie
-			r = known
-		}
+		r = s.visit(w, r)
 
 		a := s.draw(w.Header(), r, fn)
 		defer a.free()
