@@ -44,6 +44,38 @@ func (s *Service) ImagesOf(ctx context.Context, namespace string) ([]ImageUse, e
 		}
 	}
 
+	held, err := s.heldImages(ctx, namespace)
+
+	return append(uses, held...), err
+}
+
+// heldImages returns the images of versions that wait for approval, so that they cannot be replaced while someone looks at them.
+func (s *Service) heldImages(ctx context.Context, namespace string) (uses []ImageUse, err error) {
+	rows, err := s.holds().List(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+
+	for _, row := range rows {
+		if row.Value.Namespace != namespace {
+			continue
+		}
+
+		v, err := s.store.VersionByID(ctx, row.Key)
+		if hub.KindOf(err) == hub.NotFound {
+			continue
+		}
+
+		if err != nil {
+			return nil, err
+		}
+
+		for _, use := range ImagesOfVersion(v) {
+			use.Restriction = hub.Private
+			uses = append(uses, use)
+		}
+	}
+
 	return uses, nil
 }
 
@@ -101,13 +133,8 @@ func ImagesOfVersion(v *hub.Version) []ImageUse {
 	return uses
 }
 
-// AuthorizePush is MayPushImages with the hub's conditions for publishing.
-func (s *Service) AuthorizePush(ctx context.Context, actor hub.Actor, namespace string) error {
-	return s.Authorize(ctx, actor, hub.MayPublish, namespace)
-}
-
-// MayPushImages returns an error unless the actor may publish to a namespace and therefore push images to it. It fails
-// with Unauthenticated, or with Forbidden and the actor's namespaces.
+// MayPushImages returns an error unless the actor may publish to a whole namespace. It fails with Unauthenticated, or with
+// Forbidden and the actor's namespaces.
 func (s *Service) MayPushImages(actor hub.Actor, namespace string) error {
 	return permitted(actor, hub.MayPublish, namespace)
 }
