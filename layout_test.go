@@ -71,13 +71,17 @@ var mayImport = map[string][]string{
 	"internal/registry":   {"hub", "manifest", "resolve", "digest", "catalogs", "bundle"},
 	"internal/search":     {"hub", "analysis", "manifest", "vec", "limiter"},
 	"internal/playground": {"hub", "manifest", "bundle", "gateway", "sandbox"},
+	"internal/email":      {"hub"},
+	"internal/oauth":      {"hub", "auth", "safehttp"},
+	"internal/sso":        {"hub", "auth", "safehttp"},
+	"internal/trusted":    {"hub", "auth", "registry"},
 	// interfaces to the outside
-	"internal/api": {"hub", "download", "auth", "registry", "search", "wire", "manifest", "digest", "hosts"},
+	"internal/api": {"hub", "download", "auth", "oauth", "trusted", "registry", "search", "wire", "manifest", "digest", "hosts"},
 	"internal/oci": {"hub", "auth", "registry"},
-	"internal/web": {"hub", "auth", "registry", "search", "playground", "hosts", "manifest", "bundle", "docs", "limiter", "wire"},
+	"internal/web": {"hub", "auth", "oauth", "sso", "trusted", "wire", "registry", "search", "playground", "hosts", "manifest", "bundle", "docs", "limiter"},
 	"internal/cli": {"hub", "download", "manifest", "resolve", "digest", "hosts", "wire", "install", "secret", "safehttp", "packages", "values", "versions", "launcher", "installer", "trial", "project", "snippet", "bundle", "gateway", "guard", "migrate"},
 	// wiring
-	"cmd/mcphub": {"hub", "download", "manifest", "resolve", "digest", "hosts", "wire", "catalogs", "safehttp", "bundle", "gateway", "auth", "registry", "search", "playground", "sandbox", "embed", "api", "oci", "web", "limiter",
+	"cmd/mcphub": {"hub", "email", "oauth", "sso", "trusted", "download", "manifest", "resolve", "digest", "hosts", "wire", "catalogs", "safehttp", "bundle", "gateway", "auth", "registry", "search", "playground", "sandbox", "embed", "api", "oci", "web", "limiter",
 		"backend/sqlstore", "backend/blobstore", "backend/bleveindex", "backend/opensearch", "backend/localvec", "backend/weaviate", "backend/memcache"},
 	"cmd/mcpm":       {"cli", "sandbox"},
 	"tools/catalog":  {"hub", "manifest", "install", "launcher", "gateway", "values", "cli", "sandbox"}, // refreshes the starter catalog
@@ -86,12 +90,15 @@ var mayImport = map[string][]string{
 	"docs/reference": {"cli", "manifest", "docs"},                                                       // makes parts of it
 	"bench": {"hub", "manifest", "wire", "registry", "digest", "search", "embed", "limiter", "packages", "catalogs", "install", "sandbox", // measures; nothing imports it
 		"backend/sqlstore", "backend/bleveindex", "backend/localvec", "backend/opensearch", "backend/weaviate"},
-	"e2e": {"hub", "wire", "packages"}, // drives the built programs
+	"e2e": {"hub", "wire", "packages", "sso"}, // drives the built programs
 }
 
 // testsMayImport are packages that all tests may import: the conformance suites, and the embedded backends, which tests
 // use instead of mocks.
 var testsMayImport = []string{"conform", "hub", "manifest", "digest", "bundle", "backend/sqlstore", "backend/blobstore", "backend/bleveindex", "backend/localvec", "backend/memcache", "wire", "catalogs", "safehttp", "hosts", "embed", "search", "sandbox"}
+
+// testsOfOne are further imports for the tests of a package. Clients of OAuth need both its endpoints and its pages.
+var testsOfOne = map[string][]string{"internal/oauth": {"api", "web", "registry", "sso"}}
 
 // everyPackageMayImport are small packages without dependencies on others, which complement the standard library.
 var everyPackageMayImport = []string{"topk", "lazyregexp", "input", "report", "certs"}
@@ -198,7 +205,7 @@ func TestImports(t *testing.T) {
 
 		allowed := mayImport[row]
 		if s.test {
-			allowed = append(slices.Clone(allowed), testsMayImport...)
+			allowed = append(slices.Concat(allowed, testsOfOne[row]), testsMayImport...)
 		}
 
 		for _, imp := range s.file.Imports {

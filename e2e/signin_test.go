@@ -102,6 +102,7 @@ func (x *tab) enterDeviceCode(out *output) {
 	x.Helper()
 
 	codeRE := regexp.MustCompile(`[A-Z]{4}-[A-Z]{4}`)
+
 	poll(x.TB, "mcpm shows a code", func() bool { return codeRE.MatchString(out.String()) })
 
 	x.open("/device")

@@ -30,7 +30,7 @@ type route struct {
 
 func (r route) String() string { return r.method + " " + r.path }
 
-func readRoutes(t *testing.T) (routes []route) {
+func readRoutes(t testing.TB) (routes []route) {
 	t.Helper()
 
 	text, err := os.ReadFile("testdata/access.txt")
@@ -79,7 +79,7 @@ type company struct {
 	staged   int
 }
 
-func newCompany(t *testing.T, args ...string) *company {
+func newCompany(t testing.TB, args ...string) *company {
 	t.Helper()
 
 	outside := httptest.NewServer(http.NotFoundHandler())

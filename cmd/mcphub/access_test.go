@@ -110,8 +110,8 @@ func errorIn(w *httptest.ResponseRecorder) string {
 	return w.Header().Get("Location") + main + w.Body.String()
 }
 
-// changing are the parts of responses that depend on the time.
-var changing = regexp.MustCompile(`<time.*?</time>|\d{4}-\d\d-\d\dT[\d:.]+Z|"token":"[^"]*"|"access_token":"[^"]*"`)
+// changing are the parts of responses that depend on the time or on chance.
+var changing = regexp.MustCompile(`<time.*?</time>|\d{4}-\d\d-\d\dT[\d:.]+Z|(data-options|name="state" value)="[^"]*"|"token":"[^"]*"|"access_token":"[^"]*"`)
 
 // answers returns all that a credential can learn about a server from the routes.
 func (c *company) answers(credential string, server hub.Name) map[string]string {

@@ -18,12 +18,12 @@ import (
 // watched is a hub without background work, whose checks a test runs.
 type watched struct {
 	*hubProgram
-	t       *testing.T
+	t       testing.TB
 	handler http.Handler
 	logged  bytes.Buffer
 }
 
-func newWatched(t *testing.T, args ...string) *watched {
+func newWatched(t testing.TB, args ...string) *watched {
 	t.Helper()
 
 	cmd := newRoot()

@@ -8,10 +8,11 @@ import (
 	"github.com/mcphub/mcphub/internal/api"
 	"github.com/mcphub/mcphub/internal/download"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/trusted"
 )
 
 // withAllOperations turns on the optional operations, for tests that read the document without calling them.
-func withAllOperations(c *api.Config) { c.Downloads = &download.Shelf{} }
+func withAllOperations(c *api.Config) { c.Downloads, c.Trusted = &download.Shelf{}, &trusted.Service{} }
 
 var operationName = regexp.MustCompile(`^[a-z]+([A-Z][a-z]+)*$`)
 

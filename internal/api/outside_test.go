@@ -72,6 +72,7 @@ func newOutside(t *testing.T, openLogins bool) *outside {
 			Issuers: []trusted.Issuer{{Kind: trusted.GitHub, URL: o.actions.url}}, GitHubAPI: github.URL, GitHubIssuer: o.actions.url, GitHubClientID: "client-1",
 			ScannerKeys: github.URL + "/scanner-keys", OpenLogins: openLogins, OperatorHTTP: github.Client(), UserHTTP: &http.Client{Transport: o}, LookupTXT: o.lookupTXT})
 		c.Trusted = o.trusted
+		c.Registry.AddCondition(c.Auth.Condition(c.Checks["database"].(*sqlstore.Store)))
 		c.Registry.SetNotifier(o)
 	})
 	o.trusted.BaseURL = o.server.URL

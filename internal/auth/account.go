@@ -10,12 +10,6 @@ import (
 	"github.com/mcphub/mcphub/internal/hub"
 )
 
-// reserved names could be mistaken for the hub itself, or for a catalog that it mirrors.
-var reserved = map[string]bool{
-	"system": true, "anonymous": true, "admin": true, "administrator": true, "root": true, "mcphub": true, "mcpm": true,
-	"official": true, "security": true, "support": true, "staff": true, "api": true, "www": true, "docs": true,
-}
-
 // NewAccount has the data for a new account.
 type NewAccount struct {
 	Name, Email, Password string
@@ -53,12 +47,12 @@ func (s *Service) prepare(ctx context.Context, n NewAccount) (*hub.Account, erro
 }
 
 func validName(n NewAccount) (string, error) {
-	name, err := hub.ParseScope(n.Name)
-	if err != nil || strings.Contains(name, ".") {
+	name, err := hub.ParseAccountName(n.Name, true)
+	if err != nil {
 		return "", invalid("name", "invalid username %q: use 2 to %d characters from a-z, 0-9 and single hyphens", n.Name, hub.MaxScope)
 	}
 
-	if reserved[name] && n.Role != hub.RoleAdmin {
+	if _, err := hub.ParseAccountName(name, n.Role == hub.RoleAdmin); err != nil {
 		return "", invalid("name", "the username %q is reserved", name).WithHint("choose another username")
 	}
 

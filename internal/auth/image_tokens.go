@@ -29,6 +29,7 @@ type imageClaims struct {
 	jwt.RegisteredClaims
 	Scopes []hub.Scope   `json:"scopes,omitempty"`
 	KeyID  string        `json:"key,omitempty"`
+	Factor hub.Factor    `json:"factor,omitempty"`
 	Access []ImageAccess `json:"access"`
 }
 
@@ -42,7 +43,7 @@ func (s *Service) ImageToken(actor hub.Actor, service string, access []ImageAcce
 		IssuedAt: jwt.NewNumericDate(now), NotBefore: jwt.NewNumericDate(now.Add(-time.Minute)), ExpiresAt: jwt.NewNumericDate(expires),
 	}}
 	if !actor.Anonymous() {
-		c.Subject, c.Scopes, c.KeyID = actor.AccountID, actor.Scopes, actor.KeyID
+		c.Subject, c.Scopes, c.KeyID, c.Factor = actor.AccountID, actor.Scopes, actor.KeyID, actor.Login.Factor
 	}
 
 	token, err = jwt.NewWithClaims(jwt.SigningMethodEdDSA, c).SignedString(s.signer.key)
@@ -78,7 +79,7 @@ func (s *Service) ImageActor(ctx context.Context, token, service, requestID stri
 		return hub.Actor{}, nil, err
 	}
 
-	a.Scopes = c.Scopes
+	a.Scopes, a.Login.Factor = c.Scopes, c.Factor
 
 	return a, c.Access, nil
 }

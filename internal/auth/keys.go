@@ -95,6 +95,10 @@ func (s *Service) CreateKey(ctx context.Context, actor hub.Actor, r KeyRequest) 
 		return nil, "", err
 	}
 
+	if err := s.mayLendPasskey(ctx, actor, scopes); err != nil {
+		return nil, "", err
+	}
+
 	t := &hub.Token{AccountID: actor.AccountID, Name: r.Name, Scopes: scopes, TokenDetails: hub.TokenDetails{Limit: limit}}
 
 	return s.issueKey(ctx, actor, t, r.TTL)

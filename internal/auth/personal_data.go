@@ -20,9 +20,10 @@ type PersonalData struct {
 	Namespaces []string        `json:"namespaces"`
 	Roles      []hub.Grant     `json:"roles"`
 	Factors
-	Keys     []exportedKey   `json:"keys"`
-	Sessions []hub.Login     `json:"sessions"`
-	Events   []exportedEvent `json:"events"`
+	Providers map[string]string `json:"providers,omitempty"` // linked identities, which the caller adds
+	Keys      []exportedKey     `json:"keys"`
+	Sessions  []hub.Login       `json:"sessions"`
+	Events    []exportedEvent   `json:"events"`
 }
 
 type exportedAccount struct {

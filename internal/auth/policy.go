@@ -135,3 +135,18 @@ func (s *Service) sessionScopes(a *hub.Account, l hub.Login) []hub.Scope {
 
 // RequiresMFA reports whether publishers and administrators need a second factor.
 func (s *Service) RequiresMFA() bool { return s.options.RequireMFA }
+
+// mayLendPasskey keeps a session without a passkey from creating a key for which the passkey of its account would count.
+func (s *Service) mayLendPasskey(ctx context.Context, actor hub.Actor, scopes []hub.Scope) error {
+	if s.options.PasskeyThreshold == 0 || actor.KeyID != "" || actor.Login.Factor >= hub.PasskeyFactor || !(hub.Actor{Scopes: scopes}).Can(hub.ScopePublish) {
+		return nil
+	}
+
+	f, err := s.FactorsOf(ctx, actor.AccountID)
+	if err != nil || f.Strongest < hub.PasskeyFactor {
+		return err
+	}
+
+	return hub.Errorf(hub.Forbidden, "creating a key that can publish requires your passkey").
+		WithHint("confirm at %s/login/confirm?passkey=1", s.options.BaseURL).WithCause(ErrConfirmPasskey)
+}

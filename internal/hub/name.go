@@ -156,7 +156,7 @@ var reservedNames = []string{"system", "anonymous", "admin", "administrator", "r
 
 // ParseAccountName parses the name of a person or organization. Only administrators can use reserved names.
 func ParseAccountName(s string, reserved bool) (string, error) {
-	name, err := ParseScope(strings.TrimSpace(s))
+	name, err := ParseScope(s)
 	if err != nil || strings.Contains(name, ".") || len(name) == 36 && strings.Count(name, "-") == 4 { // it must not look like an ID
 		return "", Errorf(Invalid, "invalid name %s: use 2 to %d characters from a-z, 0-9 and single hyphens", quote(s), MaxScope)
 	}

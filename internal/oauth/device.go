@@ -160,6 +160,7 @@ func (s *Service) DecideDevice(ctx context.Context, actor hub.Actor, typed strin
 	}
 
 	row.Owner, row.Value.By = actor.AccountID, consentOf(actor)
+	row.Value.By.Login.Factor = min(actor.Login.Factor, hub.SecondFactor) // unlike a passkey, a code can be phished
 
 	return s.devices.Save(ctx, row, decision(actor, ActionAuthorized, r.Client, r.Access))
 }

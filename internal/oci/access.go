@@ -80,15 +80,21 @@ func (s *Service) unauthorized(r *http.Request, scope string, cause error) error
 	return p
 }
 
-// mayPull reports whether an actor may read a repository. Those with a role for its namespace can, and those who can see
+// needed has the permission for each action that changes something. No one runs a new image until a version uses it, so
+// staging is enough for a push.
+var needed = map[string]hub.Permission{push: hub.MayStage, remove: hub.MayPublish}
+
+// serverOf returns the server to which a repository belongs: acme/db for acme/db/tools.
+func serverOf(repository string) string {
+	parts := strings.SplitN(repository, "/", 3)
+	return strings.Join(parts[:min(2, len(parts))], "/")
+}
+
+// mayPull reports whether an actor may read a repository. Those with a role for its server can, and those who can see
 // a server of that namespace with a version that uses an image in it.
 func (s *Service) mayPull(ctx context.Context, actor hub.Actor, name, namespace string) (bool, error) {
-	if s.Catalog.MayPushImages(actor, namespace) == nil {
+	if actor.May(hub.MayRead, serverOf(name)) {
 		return true, nil
-	}
-
-	if actor.May(hub.MayRead, namespace) {
-		return true, nil // with a read-only key, or as a reader
 	}
 
 	u, err := s.known(ctx, namespace)
@@ -133,7 +139,7 @@ func (s *Service) authorize(r *http.Request, q *request, action string) (*caller
 		return nil, s.unauthorized(r, scope, nil)
 	}
 
-	if err := s.Catalog.AuthorizePush(r.Context(), c.Actor, q.namespace); err != nil {
+	if err := s.Catalog.Authorize(r.Context(), c.Actor, needed[action], serverOf(q.name)); err != nil {
 		return nil, err
 	}
 

@@ -26,7 +26,7 @@ func (s *Service) getBlob(w http.ResponseWriter, r *http.Request, q *request) er
 		return err
 	}
 
-	asks := r.Method == http.MethodHead && s.Catalog.MayPushImages(c.Actor, q.namespace) == nil
+	asks := r.Method == http.MethodHead && c.May(needed[push], serverOf(q.name))
 	if !asks { // allows pushing the version that fixes the quarantined one
 		if err := s.notInQuarantine(r.Context(), q, dgst); err != nil {
 			return err

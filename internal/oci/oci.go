@@ -32,8 +32,8 @@ type Catalog interface {
 	// MayPushImages returns an error unless the actor may push images to a namespace.
 	MayPushImages(actor hub.Actor, namespace string) error
 
-	// AuthorizePush is like MayPushImages, with the conditions that the operator set for publishing.
-	AuthorizePush(ctx context.Context, actor hub.Actor, namespace string) error
+	// Authorize returns an error unless the actor may do something with a server, and meets the operator's conditions.
+	Authorize(ctx context.Context, actor hub.Actor, p hub.Permission, target string) error
 
 	// Record appends an event to the audit log.
 	Record(ctx context.Context, ev hub.Event)

@@ -146,7 +146,7 @@ func (s *Service) grant(r *http.Request, actor hub.Actor, scope string) (*auth.I
 				return nil, err
 			}
 		case push, remove:
-			may = s.Catalog.MayPushImages(actor, namespace) == nil
+			may = actor.May(needed[action], serverOf(name))
 		}
 
 		if may {

@@ -14,8 +14,8 @@ type ImageUse struct {
 	Name        hub.Name
 	Version     string
 	Restriction hub.Visibility // of the server
-	State       hub.State      // a visible one
-	Reference   string         // as written by the publisher: "hub.example.com/acme/db:1.2.0"
+	State       hub.State
+	Reference   string // as written by the publisher: "hub.example.com/acme/db:1.2.0"
 }
 
 // ImagesOf returns the images used by the visible versions of a namespace's servers. It excludes unpublished versions,

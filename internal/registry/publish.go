@@ -226,6 +226,10 @@ func (s *Service) target(fresh *hub.Server, f found) (*hub.Server, error) {
 		return nil, err
 	}
 
+	if old.Name.Claim() != fresh.Name.Claim() {
+		return nil, hub.Errorf(hub.Exists, "%s was renamed to %s", fresh.Name, old.Name).WithHint("use the new name in mcp.json")
+	}
+
 	if old.Name != fresh.Name {
 		return nil, hub.Errorf(hub.Exists, "%s is too similar to the existing server %s: names must differ in more than case, '-', '_' or '.'", fresh.Name, old.Name).
 			WithHint("use %s or choose another name", old.Name)

@@ -118,6 +118,10 @@ func (s *Service) ManagedNamespace(ctx context.Context, actor hub.Actor, p hub.P
 
 // transfer completes an offer at once if the actor also manages the namespace of its recipient.
 func (s *Service) transfer(ctx context.Context, actor hub.Actor, o *Offer, theirs string) (*Offer, error) {
+	if err := s.mayLeaveStaging(ctx, actor, o); err != nil {
+		return nil, err
+	}
+
 	if actor.May(hub.MayManage, theirs) {
 		return nil, s.completeTransfer(ctx, actor, o)
 	}
@@ -130,6 +134,21 @@ func (s *Service) transfer(ctx context.Context, actor hub.Actor, o *Offer, their
 		Text: "Accept or decline within a week:\n\n" + s.baseURL + OffersPath})
 
 	return o, nil
+}
+
+// mayLeaveStaging demands a passkey to move something out of a namespace that requires staging, since its users would follow.
+func (s *Service) mayLeaveStaging(ctx context.Context, actor hub.Actor, o *Offer) error {
+	scope, _, _ := strings.Cut(o.What, "/")
+	if strings.EqualFold(scope, o.NewName.Scope()) {
+		return nil
+	}
+
+	required, err := s.StagingRequired(ctx, scope)
+	if err != nil || !required {
+		return err
+	}
+
+	return s.confirmed(actor, hub.PasskeyFactor, "/manage/"+o.What)
 }
 
 func (s *Service) completeTransfer(ctx context.Context, actor hub.Actor, o *Offer, used ...hub.RecordChange) error {

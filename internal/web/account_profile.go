@@ -1,6 +1,7 @@
 package web
 
 import (
+	"context"
 	"encoding/json"
 	"net/http"
 	"net/url"
@@ -193,6 +194,10 @@ func (s *site) exportAccount(w http.ResponseWriter, r *http.Request) error {
 		return s.confirmOr(w, err, "/account/export")
 	}
 
+	if data.Providers, err = s.linkedIdentities(r.Context(), v.Who.ID); err != nil {
+		return err
+	}
+
 	text, err := json.MarshalIndent(data, "", "  ")
 	if err != nil {
 		return err
@@ -201,4 +206,22 @@ func (s *site) exportAccount(w http.ResponseWriter, r *http.Request) error {
 	w.Header().Set("Content-Disposition", `attachment; filename="mcphub-`+v.Who.Name+`.json"`)
 
 	return s.write(w, "application/json", append(text, '\n'))
+}
+
+// linkedIdentities returns the identity of an account at each provider.
+func (s *site) linkedIdentities(ctx context.Context, accountID string) (map[string]string, error) {
+	if s.SSO == nil {
+		return nil, nil
+	}
+
+	all, err := s.SSO.Linkages(ctx, accountID)
+	linked := map[string]string{}
+
+	for _, l := range all {
+		if !l.Since.IsZero() {
+			linked[l.Name] = l.Label
+		}
+	}
+
+	return linked, err
 }

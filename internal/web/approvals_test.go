@@ -36,6 +36,7 @@ func TestApprovalAsksForPasskey(t *testing.T) {
 	must(t, err)
 
 	path := registry.ReviewPath(v.ID)
+
 	has(t, "the queue", s.page("GET", "/account/approvals", nil, http.StatusOK), "@acme/notes")
 	has(t, "the version", s.page("GET", path, nil, http.StatusOK), "https://notes.example.com/mcp", "Confirm with a passkey")
 

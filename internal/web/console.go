@@ -9,6 +9,7 @@ import (
 
 	"github.com/a-h/templ"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
 
@@ -95,13 +96,19 @@ func (s *site) act(w http.ResponseWriter, c *consoleRequest, page console, actio
 		return err
 	}
 
-	if action.confirm && !c.actor.Confirmed(hub.OneFactor, s.Now()) {
-		return s.redirect(w, http.StatusSeeOther, "/login/confirm?next="+url.QueryEscape(c.here))
+	if action.confirm {
+		if _, err := s.Auth.ConfirmedAccount(c.ctx, c.actor); err != nil {
+			return s.confirmOr(w, err, c.here)
+		}
 	}
 
 	err := action.run(c)
 	if err == nil {
 		return s.redirect(w, http.StatusSeeOther, c.next)
+	}
+
+	if errors.Is(err, registry.ErrConfirmPasskey) {
+		return s.redirect(w, http.StatusSeeOther, "/login/confirm?passkey=1&next="+url.QueryEscape(c.here))
 	}
 
 	e, ok := errors.AsType[*hub.Error](err)
@@ -126,7 +133,7 @@ func (c *consoleRequest) typedAgain(name string) error {
 // visit finds out who is asking, and lets the request see the servers that they can.
 func (s *site) visit(w http.ResponseWriter, r *http.Request) *http.Request {
 	known := s.identify(w, r)
-	if visitorOf(known).Login.Application != "" { // an application's token is not a cookie
+	if !visitorOf(known).InPerson() { // keys and the tokens of applications are not cookies
 		return r
 	}
 

@@ -66,6 +66,15 @@ func (s *site) alerts(ctx context.Context, actor hub.Actor, v *accountView) (ale
 		}
 	}
 
+	reviews, err := s.Registry.Reviews(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
+
+	if len(reviews) > 0 {
+		add("/account/approvals", "Waiting for approval: "+hub.Plural(len(reviews), "version"))
+	}
+
 	offers, _, err := s.Registry.Offers(ctx, actor)
 	if err != nil {
 		return nil, err

@@ -203,6 +203,7 @@ func TestSessionPages(t *testing.T) {
 	}
 
 	one, two, application, foreign := start("acme", hub.Login{}), start("acme", hub.Login{}), start("acme", hub.Login{Application: "app"}), start("other", hub.Login{})
+
 	has(t, "the list", s.page("GET", "/account/security", nil, 200), "3 active sessions", "This session", "Firefox on Linux", "192.0.2.7")
 	s.goes("/account/security/sessions/end", url.Values{"id": {one.ID}}, "/account/security")
 	s.goes("/account/security/sessions/end", url.Values{"id": {foreign.ID}}, "/account/security")

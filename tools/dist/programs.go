@@ -25,6 +25,12 @@ func (r *release) programs() error {
 		return err
 	}
 
+	passwords, err := os.ReadFile(filepath.Join(r.root, "internal", "auth", "leaked", "LICENSE"))
+	if err != nil {
+		return err
+	}
+
+	license = append(append(license, "\n\nmcphub contains a list of leaked passwords under these terms:\n\n"...), passwords...)
 	extras = append(extras, file{"LICENSE", 0o644, license})
 
 	for _, t := range r.targets {

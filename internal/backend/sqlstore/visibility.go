@@ -33,6 +33,7 @@ func seen(ctx context.Context, column, own string) (string, []any) {
 		for part := range slices.Chunk(allowed.values, 100) {
 			in, more := anyOf(part)
 			hidden += " AND " + allowed.column + " NOT IN " + in
+
 			args = append(args, more...)
 		}
 	}
