@@ -17,6 +17,7 @@ func BenchmarkAuthentication(b *testing.B) {
 	for b.Loop() {
 		for name, credential := range credentials {
 			start := time.Now()
+
 			if w := c.send(credential, "GET", "/api/v1/servers/acme%2Fopen", "", "Mcpm-Command", "info"); w.Code != 200 {
 				b.Fatal(w.Body)
 			}

@@ -181,7 +181,8 @@ func TestSecretsNeedSomebody(t *testing.T) {
 					return "0198f000-0000-7000-8000-000000000001"
 				}
 
-				return map[string]string{"{serverName}": "acme%2Fweather", "{id}": "acme%2Fweather", "{version}": "1.0.0", "{tag}": "beta", "{namespace}": "acme"}[p]
+				return map[string]string{"{serverName}": "acme%2Fweather", "{id}": "acme%2Fweather", "{version}": "1.0.0", "{tag}": "beta", "{namespace}": "acme",
+					"{org}": "acme", "{team}": "data", "{member}": "ada", "{offer}": "0198f000-0000-7000-8000-000000000001"}[p]
 			})
 
 			var body any

@@ -125,12 +125,12 @@ func (s *server) organizationRoutes(api huma.API) {
 			return r.SetTeamMember(ctx, a, in.Org, in.Team, in.Member, false)
 		}))
 
-	register(s, api, op("getRegistryURL", "GET /api/v1/orgs/{org}/registry-url", "Get the registry URL of an organization",
+	register(s, api, op("getRegistryUrl", "GET /api/v1/orgs/{org}/registry-url", "Get the registry URL of an organization",
 		"AI applications read the organization's servers there without a token."),
 		reading(func(ctx context.Context, a hub.Actor, in *OrganizationRef) (wire.RegistryURL, error) {
 			return s.registryURLOf(r.RegistryURL(ctx, a, in.Org))
 		}))
-	register(s, api, op("setRegistryURL", "PUT /api/v1/orgs/{org}/registry-url", "Create, change, or renew the registry URL", "Returns the URL that works from now on."),
+	register(s, api, op("setRegistryUrl", "PUT /api/v1/orgs/{org}/registry-url", "Create, change, or renew the registry URL", "Returns the URL that works from now on."),
 		reading(func(ctx context.Context, a hub.Actor, in *registryURLIn) (wire.RegistryURL, error) {
 			return s.registryURLOf(r.SetRegistryURL(ctx, a, in.Org, in.Body.Listing, in.Body.Renew))
 		}))

@@ -112,7 +112,7 @@ func TestStagingOutlastsMoves(t *testing.T) {
 	must(t, o.registry.RenameAccount(t.Context(), actor, "acme", "apex"))
 	o.release(owner, "apex/weather", "1.1.0", 400)
 
-	_, err := o.registry.MoveServer(t.Context(), hub.System(""), "apex/weather", "@other/weather")
+	_, err := o.registry.MoveServer(t.Context(), afterPasskey(hub.System(""), 0), "apex/weather", "@other/weather")
 	must(t, err)
 	o.held(other, "other/weather", "1.1.0")
 }

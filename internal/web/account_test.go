@@ -100,7 +100,7 @@ func TestLogin(t *testing.T) {
 	has(t, "the account", s.page("GET", "/account", nil, 200), "acme@example.com", "@acme")
 	has(t, "no servers", s.page("GET", "/account/servers", nil, 200), "No servers yet")
 	s.publish("@acme/notes", "1.0.0", "Keeps notes.", "")
-	has(t, "a server", s.page("GET", "/account/servers", nil, 200), `href="/tools/servers/@acme/notes"`)
+	has(t, "a server", s.page("GET", "/account/servers", nil, 200), `href="/tools/manage/@acme/notes"`)
 
 	if w := s.send("POST", "/logout", url.Values{}); w.Code != 303 || len(s.cookies) != 0 {
 		t.Errorf("signing out: %d, cookies %v", w.Code, s.cookies)
