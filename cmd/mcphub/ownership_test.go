@@ -158,6 +158,7 @@ func TestGroupsOfAProvider(t *testing.T) {
 
 	affiliate("outsider", hub.Affiliation{Organization: "acme", Team: "data"}, hub.Affiliation{Organization: "acme", Role: hub.Publisher}, hub.Affiliation{Organization: "missing"})
 	affiliate("maintainer", hub.Affiliation{Organization: "acme", Role: hub.Reader})
+	c.does("outsider", "GET /api/v1/me", "", 200, `"namespaces":["@outsider","@acme"]`)
 	c.does("reader", "GET /api/v1/orgs/acme", "", 200, `{"name":"outsider","role":"publisher"}`, `{"name":"data","members":["outsider"]}`, `{"name":"maintainer","role":"maintainer"}`)
 
 	affiliate("outsider")
@@ -192,4 +193,24 @@ func TestAuditLog(t *testing.T) {
 	if got := strings.Join(actions, " "); got != want {
 		t.Errorf("the log of the organization has %s", got)
 	}
+}
+
+// TestImagesOfAStagedVersion: a key that can only stage one server pushes its image, but cannot swap it during the review.
+func TestImagesOfAStagedVersion(t *testing.T) {
+	c := newCompany(t)
+	c.key = c.limitedKey(hub.Limit{Targets: []string{"acme/zebra"}, Actions: []hub.Permission{hub.MayStage}})
+	c.pushImage("acme/zebra")
+	c.publish(registry.Publish{Stage: true, Manifest: []byte(`{"name": "@acme/zebra", "version": "1.0.0", "description": "Runs in a container.",
+		"servers": {"default": {"package": {"registryType": "oci", "identifier": "localhost:8080/acme/zebra:v1", "transport": {"type": "stdio"}}}}}`)})
+
+	token := c.imageToken(c.key, "acme/zebra")
+	other := strings.Replace(c.send(token, "GET", "/v2/acme/zebra/manifests/v1", "").Body.String(), "{", "{ ", 1)
+
+	for target, want := range map[string]int{"acme/zebra/manifests/v2": 201, "acme/zebra/manifests/v1": 403, "acme/open/manifests/v2": 403} {
+		if w := c.send(token, "PUT", "/v2/"+target, other, "Content-Type", "application/vnd.oci.image.manifest.v1+json"); w.Code != want {
+			t.Errorf("%s: %d %s, want %d", target, w.Code, w.Body, want)
+		}
+	}
+
+	c.does("anonymous", "GET /v2/acme/zebra/manifests/v1", "", 401)
 }

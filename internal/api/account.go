@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -105,8 +106,12 @@ func (s *server) session(ctx context.Context, session *auth.Session) (*jsonOut[w
 
 func account(a *hub.Account, actor hub.Actor) wire.Account {
 	out := wire.Account{ID: a.ID, Name: a.Name, Email: a.Email, Role: a.Role, Scopes: orEmpty(actor.Scopes), CreatedAt: a.CreatedAt.UTC(), Namespaces: []string{}}
-	for _, scope := range actor.Namespaces {
-		out.Namespaces = append(out.Namespaces, strings.TrimSuffix(hub.Name(scope+"/x").String(), "/x"))
+
+	for _, g := range actor.AllGrants() {
+		scope := strings.TrimSuffix(hub.Name(g.Target+"/x").String(), "/x")
+		if g.Role.Allows(hub.MayPublish) && !strings.Contains(g.Target, "/") && !slices.Contains(out.Namespaces, scope) {
+			out.Namespaces = append(out.Namespaces, scope)
+		}
 	}
 
 	return out

@@ -297,6 +297,26 @@ func TestFactorPolicies(t *testing.T) {
 	}
 }
 
+// TestKeysCannotReplaceAPasskey: for a key, the factors of its account count.
+func TestKeysCannotReplaceAPasskey(t *testing.T) {
+	m := newMailed(t, auth.Options{PasskeyThreshold: 100})
+	user := m.user("passkey")
+	m.addPasskey(user, "")
+
+	for _, c := range []struct {
+		factor hub.Factor
+		scope  hub.Scope
+		want   hub.Kind
+	}{{hub.SecondFactor, hub.ScopePublish, hub.Forbidden}, {hub.SecondFactor, hub.ScopeRead, ""}, {hub.PasskeyFactor, hub.ScopePublish, ""}} {
+		actor := m.actor(user.Access)
+		actor.Login.Factor = c.factor
+
+		if _, _, err := m.auth.NewKey(t.Context(), actor, "ci", []hub.Scope{c.scope}, 0); hub.KindOf(err) != c.want {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
 func TestAdministratorsNeedMFA(t *testing.T) {
 	m := newMailed(t, auth.Options{RequireMFA: true})
 	m.account("boss", hub.RoleAdmin)

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"golang.org/x/oauth2"
+
+	"github.com/mcphub/mcphub/internal/hub"
 )
 
 func (f *fixture) device(c *oauth2.Config) *oauth2.DeviceAuthResponse {
@@ -52,6 +54,26 @@ func TestDeviceFlow(t *testing.T) {
 	f.pass(11 * time.Minute)
 	f.page(late.VerificationURIComplete, "", 404)
 	f.poll(c.ClientID, late.DeviceCode, 400, "expired_token")
+}
+
+// TestDeviceCodeIsNoPasskey: a code can be phished, however its user signed in.
+func TestDeviceCodeIsNoPasskey(t *testing.T) {
+	f := newFixture(t, "", nil)
+	session, err := f.Auth.StartSession(t.Context(), f.user, hub.Login{Method: "passkey", Factor: hub.PasskeyFactor}, nil, "")
+	f.must(err)
+
+	f.cookie = "mcphub_access=" + session.Access
+	c := f.config("mcpm")
+	codes := f.device(c)
+	f.page(codes.VerificationURIComplete, "decision=allow", 200)
+
+	codes.Interval = 1
+	token, err := c.DeviceAccessToken(t.Context(), codes)
+	f.must(err)
+
+	if actor, err := f.Auth.Actor(t.Context(), "Bearer "+token.AccessToken, ""); err != nil || actor.Login.Factor != hub.SecondFactor {
+		t.Errorf("%+v: %v", actor.Login, err)
+	}
 }
 
 func TestApprovalEndsWithItsSession(t *testing.T) {

@@ -134,7 +134,7 @@ func (s *Service) Tag(ctx context.Context, actor hub.Actor, ref, tag, version st
 
 	ev := s.event(actor, hub.ActionServerUpdated, srv.ID, srv.Name.String())
 
-	ev.Reason = "dist-tag " + tag + " -> " + version
+	ev.Reason, ev.Before, ev.After = "dist-tag "+tag+" -> "+version, hub.JSON(map[string]string{tag: srv.DistTags[tag]}), hub.JSON(map[string]string{tag: version})
 	if err := s.store.SetTags(ctx, srv.ID, tags, ev); err != nil {
 		return nil, err
 	}

@@ -81,8 +81,9 @@ type managedView struct {
 	Visibility         hub.Visibility
 	Shares             []hub.Share
 
-	Scope   string
-	Servers []*hub.Server
+	Scope        string
+	Transferable bool
+	Servers      []*hub.Server
 
 	Server   *hub.Server
 	Versions []*hub.Version
@@ -115,7 +116,7 @@ func (s *site) manageNamespace(c *consoleRequest) (templ.Component, error) {
 		return nil, err
 	}
 
-	v.Scope = n.Scope
+	v.Scope, v.Transferable = n.Scope, n.Reserved() || strings.Contains(n.Scope, ".")
 	if v.Visibility, err = s.Registry.DefaultVisibility(c.ctx, n.Scope); err != nil {
 		return nil, err
 	}

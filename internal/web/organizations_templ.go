@@ -893,7 +893,7 @@ func organizationSettingsPage(c *consoleRequest, o *organizationView) templ.Comp
 							}()
 						}
 						ctx = templ.InitializeContext(ctx)
-						templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 44, "<div class=\"stack gap-2 w-full\"><label class=\"label mb-0\"><input class=\"input\" type=\"checkbox\" name=\"listing\"")
+						templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 44, "<div class=\"stack gap-2 w-full\"><label class=\"line\"><input type=\"checkbox\" name=\"listing\"")
 						if templ_7745c5c3_Err != nil {
 							return templ_7745c5c3_Err
 						}
@@ -903,12 +903,12 @@ func organizationSettingsPage(c *consoleRequest, o *organizationView) templ.Comp
 								return templ_7745c5c3_Err
 							}
 						}
-						templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 46, "> List servers. Otherwise it only answers for exact names</label> ")
+						templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 46, ">List servers. Otherwise it only answers for exact names</label> ")
 						if templ_7745c5c3_Err != nil {
 							return templ_7745c5c3_Err
 						}
 						if o.URL != "" {
-							templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 47, "<label class=\"label mb-0\"><input class=\"input\" type=\"checkbox\" name=\"renew\"> Renew the address. The current one stops working</label>")
+							templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 47, "<label class=\"line\"><input type=\"checkbox\" name=\"renew\">Renew the address. The current one stops working</label>")
 							if templ_7745c5c3_Err != nil {
 								return templ_7745c5c3_Err
 							}
