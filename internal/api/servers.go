@@ -121,7 +121,12 @@ func (s *server) getVersion(ctx context.Context, in *versionIn) (*jsonOut[wire.V
 		s.Registry.CountInstall(v.ServerID)
 	}
 
-	return &jsonOut[wire.VersionDetail]{Body: wire.NewVersionDetail(v)}, nil
+	origin, _, err := s.Registry.Submission(ctx, v)
+
+	detail := wire.NewVersionDetail(v)
+	detail.Build = (*wire.Build)(origin.Build)
+
+	return &jsonOut[wire.VersionDetail]{Body: detail}, err
 }
 
 type serverCapabilitiesIn struct {

@@ -36,6 +36,10 @@ func TestTrustedGitHub(t *testing.T) {
 		if b := o.publication(owner, "acme/weather", version)["build"].(claims); b["commit"] != "5f2c9a1" || b["workflow"] != "release.yml" || b["repositoryId"] != "74" {
 			t.Errorf("the build of %s: %v", version, b)
 		}
+
+		if b := o.do("GET", "/api/v1/servers/acme%2Fweather/versions/"+version, "", nil).want(t, 200).json(t)["build"].(claims); b["commit"] != "5f2c9a1" {
+			t.Errorf("the build of %s for everyone: %v", version, b)
+		}
 	}
 
 	o.release(token, "acme/other", "1.0.0", 403)

@@ -40,6 +40,7 @@ type serverView struct {
 	Find      string        // what the list of tools is filtered by
 	Quality   hub.Quality
 	Installs  chart
+	Build     *hub.Build // nil unless a trusted publisher uploaded the version
 	Downloads int64
 	Playable  bool   // its tools can be tried here
 	Declined  string // why they cannot, "" when nobody can try tools on this hub
@@ -159,7 +160,12 @@ func (s *site) server(w http.ResponseWriter, r *http.Request) error {
 			return err
 		}
 
-		v.Host = s.hostView(r, v)
+		origin, _, err := s.Registry.Submission(r.Context(), v.Version)
+		if err != nil {
+			return err
+		}
+
+		v.Build, v.Host = origin.Build, s.hostView(r, v)
 		if v.Related, err = s.Search.Related(r.Context(), v.Server, 5); err != nil {
 			s.Log.WarnContext(r.Context(), "related servers", "error", err) // the page is of use without them
 		}

@@ -94,6 +94,7 @@ type VersionDetail struct {
 	Capabilities []hub.Capability `json:"capabilities,omitempty" doc:"Declared tools, resources, and prompts."`
 	Readme       string           `json:"readme,omitempty" doc:"Markdown written by the publisher. Sanitize it before you show it." example:"# Postgres"`
 	Description  string           `json:"description,omitempty" doc:"Full description of this version." example:"Runs SQL queries on PostgreSQL."`
+	Build        *Build           `json:"build,omitempty" doc:"The CI job that uploaded this version, if a trusted publisher did."`
 	PublishedBy  string           `json:"publishedBy,omitempty" doc:"Account that published this version. Missing for imported versions." example:"acme"`
 }
 
