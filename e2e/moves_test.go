@@ -141,7 +141,7 @@ func TestMovesWhileClientsInstall(t *testing.T) {
 	}
 
 	bob.does(bob.project("@globex/memo", "1.1.0"), "1.1.0", publish...)
-	user.does(locked, "", "ci", "--yes")
+	user.does(locked, "", "ci")
 	user.does(locked, "renamed to @globex/memo", "update", "--yes", "--no-start")
 	user.does(locked, "1.1.0", "list")
 

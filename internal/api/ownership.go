@@ -51,6 +51,19 @@ type (
 	}
 )
 
+// Resolve refuses an empty time, which Huma would take for a missing one.
+func (*auditIn) Resolve(ctx huma.Context) (errs []error) {
+	u := ctx.URL()
+
+	for _, name := range []string{"since", "until"} {
+		if u.Query().Has(name) && ctx.Query(name) == "" {
+			errs = append(errs, &huma.ErrorDetail{Location: "query." + name, Message: "expected a time such as 2026-12-31T00:00:00Z"})
+		}
+	}
+
+	return errs
+}
+
 func (s *server) ownershipRoutes(api huma.API) {
 	op, r := ownersOperation, s.Registry
 

@@ -104,16 +104,16 @@ func (s *Service) MoveNamespace(ctx context.Context, actor hub.Actor, scope, rec
 
 // ManagedNamespace returns a namespace for which the actor has a permission.
 func (s *Service) ManagedNamespace(ctx context.Context, actor hub.Actor, p hub.Permission, scope string) (*hub.Namespace, error) {
-	scope, err := hub.ParseScope(scope)
+	parsed, err := hub.ParseScope(scope)
 	if err != nil {
+		return nil, hub.Errorf(hub.NotFound, "namespace %.80q not found", scope).WithHint("examples: acme, io.github.acme").WithCause(err)
+	}
+
+	if err := s.Authorize(ctx, actor, p, parsed); err != nil {
 		return nil, err
 	}
 
-	if err := s.Authorize(ctx, actor, p, scope); err != nil {
-		return nil, err
-	}
-
-	return s.store.Namespace(ctx, scope)
+	return s.store.Namespace(ctx, parsed)
 }
 
 // transfer completes an offer at once if the actor also manages the namespace of its recipient.
