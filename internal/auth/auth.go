@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"context"
 	"strings"
 	"sync"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/go-webauthn/webauthn/webauthn"
 	"github.com/mcphub/mcphub/internal/hub"
+	"golang.org/x/sync/errgroup"
 )
 
 // Lifetimes of credentials.
@@ -91,17 +93,26 @@ func (s *Service) tokenActor(ctx context.Context, text, requestID string) (hub.A
 			Scopes: []hub.Scope{hub.ScopePublish}, Namespaces: []string{AnonymousNamespace}}, nil
 	}
 
-	a, err := s.accountActor(ctx, c.Subject, requestID)
-	if err != nil {
-		return hub.Actor{}, err
+	var (
+		t       *hub.Token
+		session errgroup.Group
+	)
+
+	if c.Session != "" { // else it was issued by an earlier release, at most AccessTTL ago
+		session.Go(func() (err error) {
+			t, err = s.store.Session(ctx, c.Session, s.now())
+			return err
+		})
 	}
 
+	a, accountErr := s.accountActor(ctx, c.Subject, requestID)
 	a.Scopes = c.Scopes
-	if c.Session == "" { // issued by an earlier release, at most AccessTTL ago
-		return a, nil
+
+	err = session.Wait()
+	if accountErr != nil {
+		return hub.Actor{}, accountErr
 	}
 
-	t, err := s.store.Session(ctx, c.Session, s.now())
 	if hub.KindOf(err) == hub.NotFound {
 		return hub.Actor{}, hub.Errorf(hub.Unauthenticated, "this session has ended").WithHint("sign in again: mcpm login")
 	}
@@ -110,22 +121,33 @@ func (s *Service) tokenActor(ctx context.Context, text, requestID string) (hub.A
 		return hub.Actor{}, err
 	}
 
-	a.SessionID, a.Login = t.Family, t.Login
+	if t != nil {
+		a.SessionID, a.Login = t.Family, t.Login
+	}
 
 	return a, nil
 }
 
+// accountActor reads an account and its roles at the same time, since every request with a credential waits for both.
 func (s *Service) accountActor(ctx context.Context, id, requestID string) (hub.Actor, error) {
+	var (
+		spaces []string
+		grants []hub.Grant
+		roles  errgroup.Group
+	)
+
+	roles.Go(func() (err error) {
+		spaces, grants, err = s.store.GrantsOf(ctx, id)
+		return err
+	})
+
 	acc, err := s.store.Account(ctx, id)
+	err = cmp.Or(err, roles.Wait())
+
 	if hub.KindOf(err) == hub.NotFound || (err == nil && (acc.Disabled || acc.ID != id)) {
 		return hub.Actor{}, hub.Errorf(hub.Unauthenticated, "this account is disabled or was deleted").WithHint("ask an administrator of this hub")
 	}
 
-	if err != nil {
-		return hub.Actor{}, err
-	}
-
-	spaces, grants, err := s.store.GrantsOf(ctx, acc.ID)
 	if err != nil {
 		return hub.Actor{}, err
 	}
