@@ -109,6 +109,7 @@ func (s *Service) tokenActor(ctx context.Context, text, requestID string) (hub.A
 	a.Scopes = c.Scopes
 
 	err = session.Wait()
+
 	if accountErr != nil {
 		return hub.Actor{}, accountErr
 	}
