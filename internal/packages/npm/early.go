@@ -24,7 +24,7 @@ type early struct {
 	result   chan *contentstore.Pack
 }
 
-// arrived is told of each part of a download.
+// arrived receives each part of a download.
 func (e *early) arrived(raw []byte, size int) {
 	if size < worthEarly {
 		return
