@@ -130,14 +130,15 @@ func serve(ctx context.Context, c *config, out io.Writer) error {
 	defer wg.Wait()
 	defer stopWork()
 
+	// Whoever sees that the hub is ready can read the greeting.
+	if err := p.greet(ctx, out, listener.Addr()); err != nil && ctx.Err() == nil { // asked to end meanwhile: it ends below
+		return errors.Join(err, listener.Close())
+	}
+
 	failed := make(chan error, 1)
 	go func() { failed <- server.Serve(listener) }()
 
 	defer server.Close() // when it could not be shut down
-
-	if err := p.greet(ctx, out, listener.Addr()); err != nil && ctx.Err() == nil { // asked to end meanwhile: it ends below
-		return err
-	}
 
 	select {
 	case err := <-failed:
