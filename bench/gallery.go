@@ -66,6 +66,8 @@ func (t *target) requestOnce(ctx context.Context, paths []string) error {
 			return err
 		}
 
+		req.Header.Set("Accept-Encoding", "identity") // like the load: compressed responses are cached separately
+
 		resp, err := http.DefaultClient.Do(req)
 		if err != nil {
 			return err

@@ -11,12 +11,12 @@ import (
 
 const (
 	memoryFloor = 64 << 20 // smallest limit, so that small hubs rarely collect garbage
-	memorySlack = 16 << 20 // garbage that may accumulate, in addition to a quarter of the live heap
+	memorySlack = 8 << 20 // garbage that may accumulate, in addition to a fifth of the live heap
 	memoryEvery = time.Second
 	memoryGrow  = 1000 // GOGC, for the time until the limit is set
 )
 
-// limitMemory keeps garbage at a quarter of the live heap and a little more. With the default of Go, the heap would be
+// limitMemory keeps garbage at a fifth of the live heap and a little more. With the default of Go, the heap would be
 // twice as large as what lives in it. The limit falls slowly, because requests wait while much memory is returned to the
 // system. GOGC and GOMEMLIMIT replace all of this. The returned function stops it.
 func limitMemory() (stop func()) {
@@ -55,7 +55,7 @@ func limitMemory() (stop func()) {
 
 // memoryLimit returns the limit for a heap with so many live bytes, and so many bytes that Go uses besides it.
 func memoryLimit(live, other int64) int64 {
-	return max(memoryFloor, live+live/4+memorySlack) + other
+	return max(memoryFloor, live+live/5+memorySlack) + other
 }
 
 // readMemory returns the bytes that the last collection left in the heap, and those that Go uses besides it.

@@ -179,7 +179,7 @@ func openCache(c *config) (all, searches hub.Cache, limiter hub.Limiter, err err
 		return nil, nil, nil, err
 	}
 
-	share := n * 3 / 8
+	share := n / 2
 
 	return memcache.NewCache(n-share, time.Now), memcache.NewCache(share, time.Now), memcache.NewLimiter(100_000, time.Now), nil
 }

@@ -5,11 +5,9 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/gin-gonic/gin"
-	"github.com/klauspost/compress/s2"
 	"github.com/mcphub/mcphub/internal/hub"
 )
 
@@ -108,9 +106,6 @@ func (a *answers) lookup(r *http.Request) (kept, bool) {
 	return kept{representation{etag: string(etag), body: body, gzipped: gzipped}, string(route)}, ok && more
 }
 
-// unpacked has buffers for decompressed responses.
-var unpacked = sync.Pool{New: func() any { return new([]byte) }}
-
 // answerKept sends a cached response, and returns the status.
 func answerKept(w http.ResponseWriter, r *http.Request, k kept) int {
 	if !packed(r, k.representation) {
@@ -120,7 +115,7 @@ func answerKept(w http.ResponseWriter, r *http.Request, k kept) int {
 	buf := unpacked.Get().(*[]byte)
 	defer unpacked.Put(buf)
 
-	body, err := s2.Decode(*buf, k.body)
+	body, err := unpacker().DecodeAll(k.body, (*buf)[:0])
 	if err != nil {
 		panic("api: answerKept: " + err.Error()) // record compressed it
 	}
@@ -180,7 +175,7 @@ func buffer(c *gin.Context) *recorder {
 func (a *answers) store(c *gin.Context, key string, rep representation) {
 	body := rep.body
 	if packed(c.Request, rep) {
-		body = s2.Encode(nil, body)
+		body = packer().EncodeAll(body, nil)
 	}
 
 	head := rep.etag + "\n" + c.FullPath() + "\n"

@@ -23,7 +23,7 @@ import (
 // versions uses about 150 MB, in addition to the file cache of the operating system.
 const (
 	sqliteReaders     = 4
-	sqliteReaderCache = "-4000" // KiB
+	sqliteReaderCache = "-2000" // KiB
 	sqliteWriterCache = "-2000"
 )
 
