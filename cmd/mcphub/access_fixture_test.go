@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"sync"
@@ -33,8 +34,17 @@ func (r route) String() string { return r.method + " " + r.path }
 func readRoutes(t testing.TB) (routes []route) {
 	t.Helper()
 
-	text, err := os.ReadFile("testdata/access.txt")
+	files, err := filepath.Glob("testdata/access*.txt")
 	must(t, err)
+
+	var text []byte
+
+	for _, file := range files {
+		more, err := os.ReadFile(file)
+		must(t, err)
+
+		text = append(text, more...)
+	}
 
 	var rule route
 

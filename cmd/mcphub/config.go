@@ -58,6 +58,9 @@ type config struct {
 	Accounts   accountSettings    `koanf:",squash"`
 	SignIn     signInSettings     `koanf:",squash"`
 	Publishing publishingSettings `koanf:",squash"`
+	Trust      trustSettings      `koanf:",squash"`
+	Advisories advisorySettings   `koanf:",squash"`
+	Security   securitySettings   `koanf:",squash"`
 
 	prefix string            // path of BaseURL
 	quota  int64             // bytes of ImageQuota
@@ -99,6 +102,9 @@ func addConfigFlags(f *pflag.FlagSet) {
 	addAccountFlags(f)
 	addSignInFlags(f)
 	addPublishingFlags(f)
+	addTrustFlags(f)
+	addAdvisoryFlags(f)
+	addSecurityFlags(f)
 }
 
 // loadConfig reads the settings in force.

@@ -121,7 +121,12 @@ Start a hub with all data in ./data:
 	}
 	root.SetVersionTemplate("mcphub {{.Version}}\n")
 	addConfigFlags(root.PersistentFlags())
-	root.AddCommand(newServe(), newConfigCmd(), newImport(), newSync(), newAdmin(), newVersion())
+
+	admin := newAdmin()
+	root.AddCommand(newServe(), newConfigCmd(), newImport(), newSync(), admin, newVersion())
+	addTrustCommands(root, admin)
+	addAdvisoryCommands(root, admin)
+	addSecurityCommands(root, admin)
 	showSettings(root)
 
 	return root

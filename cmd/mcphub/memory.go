@@ -11,7 +11,7 @@ import (
 
 const (
 	memoryFloor = 64 << 20 // smallest limit, so that small hubs rarely collect garbage
-	memorySlack = 8 << 20 // garbage that may accumulate, in addition to a fifth of the live heap
+	memorySlack = 8 << 20  // garbage that may accumulate, in addition to a fifth of the live heap
 	memoryEvery = time.Second
 	memoryGrow  = 1000 // GOGC, for the time until the limit is set
 )

@@ -72,6 +72,7 @@ type hubProgram struct {
 	auth      *auth.Service
 	blobs     *blobstore.Store
 	images    *oci.Service
+	signer    hub.Signer
 	instance  string
 	health    *health
 	closers   []io.Closer
@@ -357,7 +358,7 @@ func (p *hubProgram) handler(ctx context.Context) (http.Handler, error) {
 		HealthOnly: c.Role == "worker", Images: p.images, ImageUsage: p.imageUsage, Downloads: downloads, PagePaths: paths, FormPaths: forms, Describe: func(d func() ([]byte, error)) { document = d },
 	}
 
-	for _, open := range []func(context.Context, *web.Config, *api.Config) error{p.openAccounts, p.openSignIn, p.openPublishing} {
+	for _, open := range []func(context.Context, *web.Config, *api.Config) error{p.openAccounts, p.openSignIn, p.openPublishing, p.openTrust, p.openAdvisories, p.openSecurity} {
 		if err := open(ctx, &pages, &apis); err != nil {
 			return nil, err
 		}

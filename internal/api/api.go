@@ -28,6 +28,9 @@ import (
 type Config struct {
 	OAuthConfig
 	PublishingConfig
+	TrustConfig
+	AdvisoryConfig
+	SecurityConfig
 
 	Registry *registry.Service
 	Search   *search.Service
@@ -115,6 +118,7 @@ func (s *server) routes(engine *gin.Engine) {
 	root.GET("/schemas/mcp.json", func(c *gin.Context) { c.Data(http.StatusOK, "application/schema+json", manifest.Schema()) })
 	s.downloadRoutes(root)
 	s.oauthRoutes(root)
+	s.logRoutes(root)
 
 	assistants := gin.WrapH(rpcErrors(tools.New(tools.Config{Registry: s.Registry, Search: s.Search, BaseURL: s.BaseURL, Version: s.Version, Log: s.Log})))
 	for _, method := range []string{http.MethodGet, http.MethodPost, http.MethodDelete} {
@@ -148,6 +152,9 @@ func (s *server) operations(api huma.API) {
 	s.organizationRoutes(api)
 	s.ownershipRoutes(api)
 	s.publisherRoutes(api)
+	s.trustRoutes(api)
+	s.advisoryRoutes(api)
+	s.securityRoutes(api)
 
 	for _, version := range []string{"/v0.1", "/v0"} {
 		s.officialReads(api, version)

@@ -76,6 +76,7 @@ func (s *server) describeHub(doc *huma.OpenAPI) {
 	doc.Tags = []*huma.Tag{
 		{Name: "servers", Description: "Search and read servers and versions."},
 		{Name: "publish", Description: "Publish, deprecate, and withdraw versions."},
+		{Name: "security", Description: "Scans, signatures, advisories, and moderation."},
 		{Name: "config", Description: "Configuration for AI applications."},
 		{Name: "ownership", Description: "Organizations, access, transfers, and the audit log."},
 		{Name: "account", Description: "Accounts and API keys."},

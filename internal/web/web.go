@@ -30,6 +30,9 @@ import (
 type Config struct {
 	OAuthConfig
 	PublishingConfig
+	TrustConfig
+	AdvisoryConfig
+	SecurityConfig
 
 	Registry *registry.Service
 	Search   *search.Service
@@ -66,7 +69,7 @@ type site struct {
 // Paths are the addresses of pages, as patterns of internal/api's router. Of those, Forms take POST.
 func Paths() (pages, forms []string) {
 	both := []string{"/servers/*path", "/setup", "/login", "/login/*path", "/signup", "/signup/*path", "/account", "/account/*path",
-		"/authorize", "/device", "/manage/*path", "/orgs/*path", "/admin", "/admin/*path"}
+		"/authorize", "/device", "/manage/*path", "/orgs/*path", "/admin", "/admin/*path", "/security/*path"}
 
 	return append([]string{"/", "/search", "/suggest", "/servers", "/categories", "/categories/:use", "/publishers/:scope",
 		"/capabilities", "/capabilities/*path", "/start", "/start/:host", "/docs", "/docs/:page", "/docs/api/:operation", "/security",
@@ -112,6 +115,9 @@ func (s *site) routes(mux router) {
 	s.organizationRoutes(mux)
 	s.adminRoutes(mux)
 	s.auditRoutes(mux)
+	s.trustRoutes(mux)
+	s.advisoryRoutes(mux)
+	s.centerRoutes(mux)
 }
 
 // New makes the handler of all pages. Paths come without Config.Prefix.

@@ -1,0 +1,6 @@
+package web
+
+// AdvisoryConfig configures the pages in this file.
+type AdvisoryConfig struct{}
+
+func (s *site) advisoryRoutes(router) {}
