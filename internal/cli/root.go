@@ -32,6 +32,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/reportcmd"
 	"github.com/mcphub/mcphub/internal/cli/rollback"
 	"github.com/mcphub/mcphub/internal/cli/run"
+	"github.com/mcphub/mcphub/internal/cli/scancmd"
 	"github.com/mcphub/mcphub/internal/cli/searchcmd"
 	"github.com/mcphub/mcphub/internal/cli/stats"
 	"github.com/mcphub/mcphub/internal/cli/updatecheck"
@@ -187,6 +188,7 @@ func addCommands(root *cobra.Command, a *app.App) {
 		update,
 		rollback.NewRollback(a),
 		reportcmd.NewReport(a),
+		scancmd.New(a),
 		list.NewList(a),
 		list.NewOutdated(a),
 		list.NewWhy(a),

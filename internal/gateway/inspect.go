@@ -38,6 +38,11 @@ type Report struct {
 // login, that error is returned. If the server does not speak MCP or exits early, the error is Unavailable and has the
 // last lines of its stderr, after the one that names the error.
 func Inspect(ctx context.Context, s *Server, h *http.Client, client, version string) (*Report, error) {
+	return Explore(ctx, s, h, client, version, func(*mcp.ClientSession, *Report) {})
+}
+
+// Explore is like Inspect, and calls visit before it stops the server.
+func Explore(ctx context.Context, s *Server, h *http.Client, client, version string, visit func(*mcp.ClientSession, *Report)) (*Report, error) {
 	tail := &tailWriter{}
 
 	var refused errorRecorder
@@ -81,7 +86,18 @@ func Inspect(ctx context.Context, s *Server, h *http.Client, client, version str
 		return nil, noAnswerError(ctx, s, err, tail)
 	}
 
+	visit(session, r)
+
 	return r, nil
+}
+
+// List asks a server again what it offers.
+func List(ctx context.Context, s *mcp.ClientSession) ([]hub.Capability, error) {
+	var r Report
+
+	err := r.list(ctx, s, s.InitializeResult().Capabilities)
+
+	return r.Capabilities, err
 }
 
 func (r *Report) list(ctx context.Context, s *mcp.ClientSession, has *mcp.ServerCapabilities) error {

@@ -66,6 +66,7 @@ type Result struct {
 type Report struct {
 	Name      string    `json:"name"`
 	Version   string    `json:"version"`
+	Digest    string    `json:"digest,omitempty"` // of the manifest
 	ScannedAt time.Time `json:"scannedAt"`
 	Results   []Result  `json:"results"`
 	Packages  []Package `json:"packages,omitempty"`

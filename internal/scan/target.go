@@ -2,7 +2,9 @@ package scan
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
+	"strings"
 
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -17,7 +19,8 @@ type Target struct {
 	// What a model gets to read: what the manifest declares, and what the running server listed.
 	Instructions string
 	Capabilities []hub.Capability
-	Listed       bool // the server itself answered
+	Listed       bool   // the server itself answered
+	Unlisted     string // why it did not
 
 	Parts    []Part    // its files
 	Packages []Package // its locked trees, including its own packages
@@ -40,6 +43,7 @@ const (
 	Image      PartKind = "oci" // one layer
 	MCPB       PartKind = "mcpb"
 	Repository PartKind = "repository"
+	Lock       PartKind = "lock" // only in gaps: the dependencies of a bundle
 )
 
 // Part is a directory with files of a server.
@@ -116,4 +120,33 @@ func (t *Target) NeedFiles(kinds ...PartKind) error {
 	}
 
 	return nil
+}
+
+// AddListed adds what a running server said. Texts that differ from the declared ones are kept next to them.
+func (t *Target) AddListed(instructions string, listed []hub.Capability) {
+	t.Listed = true
+
+	if !strings.Contains(t.Instructions, instructions) {
+		t.Instructions = strings.TrimSpace(t.Instructions + "\n" + instructions)
+	}
+
+	known := map[string]bool{}
+	for _, c := range t.Capabilities {
+		known[Fingerprint(c)] = true
+	}
+
+	for _, c := range listed {
+		if key := Fingerprint(c); !known[key] {
+			known[key], t.Capabilities = true, append(t.Capabilities, c)
+		}
+	}
+}
+
+// Fingerprint is equal for capabilities that a model cannot tell apart.
+func Fingerprint(c hub.Capability) string {
+	var schema any
+
+	_ = json.Unmarshal(c.Schema, &schema) // to sort its members; none is nil
+
+	return string(hub.JSON([]any{c.Type, c.Name, c.Title, c.Description, c.URI, schema}))
 }

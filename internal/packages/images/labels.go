@@ -15,17 +15,32 @@ import (
 // maxConfig is the maximum size of an image configuration in bytes.
 const maxConfig = 1 << 20
 
-// Labels returns the labels of the image with a digest from its registry. For a multi-platform image, it uses this
-// machine's architecture, or else amd64. It fails like Resolve, and with Invalid if the image cannot run or its
-// configuration is larger than 1 MiB.
+// Labels returns the labels of the image with a digest from its registry. It fails like Open.
 func Labels(ctx context.Context, r Reference, digest string, rt http.RoundTripper, keys authn.Keychain) (map[string]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+
+	img, err := Open(ctx, r, digest, rt, keys)
+	if err != nil {
+		return nil, err
+	}
+
+	config, err := img.ConfigFile()
+	if err != nil {
+		return nil, err
+	}
+
+	return config.Config.Labels, nil
+}
+
+// Open returns the image with a digest from its registry. For a multi-platform image, it uses this machine's
+// architecture, or else amd64. It fails like Resolve, and with Invalid if the image cannot run or its configuration is
+// larger than 1 MiB. Its layers can be read until ctx ends.
+func Open(ctx context.Context, r Reference, digest string, rt http.RoundTripper, keys authn.Keychain) (v1.Image, error) {
 	at, err := name.NewDigest(r.At(digest), name.WeakValidation)
 	if err != nil {
 		return nil, hub.Errorf(hub.Invalid, "%.200q is not a valid container image", r.At(digest)).WithCause(err)
 	}
-
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
 
 	found, err := remote.Get(at, remote.WithContext(ctx), remote.WithTransport(rt), remote.WithAuthFromKeychain(keys))
 	if err != nil {
@@ -50,12 +65,11 @@ func Labels(ctx context.Context, r Reference, digest string, rt http.RoundTrippe
 		return nil, hub.Errorf(hub.Invalid, "%s has an unsupported configuration (%d bytes, type %.80q; the limit is %d bytes)", at, m.Config.Size, string(m.Config.MediaType), maxConfig)
 	}
 
-	config, err := img.ConfigFile()
-	if err != nil {
+	if _, err := img.ConfigFile(); err != nil {
 		return nil, unanswered(at, err)
 	}
 
-	return config.Config.Labels, nil
+	return img, nil
 }
 
 // platform selects an image from an index.

@@ -1,0 +1,62 @@
+package prepare
+
+import (
+	"context"
+	"path/filepath"
+
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/install"
+	"github.com/mcphub/mcphub/internal/manifest"
+	"github.com/mcphub/mcphub/internal/project"
+	"github.com/mcphub/mcphub/internal/scan"
+)
+
+// Directory returns the server in a directory as mcpm publish would pack it. It runs no build, since that would have the
+// user's rights. If it cannot be packed, all files in the directory count.
+func (p *Preparer) Directory(ctx context.Context, dir string) (*Subject, error) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return nil, err
+	}
+
+	m, _, err := install.ReadManifest(install.Project{Dir: dir})
+	if err != nil {
+		return nil, err
+	}
+
+	if m == nil || len(m.Servers) == 0 {
+		found := project.Read(dir)
+		if found.File == "" {
+			return nil, hub.Errorf(hub.NotFound, "%s has no mcp.json, package.json, pyproject.toml, or go.mod that describes a server", dir).
+				WithHint("to scan an installed server: mcpm scan NAME; to describe your own: mcpm init")
+		}
+
+		if m = &found.About; found.Start.Command != "" {
+			m.Servers = map[string]manifest.ServerSpec{"default": found.Start}
+		}
+	}
+
+	s := &Subject{Manifest: m, Source: dir}
+	if len(m.Servers) > 0 && !m.NeedsBundle() {
+		return s, nil
+	}
+
+	packer := &project.Packer{Machine: p.Packages.Machine, Packages: p.Packages, Report: p.Packages.Report}
+	packer.Dir = dir
+
+	s.Bundle = dir
+
+	if !project.Installable(m) {
+		return s, nil
+	}
+
+	packed, err := packer.Try(ctx, m)
+	if err != nil {
+		s.Gaps = []scan.Gap{{Kind: scan.Lock, Reason: "it could not be packed with its dependencies: " + err.Error()}}
+		return s, ctx.Err()
+	}
+
+	s.Bundle, s.Locked = packed.Bundle, packed.Locked
+
+	return s, nil
+}
