@@ -123,10 +123,9 @@ Start a hub with all data in ./data:
 	addConfigFlags(root.PersistentFlags())
 
 	admin := newAdmin()
-	root.AddCommand(newServe(), newConfigCmd(), newImport(), newSync(), admin, newVersion())
+	root.AddCommand(newServe(), newConfigCmd(), newImport(), newSync(), newScan(), admin, newVersion())
 	addTrustCommands(root, admin)
 	addAdvisoryCommands(root, admin)
-	addSecurityCommands(root, admin)
 	showSettings(root)
 
 	return root

@@ -28,6 +28,7 @@ type Filters struct {
 	Prompt     []string `query:"prompt,explode" doc:"Exact prompt name." example:"explain"`
 	Permission []string `query:"permission,explode" doc:"Permission: network, files, environment, secrets or subprocess." example:"network"`
 	Platform   []string `query:"platform,explode" doc:"Operating system: linux, darwin (or macos) or windows." example:"linux"`
+	Security   []string `query:"security,explode" doc:"Lowest security score: 10, 20, and so on up to 100. Leaves out servers that were not scanned." example:"80"`
 	Protocol   []string `query:"protocol,explode" doc:"MCP protocol version." example:"2025-11-25"`
 }
 
@@ -39,7 +40,8 @@ func (in *Filters) labels() hub.Labels {
 	given := hub.Labels{hub.FacetPackage: in.Package, hub.FacetTransport: in.Transport, hub.FacetRuntime: in.Runtime, hub.FacetLicense: in.License,
 		hub.FacetCategory: in.Category, hub.FacetPublisher: slices.Concat(in.Publisher, in.Scope), hub.FacetOrigin: in.Origin, hub.FacetHost: in.Host,
 		hub.FacetLanguage: in.Language, hub.FacetTool: in.Tool, hub.FacetResource: in.Resource, hub.FacetPrompt: in.Prompt,
-		hub.FacetPermission: in.Permission, hub.FacetProtocol: in.Protocol, hub.FacetPlatform: in.Platform, hub.FacetIdentifier: in.Identifier}
+		hub.FacetPermission: in.Permission, hub.FacetProtocol: in.Protocol, hub.FacetPlatform: in.Platform, hub.FacetIdentifier: in.Identifier,
+		hub.FacetSecurity: in.Security}
 	out := hub.Labels{}
 
 	for facet, values := range given {

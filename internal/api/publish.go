@@ -354,7 +354,7 @@ func (s *server) publicationOf(ctx context.Context, v *hub.Version) (wire.Public
 
 	out := wire.Publication{Version: wire.NewVersion(v), Build: (*wire.Build)(origin.Build)}
 	if hold != nil && v.State == hub.InReview {
-		out.Review = &wire.Review{URL: s.BaseURL + registry.ReviewPath(v.ID), Maintainer: hold.Staged, Administrator: hold.Resembles != ""}
+		out.Review = &wire.Review{URL: s.BaseURL + registry.ReviewPath(v.ID), Maintainer: hold.Staged, Administrator: hold.Resembles != "", Security: hold.Flagged}
 	}
 
 	return out, err

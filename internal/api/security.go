@@ -1,8 +1,160 @@
 package api
 
-import "github.com/danielgtaylor/huma/v2"
+import (
+	"cmp"
+	"context"
+	"net/http"
 
-// SecurityConfig configures the routes in this file.
-type SecurityConfig struct{}
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/scan"
+	"github.com/mcphub/mcphub/internal/scan/imported"
+	"github.com/mcphub/mcphub/internal/security"
+	"github.com/mcphub/mcphub/internal/wire"
+)
 
-func (s *server) securityRoutes(huma.API) {}
+// SecurityConfig configures scans and moderation.
+type SecurityConfig struct {
+	Security *security.Service // nil for none
+}
+
+func (s *server) securityRoutes(api huma.API) {
+	register(s, api, operation("security", "getSecurity", "GET /api/v1/servers/{id}/security", "Get the security report",
+		"Returns the score, the result of each check, and who published the version.", http.StatusGone), scanning(s, s.getSecurity))
+
+	sarif := operation("security", "getSarif", "GET /api/v1/servers/{id}/security/sarif", "Get the findings as SARIF",
+		"Returns SARIF 2.1.0 with one run for each check. With `signed`, it is in a DSSE envelope that the hub's trust root verifies.", http.StatusGone)
+	sarif.Responses["200"] = fileResponse("The report.", scan.SARIFType, envelopeType)
+	register(s, api, sarif, scanning(s, s.getSARIF))
+
+	request := secured(operation("security", "requestScan", "POST /api/v1/security/scan", "Request a scan",
+		"Puts a version into the queue, and returns its last report. Read the report until `waiting` is false. "+
+			"If the last scan is less than an hour old, only those who can publish the server get a new one.", http.StatusNotFound, http.StatusGone))
+	request.DefaultStatus, request.MaxBodyBytes = http.StatusAccepted, 4<<10
+	register(s, api, request, scanning(s, s.requestScan))
+
+	upload := secured(operation("security", "importReport", "POST /api/v1/servers/{id}/versions/{version}/security", "Import the report of another scanner",
+		"Takes SARIF, CycloneDX, OpenVEX, or a report of Clair, and replaces the last report of the same tool. Only for those who can publish the server.",
+		http.StatusGone, http.StatusConflict))
+	upload.MaxBodyBytes = imported.MaxSize
+	register(s, api, upload, scanning(s, s.importReport))
+
+	s.moderationRoutes(api)
+}
+
+const envelopeType = "application/vnd.dsse.envelope.v1+json"
+
+// scanning answers 404 on a hub without the service, as older hubs do.
+func scanning[I, O any](s *server, fn func(context.Context, *I) (*O, error)) func(context.Context, *I) (*O, error) {
+	return func(ctx context.Context, in *I) (*O, error) {
+		if s.Security == nil {
+			return nil, hub.Errorf(hub.NotFound, "this hub has no security service")
+		}
+
+		return fn(ctx, in)
+	}
+}
+
+// SecurityRef is a server in a path, and its version in the query.
+type SecurityRef struct {
+	ServerRef
+	Version string `query:"version" doc:"Version number, or a dist-tag. Default: the latest." example:"1.4.2" maxLength:"255"`
+}
+
+func (s *server) getSecurity(ctx context.Context, in *SecurityRef) (*jsonOut[wire.Security], error) {
+	v, err := s.Registry.Version(ctx, in.ID, cmp.Or(in.Version, "latest"))
+	if err != nil {
+		return nil, err
+	}
+
+	return s.securityOf(ctx, v)
+}
+
+func (s *server) securityOf(ctx context.Context, v *hub.Version) (*jsonOut[wire.Security], error) {
+	st, err := s.Security.Status(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+
+	history, err := s.Security.Vulnerabilities(ctx, v.ServerID)
+	if err != nil {
+		return nil, err
+	}
+
+	out := wire.Security{Name: v.Name.String(), Version: v.Version, State: v.State, Score: st.Score, Full: st.Full, Waiting: st.Waiting, Packages: st.Count,
+		Checks: st.Report.Results, Cleared: []wire.ClearedFinding{}, History: append([]wire.Vulnerability{}, history...), Provenance: *st.Origin}
+
+	if !st.Report.ScannedAt.IsZero() {
+		out.ScannedAt = &st.Report.ScannedAt
+	}
+
+	for _, c := range st.Cleared {
+		out.Cleared = append(out.Cleared, wire.ClearedFinding{Finding: c.Finding, Reason: c.Statement.Reason})
+	}
+
+	return &jsonOut[wire.Security]{Body: out}, nil
+}
+
+type sarifIn struct {
+	SecurityRef
+	Signed bool `query:"signed" doc:"Return a signed envelope."`
+}
+
+func (s *server) getSARIF(ctx context.Context, in *sarifIn) (*rawOut, error) {
+	v, err := s.Registry.Version(ctx, in.ID, cmp.Or(in.Version, "latest"))
+	if err != nil {
+		return nil, err
+	}
+
+	st, err := s.Security.Status(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+
+	out := &rawOut{ContentType: scan.SARIFType, CacheControl: privateCaching, Body: st.Report.SARIF()}
+	if in.Signed {
+		out.ContentType = envelopeType
+		out.Body, err = s.Security.Notary.Sign(ctx, scan.SARIFType, out.Body)
+	}
+
+	return out, err
+}
+
+type scanIn struct{ Body wire.ScanRequest }
+
+func (s *server) requestScan(ctx context.Context, in *scanIn) (*jsonOut[wire.Security], error) {
+	actor, err := actorOf(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	if a := s.Limiter.Allow(ctx, "scan:"+actor.AccountID, security.RequestRate); !a.OK && !actor.Admin() {
+		return nil, hub.Errorf(hub.RateLimited, "too many requests for scans").WithHint("try again in %d seconds", max(1, seconds(a.Retry)))
+	}
+
+	v, err := s.Security.Request(ctx, actor, in.Body.Server, in.Body.Version)
+	if err != nil {
+		return nil, err
+	}
+
+	return s.securityOf(ctx, v)
+}
+
+type importIn struct {
+	VersionRef
+	RawBody []byte `contentType:"application/json"`
+}
+
+func (s *server) importReport(ctx context.Context, in *importIn) (*jsonOut[wire.Security], error) {
+	actor, err := actorOf(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	v, err := s.Security.Import(ctx, actor, in.ID, in.Version, in.RawBody)
+	if err != nil {
+		return nil, err
+	}
+
+	return s.securityOf(ctx, v)
+}

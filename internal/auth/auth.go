@@ -129,6 +129,14 @@ func (s *Service) tokenActor(ctx context.Context, text, requestID string) (hub.A
 	return a, nil
 }
 
+// ViewerOf returns what an account can see today. It fails with Unauthenticated if the account is disabled or gone.
+func (s *Service) ViewerOf(ctx context.Context, accountID string) (hub.Viewer, error) {
+	a, err := s.accountActor(ctx, accountID, "")
+	a.Scopes = hub.Scopes
+
+	return a.Viewer(), err
+}
+
 // accountActor reads an account and its roles at the same time, since every request with a credential waits for both.
 func (s *Service) accountActor(ctx context.Context, id, requestID string) (hub.Actor, error) {
 	var (

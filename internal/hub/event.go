@@ -25,6 +25,7 @@ type Event struct {
 const (
 	ActionServerCreated    = "server.created"
 	ActionServerUpdated    = "server.updated"
+	ActionServerRated      = "server.rated"
 	ActionServerRenamed    = "server.renamed"
 	ActionVersionSubmitted = "version.submitted"
 	ActionAccountCreated   = "account.created"

@@ -239,6 +239,7 @@ type Standing struct {
 	Score      int
 	Installs   int64
 	Deprecated bool // the latest version is deprecated
+	Security   Rating
 }
 
 // VersionTexts are the texts of a version that search uses.

@@ -39,13 +39,14 @@ const (
 	FacetPublisher  Facet = "publisher"  // namespace
 	FacetResource   Facet = "resource"   // name of a resource
 	FacetRuntime    Facet = "runtime"    // docker, node, python, go, binary, remote
+	FacetSecurity   Facet = "security"   // lowest security score: 10, 20 ... 100
 	FacetTool       Facet = "tool"       // name of a tool
 	FacetTransport  Facet = "transport"  // stdio, streamable-http, sse
 )
 
 // Facets are all facets, in alphabetical order. CONTRIBUTING.md lists what a new one needs.
 var Facets = []Facet{FacetCategory, FacetHost, FacetIdentifier, FacetLanguage, FacetLicense, FacetOrigin, FacetPackage, FacetPermission, FacetPlatform, FacetPrompt,
-	FacetProtocol, FacetPublisher, FacetResource, FacetRuntime, FacetTool, FacetTransport}
+	FacetProtocol, FacetPublisher, FacetResource, FacetRuntime, FacetSecurity, FacetTool, FacetTransport}
 
 // FacetAudience says who can see a server. Users cannot name it.
 const FacetAudience Facet = "audience"

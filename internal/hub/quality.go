@@ -35,8 +35,7 @@ const day = 24 * time.Hour
 
 // Assess returns the quality score of a server. recent has its installs of the last 60 days.
 func Assess(s *Server, latest *Version, versions []*Version, recent []DayCount, now time.Time) Quality {
-	parts := []QualityPart{documentation(s, latest), maintenance(s, versions, now), popularity(s, recent, now), conformance(s, latest),
-		{Name: "security", Evidence: []Evidence{{Fact: "Not scanned"}}}}
+	parts := []QualityPart{documentation(s, latest), maintenance(s, versions, now), popularity(s, recent, now), conformance(s, latest), security(s)}
 	q := Quality{Parts: parts}
 	known := 0
 
@@ -191,4 +190,12 @@ func conformance(s *Server, v *Version) QualityPart {
 	}
 
 	return out
+}
+
+func security(s *Server) QualityPart {
+	if !s.Security.Known {
+		return QualityPart{Name: "security", Evidence: []Evidence{{Fact: "Not scanned"}}}
+	}
+
+	return QualityPart{Name: "security", Known: true, Evidence: []Evidence{{"Security score", s.Security.Points, 100}}}
 }

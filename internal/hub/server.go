@@ -32,8 +32,9 @@ type Server struct {
 	Origin      string     // "" for servers published here; otherwise the source of the import
 	Restriction Visibility // "" for a public server
 	Latest      LatestFacts
-	Installs    int64 // installs reported by mcpm
-	Score       int   // metadata score, 0 to 100; see docs/search.md
+	Installs    int64  // installs reported by mcpm
+	Score       int    // metadata score, 0 to 100; see docs/search.md
+	Security    Rating // of the latest version
 	DistTags    map[string]string
 	CreatedAt   time.Time
 	UpdatedAt   time.Time // last visible change; strictly increasing

@@ -16,7 +16,7 @@ const maxAttempts = 8
 // advance moves a submitted version through its stages to published, in review, or rejected, in one transaction, and completes the
 // job, whose lease the caller holds. It logs failures and returns the job to the queue.
 func (s *Service) advance(ctx context.Context, job *hub.Job, v *hub.Version) {
-	ctx, cancel := context.WithTimeout(ctx, publishLease-10*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, s.lease()-10*time.Second)
 	defer cancel()
 
 	work := &Work{Version: v}
@@ -28,6 +28,11 @@ func (s *Service) advance(ctx context.Context, job *hub.Job, v *hub.Version) {
 	}
 
 	origin, hold, err := s.Submission(ctx, v)
+	if err == nil && verdict == nil && work.Flag != "" {
+		hold = hold.withFlag(v, work.Flag)
+		err = s.storeHold(ctx, v.ID, *hold, hub.Event{})
+	}
+
 	if err != nil {
 		s.giveBack(ctx, job, err)
 		return

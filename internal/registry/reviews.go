@@ -127,6 +127,8 @@ func (s *Service) Approve(ctx context.Context, actor hub.Actor, id string) (*hub
 		action, factor, row.Value.Resembles = ActionNameApproved, hub.OneFactor, ""
 	case r.Hold.Staged:
 		row.Value.Staged = false
+	case r.Hold.Flagged != "":
+		return nil, hub.Errorf(hub.Forbidden, "%s is held: %s", label(v.Name, v.Version), r.Hold.Flagged).WithHint("a scan or a moderator must release it")
 	default:
 		return nil, hub.Errorf(hub.Forbidden, "only an administrator can approve the name %s", v.Name).WithHint("the administrators have been notified")
 	}
@@ -135,7 +137,7 @@ func (s *Service) Approve(ctx context.Context, actor hub.Actor, id string) (*hub
 		return nil, err
 	}
 
-	if row.Value.Staged || row.Value.Resembles != "" {
+	if row.Value.waits() {
 		ev := s.event(actor, action, v.ServerID, label(v.Name, v.Version))
 		ev.Before, ev.After = hub.JSON(r.Hold), hub.JSON(row.Value)
 

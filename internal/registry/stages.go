@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/bundle"
 	"github.com/mcphub/mcphub/internal/digest"
@@ -18,12 +19,14 @@ type Stage struct {
 	Name  string    // "structure", ...
 	State hub.State // state of the version while the stage runs
 	Check func(ctx context.Context, w *Work) error
+	Time  time.Duration // that it may take, if that is more than seconds
 }
 
 // Work is the input of a stage, which may add to it.
 type Work struct {
 	Version  *hub.Version
 	Manifest *manifest.Manifest // from the request, or else set by the structure stage
+	Flag     string             // set by a stage: why the version must wait in review
 	archive  *bundle.Info       // set by the structure stage if there is a bundle
 }
 
@@ -39,6 +42,16 @@ func (s *Service) publishStages() []Stage {
 
 // AddStage appends a check. Call it before Run and before anything is published.
 func (s *Service) AddStage(st Stage) { s.stages = append(s.stages, st) }
+
+// lease returns how long a worker has for a version.
+func (s *Service) lease() time.Duration {
+	sum := publishLease
+	for _, st := range s.stages {
+		sum += st.Time
+	}
+
+	return sum
+}
 
 // checkStructure validates the stored manifest again, and all entries of the bundle.
 func (s *Service) checkStructure(ctx context.Context, w *Work) error {

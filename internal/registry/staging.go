@@ -12,6 +12,7 @@ import (
 // Actions in the event log.
 const (
 	ActionStagingChanged = "namespace.staging_changed"
+	ActionHoldChanged    = "moderation.hold_changed"
 	ActionNameApproved   = "server.name_approved"
 )
 
@@ -24,7 +25,10 @@ type Hold struct {
 	By        string   `json:"by"`                  // name of the account or job that uploaded it
 	Staged    bool     `json:"staged,omitempty"`    // a maintainer must approve the version
 	Resembles hub.Name `json:"resembles,omitempty"` // an administrator must approve the name
+	Flagged   string   `json:"flagged,omitempty"`   // why a scan or a moderator must let it pass
 }
+
+func (h Hold) waits() bool { return h.Staged || h.Resembles != "" || h.Flagged != "" }
 
 // Origin is what the hub knows about the upload of a version.
 type Origin struct {
@@ -186,6 +190,8 @@ func (h *Hold) lastStep() hub.Step {
 	switch {
 	case h == nil:
 		return hub.Step{To: hub.Published, Reason: "passed all checks"}
+	case h.Flagged != "":
+		return hub.Step{To: hub.InReview, Reason: h.Flagged}
 	case h.Resembles != "":
 		return hub.Step{To: hub.InReview, Reason: "the name resembles that of a popular server"}
 	}

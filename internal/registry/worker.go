@@ -86,7 +86,7 @@ func (s *Service) claim(ctx context.Context) (*hub.Job, error) {
 
 	now := s.now()
 
-	return s.store.ClaimJob(ctx, s.worker, []string{hub.JobPublish}, now, now.Add(publishLease))
+	return s.store.ClaimJob(ctx, s.worker, []string{hub.JobPublish}, now, now.Add(s.lease()))
 }
 
 func (s *Service) runJob(ctx context.Context, job *hub.Job) {

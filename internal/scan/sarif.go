@@ -22,7 +22,11 @@ func (r *Report) SARIF() []byte {
 	runs := []object{}
 
 	for _, result := range r.Results {
-		invocation := object{"executionSuccessful": result.Status == Completed || result.Status == NotApplicable, "endTimeUtc": r.ScannedAt.UTC().Format(time.RFC3339)}
+		invocation := object{"executionSuccessful": result.Status == Completed || result.Status == NotApplicable}
+		if !r.ScannedAt.IsZero() {
+			invocation["endTimeUtc"] = r.ScannedAt.UTC().Format(time.RFC3339)
+		}
+
 		if result.Reason != "" {
 			level := map[Status]string{NotRun: "warning", Failed: "error"}[result.Status]
 			invocation["toolExecutionNotifications"] = []object{{"level": cmp.Or(level, "note"), "message": object{"text": result.Reason}}}

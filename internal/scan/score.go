@@ -101,7 +101,7 @@ func (r *Report) part(g Group, weight int) ScorePart {
 		}
 
 		p.Evidence = append(p.Evidence, result.Check+": "+result.Summary())
-		passed = passed || result.Status == Completed && !slices.Contains(namesOnly, result.Check)
+		passed = passed || result.Status == Completed && !slices.Contains(namesOnly, result.Check) && !strings.HasPrefix(result.Check, Imported)
 
 		for _, f := range result.Findings { // the worst first
 			if charged[f.Rule+f.Package] {
@@ -126,6 +126,15 @@ func (r *Report) part(g Group, weight int) ScorePart {
 	}
 
 	return p
+}
+
+// Imported is the start of the names of results that a publisher uploaded. They can only lower the score.
+const Imported = "imported: "
+
+// Scored is a report with its score.
+type Scored struct {
+	*Report
+	Score Score `json:"score"`
 }
 
 // namesOnly are checks that see too little to vouch for their group.

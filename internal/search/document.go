@@ -4,6 +4,7 @@ import (
 	"context"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/hub"
@@ -36,6 +37,10 @@ func Document(srv *hub.Server, v *hub.Version) hub.Document {
 		hub.FacetCategory: normalizeValues(hub.FacetCategory, srv.Categories), hub.FacetPackage: srv.Latest.PackageTypes, hub.FacetTransport: srv.Latest.Transports,
 		hub.FacetRuntime: listOf(srv.Latest.Runtime), hub.FacetLicense: listOf(srv.License), hub.FacetPublisher: listOf(NormalizeValue(hub.FacetPublisher, srv.Name.Scope())),
 		hub.FacetOrigin: {origin}, hub.FacetAudience: audienceOf(srv), hub.FacetLanguage: languages(srv.Latest), hub.FacetHost: {wildcardLabel}, hub.FacetPlatform: {wildcardLabel},
+	}
+
+	for least := 10; srv.Security.Known && least <= srv.Security.Points; least += 10 {
+		d.Labels[hub.FacetSecurity] = append(d.Labels[hub.FacetSecurity], strconv.Itoa(least))
 	}
 
 	for _, c := range v.Capabilities {

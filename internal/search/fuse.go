@@ -61,6 +61,10 @@ func compareHits(a, b hub.Hit) int {
 // deprecatedPenalty is the factor for the score of a deprecated server.
 const deprecatedPenalty = 0.5
 
+// soundScore is the security score below which a server ranks lower, by up to a half. Above, scores differ more by what was
+// measured than by risk.
+const soundScore = 70
+
 // addQuality adds a small bonus for quality, which decides between results that match about equally well. Deprecated
 // servers do not rank first for their name.
 func addQuality(hits []hub.Hit, standings []hub.Standing) {
@@ -68,6 +72,10 @@ func addQuality(hits []hub.Hit, standings []hub.Standing) {
 		if standings[i].Deprecated {
 			hits[i].Tier = hub.TierWords
 			hits[i].Score *= deprecatedPenalty
+		}
+
+		if s := standings[i].Security; s.Known && s.Points < soundScore {
+			hits[i].Score *= 0.5 + 0.5*float64(s.Points)/soundScore
 		}
 
 		hits[i].Score += maxQualityBonus * vectorWeight / (fusionConstant + 1) * qualityOf(standings[i])

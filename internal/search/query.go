@@ -34,6 +34,7 @@ var valueAliases = map[hub.Facet]map[string]string{
 	hub.FacetLanguage:  {"js": "javascript", "ts": "javascript", "typescript": "javascript", "node": "javascript", "py": "python", "golang": "go", "c#": "csharp", "dotnet": "csharp"},
 	hub.FacetHost:      {"claude": "claude-desktop", "code": "vscode", "vs-code": "vscode", "gemini": "gemini-cli", "copilot": "copilot-cli", "lmstudio": "lm-studio", "roo": "roo-code", "kimi": "kimi-cli"},
 	hub.FacetPlatform:  {"mac": "darwin", "macos": "darwin", "osx": "darwin", "win": "windows", "win32": "windows"},
+	hub.FacetSecurity:  {"high": "90", "medium": "70"},
 	hub.FacetTransport: {"http": "streamable-http", "streamable": "streamable-http"},
 	hub.FacetPackage:   {"docker": "oci", "python": "pypi", "node": "npm"},
 	hub.FacetCategory: {

@@ -65,5 +65,6 @@ func (s *site) mineView(w http.ResponseWriter, r *http.Request, tab, title strin
 var accountTabs = []choice{
 	{Label: "Security", URL: "security"}, {Label: "Servers", URL: "servers"}, {Label: "Approvals", URL: "approvals"},
 	{Label: "Publishing", URL: "publishing"}, {Label: "API keys", URL: "keys"}, {Label: "Namespaces", URL: "namespaces"},
-	{Label: "Organizations", URL: "organizations"}, {Label: "Connections", URL: "connections"},
+	{Label: "Organizations", URL: "organizations"}, {Label: "Connections", URL: "connections"}, {Label: "Alerts", URL: "alerts"},
+	{Label: "Moderation", URL: "moderation"},
 }

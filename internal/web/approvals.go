@@ -64,20 +64,20 @@ func (s *site) approval(w http.ResponseWriter, r *http.Request) error {
 		v.Confirm = confirmationFor(registry.ErrConfirmPasskey, registry.ReviewPath(review.Version.ID))
 	}
 
-	if err := s.findChanges(r.Context(), v); err != nil {
+	old, err := s.Registry.Baseline(r.Context(), review)
+	if err != nil {
+		return err
+	}
+
+	if err := s.compareWith(r.Context(), v, old); err != nil {
 		return err
 	}
 
 	return s.show(w, r, http.StatusOK, approvalPage(v))
 }
 
-// findChanges compares a version with the latest one. Everything in a first version is new.
-func (s *site) findChanges(ctx context.Context, v *approvalView) error {
-	old, err := s.Registry.Baseline(ctx, v.Review)
-	if err != nil {
-		return err
-	}
-
+// compareWith compares a version with an earlier one, which may be nil. Everything in a first version is new.
+func (s *site) compareWith(ctx context.Context, v *approvalView, old *hub.Version) error {
 	if v.First = old == nil; v.First {
 		old = &hub.Version{Manifest: []byte("{}")}
 	}

@@ -335,6 +335,8 @@ func (s *site) badge(w http.ResponseWriter, r *http.Request) error {
 		b = svg.Badge("tools", itoa(srv.Latest.Tools), "")
 	case "installs.svg":
 		b = svg.Badge("installs", ui.Number(srv.Installs), "")
+	case "security.svg":
+		b = securityBadge(srv.Security)
 	case "score.svg":
 		b = svg.Badge("metadata", itoa(srv.Described())+"%", "")
 	default:

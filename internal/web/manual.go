@@ -257,29 +257,3 @@ func (s *site) start(w http.ResponseWriter, r *http.Request) error {
 
 	return s.show(w, r, http.StatusOK, startPage(v))
 }
-
-// incidents returns the newest versions that were quarantined, or withdrawn with a reason. Authors who unpublish a version within
-// minutes usually give none. The feed lists all withdrawals.
-func (s *site) incidents(ctx context.Context, limit int) ([]registry.Withdrawal, error) {
-	all, err := s.directory.Withdrawals(ctx, feedSize)
-	all = slices.DeleteFunc(all, func(w registry.Withdrawal) bool { return w.State != hub.Quarantined && w.Reason == "" })
-
-	return all[:min(limit, len(all))], err
-}
-
-type securityView struct {
-	*ui.Frame
-	Withdrawals []registry.Withdrawal
-}
-
-func (s *site) security(w http.ResponseWriter, r *http.Request) error {
-	v := &securityView{Frame: s.frame(r, "Security", "How this hub checks servers, and which versions were withdrawn recently.", "/security")}
-	v.Section, v.Feed = "security", "/feeds/security.atom"
-
-	var err error
-	if v.Withdrawals, err = s.incidents(r.Context(), 30); err != nil {
-		return err
-	}
-
-	return s.show(w, r, http.StatusOK, securityPage(v))
-}

@@ -19,7 +19,7 @@ type facetHeading struct {
 
 // searchFacets are what results can be narrowed by, with their headings, in the order they stand.
 var searchFacets = []facetHeading{{hub.FacetCategory, "Category"}, {hub.FacetTool, "Tool"}, {hub.FacetHost, "Works with"}, {hub.FacetPlatform, "Platform"}, {hub.FacetLanguage, "Language"}, {hub.FacetPackage, "Package"},
-	{hub.FacetTransport, "Transport"}, {hub.FacetLicense, "License"}, {hub.FacetPublisher, "Publisher"}, {hub.FacetPermission, "Permissions"}, {hub.FacetOrigin, "Source"}}
+	{hub.FacetTransport, "Transport"}, {hub.FacetLicense, "License"}, {hub.FacetPublisher, "Publisher"}, {hub.FacetPermission, "Permissions"}, {hub.FacetSecurity, "Security score"}, {hub.FacetOrigin, "Source"}}
 
 var searchSorts = []struct {
 	sort  hub.SearchSort

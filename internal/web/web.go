@@ -169,7 +169,6 @@ func (s *site) findRoutes(mux router) {
 	mux.HandleFunc("GET /docs/api", s.kept(s.apiIndex))
 	mux.HandleFunc("GET /docs/api/{operation}", s.kept(s.apiOperation))
 	mux.HandleFunc("GET /docs/{page}", s.kept(s.docs))
-	mux.HandleFunc("GET /security", s.kept(s.security))
 }
 
 func (s *site) serverRoutes(mux router) {

@@ -54,6 +54,7 @@ type serverRow struct {
 	DistTags      tags   `bun:"dist_tags"`
 	Description   string `bun:"description"`
 	Restriction   string `bun:"restriction"`
+	Security      int    `bun:"security"`
 }
 
 func newServerRow(s *hub.Server, now int64) *serverRow {
@@ -82,7 +83,7 @@ func (r *serverRow) hub() *hub.Server {
 
 	return &hub.Server{ID: r.ID, Name: hub.Name(r.Name), Title: r.Title, Description: r.Description, License: r.License,
 		Homepage: r.Homepage, Repository: r.Repository, Keywords: r.Keywords, Categories: r.Categories, Icon: r.Icon,
-		Origin: r.Origin, Restriction: hub.Visibility(r.Restriction), Latest: latest, Installs: r.Installs, Score: r.Score, DistTags: r.DistTags,
+		Origin: r.Origin, Restriction: hub.Visibility(r.Restriction), Latest: latest, Installs: r.Installs, Score: r.Score, Security: ratingOf(r.Security), DistTags: r.DistTags,
 		CreatedAt: instant(r.CreatedAt), UpdatedAt: instant(r.UpdatedAt)}
 }
 

@@ -125,7 +125,7 @@ func (s *Store) Standings(ctx context.Context, ids []string) (map[string]hub.Sta
 
 	in, args := anyOf(ids)
 
-	rows, err := s.db.Query(ctx, "SELECT id, score, installs, latest_state FROM servers"+s.db.Standing+" WHERE id IN "+in, args...)
+	rows, err := s.db.Query(ctx, "SELECT id, score, installs, latest_state, security FROM servers"+s.db.Standing+" WHERE id IN "+in, args...)
 	if err != nil {
 		return nil, err
 	}
@@ -137,12 +137,13 @@ func (s *Store) Standings(ctx context.Context, ids []string) (map[string]hub.Sta
 		var (
 			id, state string
 			st        hub.Standing
+			security  int
 		)
-		if err := rows.Scan(&id, &st.Score, &st.Installs, &state); err != nil {
+		if err := rows.Scan(&id, &st.Score, &st.Installs, &state, &security); err != nil {
 			return nil, s.db.Fail(err)
 		}
 
-		st.Deprecated = state == string(hub.Deprecated)
+		st.Deprecated, st.Security = state == string(hub.Deprecated), ratingOf(security)
 		out[id] = st
 	}
 

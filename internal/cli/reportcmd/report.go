@@ -1,4 +1,4 @@
-// Package reportcmd is mcpm report, which tells the publisher of a server about a problem.
+// Package reportcmd is mcpm report, which tells the publisher of a server or the moderators of its hub about a problem.
 package reportcmd
 
 import (
@@ -15,18 +15,23 @@ import (
 )
 
 func NewReport(a *app.App) *cobra.Command {
-	return &cobra.Command{
+	abuse := ""
+	c := &cobra.Command{
 		Use:   "report NAME MESSAGE",
-		Short: "Report a problem to the publisher of a server",
+		Short: "Report a problem to the publisher or to moderators",
 		Long: "Sends your message, the installed version, and your platform to the publisher. It needs no account, and does\n" +
-			"not say who you are: to get an answer, add your email address.",
-		Example: "  mcpm report @acme/postgres \"query fails for tables with a dot in their name\"",
+			"not say who you are: to get an answer, add your email address. With --abuse, only the moderators of the hub\n" +
+			"get it, with your account if you are signed in.",
+		Example: "  mcpm report @acme/postgres \"query fails for tables with a dot in their name\"\n  mcpm report @acme/postgres --abuse malware \"it reads my SSH key\"",
 		Args:    app.Args(2, 2, "one name, and a message in quotes"),
-		RunE:    func(c *cobra.Command, args []string) error { return send(c.Context(), a, args[0], args[1]) },
+		RunE:    func(c *cobra.Command, args []string) error { return send(c.Context(), a, args[0], args[1], abuse) },
 	}
+	c.Flags().StringVar(&abuse, "abuse", "", "the `KIND`: malware, vulnerability, impersonation, spam, or other")
+
+	return c
 }
 
-func send(ctx context.Context, a *app.App, arg, message string) error {
+func send(ctx context.Context, a *app.App, arg, message, abuse string) error {
 	ref, err := serverref.Installed(a, arg, false)
 	if err != nil {
 		return err
@@ -55,7 +60,16 @@ func send(ctx context.Context, a *app.App, arg, message string) error {
 		return err
 	}
 
-	if err := c.Report(ctx, string(name), r); err != nil {
+	to := "publisher of " + name.String()
+
+	if abuse == "" {
+		err = c.Report(ctx, string(name), r)
+	} else {
+		to = "moderators of " + c.Base()
+		err = c.ReportToModerators(ctx, wire.SecurityReport{ScanRequest: wire.ScanRequest{Server: string(name), Version: r.Version}, Category: abuse, Message: message})
+	}
+
+	if err != nil {
 		return err
 	}
 
@@ -64,7 +78,7 @@ func send(ctx context.Context, a *app.App, arg, message string) error {
 		return nil
 	}
 
-	a.IO.Notef("Sent your report to the publisher of %s.\n", name)
+	a.IO.Notef("Sent your report to the %s.\n", to)
 
 	return nil
 }

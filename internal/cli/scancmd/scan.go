@@ -4,7 +4,6 @@ package scancmd
 import (
 	"cmp"
 	"context"
-	"errors"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -49,15 +48,9 @@ func New(a *app.App) *cobra.Command {
 	return c
 }
 
-// answer is the output of --json.
-type answer struct {
-	*scan.Report
-	Score scan.Score `json:"score"`
-}
-
 func (o *options) run(ctx context.Context, arg string) error {
 	level, err := hub.ParseRisk(o.level)
-	if err = errors.Join(err, checks.Known(o.only)); err != nil {
+	if err = cmp.Or(err, checks.Known(o.only)); err != nil {
 		return err
 	}
 
@@ -103,7 +96,7 @@ func (o *options) show(r *scan.Report) error {
 	case o.sarif:
 		o.IO.Printf("%s\n", r.SARIF())
 	case o.JSON:
-		app.PrintJSON(o.IO, answer{r, score})
+		app.PrintJSON(o.IO, scan.Scored{Report: r, Score: score})
 	default:
 		return r.Print(o.IO.Out, score, scan.Style{Wrap: o.IO.Wrap, Paint: func(r hub.Risk, text string) string {
 			return []func(string) string{o.IO.Dim, o.IO.Dim, o.IO.Yellow, o.IO.Red, o.IO.Red}[r.Rank()](text)

@@ -26,6 +26,7 @@ type infoOptions struct {
 	arg      string
 	versions bool
 	readme   bool
+	security *wire.Security
 }
 
 func NewInfo(a *app.App) *cobra.Command {
@@ -98,9 +99,16 @@ func (o *infoOptions) run(ctx context.Context) error {
 		}
 	}
 
+	if s.LatestVersion != nil && !o.readme {
+		o.security, _ = c.Security(ctx, string(r.Name), s.LatestVersion.Version.Version) // older hubs have none
+	}
+
 	switch {
 	case o.JSON:
-		app.PrintJSON(o.IO, s)
+		app.PrintJSON(o.IO, struct {
+			*wire.ServerDetail
+			Security *wire.Security `json:"security,omitempty"`
+		}{s, o.security})
 	case o.readme:
 		if s.LatestVersion == nil || s.LatestVersion.Readme == "" {
 			return hub.Errorf(hub.NotFound, "%s has no readme", r.Name)
@@ -224,6 +232,7 @@ func (o *infoOptions) show(s *wire.ServerDetail, registry string) {
 
 	o.IO.Fact("installs", "%d", s.Installs)
 	o.IO.Fact("metadata", "%d%%", s.Score)
+	o.showSecurity()
 
 	if len(s.DistTags) > 0 {
 		o.IO.Fact("tags", "%s", tagList(s.DistTags))

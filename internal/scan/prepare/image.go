@@ -15,6 +15,7 @@ import (
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 	"github.com/mcphub/mcphub/internal/install"
+	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages"
 	"github.com/mcphub/mcphub/internal/packages/images"
 	"github.com/mcphub/mcphub/internal/scan"
@@ -70,13 +71,27 @@ func (p *Preparer) addImage(ctx context.Context, t *scan.Target, ref images.Refe
 	return nil
 }
 
-// LayersKey returns the key of an image in Preparer.Layers.
-func LayersKey(ref images.Reference) string {
-	return ref.Repository + ":" + cmp.Or(ref.Digest, ref.Tag)
+// Images returns the references of a manifest's images, which are their keys in Preparer.Layers.
+func Images(m *manifest.Manifest) (all []string) {
+	for _, spec := range m.Servers {
+		if ref, ok, err := packages.ImageIn(m, spec); ok && err == nil && !slices.Contains(all, spelled(ref)) {
+			all = append(all, spelled(ref))
+		}
+	}
+
+	return all
+}
+
+func spelled(ref images.Reference) string {
+	if ref.Digest != "" {
+		return ref.At(ref.Digest)
+	}
+
+	return ref.Repository + ":" + cmp.Or(ref.Tag, "latest")
 }
 
 func (p *Preparer) layers(ctx context.Context, ref images.Reference, locked *install.Locked) ([]v1.Layer, error) {
-	if files, ok := p.Layers[LayersKey(ref)]; ok {
+	if files, ok := p.Layers[spelled(ref)]; ok {
 		layers := make([]v1.Layer, len(files))
 
 		for i, file := range files {

@@ -18,6 +18,10 @@ var facetLabels = map[hub.Facet]map[string]string{
 
 // FacetLabel is how people write a value of a facet.
 func FacetLabel(f hub.Facet, value string) string {
+	if f == hub.FacetSecurity {
+		return value + " or more"
+	}
+
 	if f == hub.FacetHost {
 		if h, ok := hosts.ByID(value); ok {
 			return h.Name

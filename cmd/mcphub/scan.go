@@ -1,0 +1,123 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/scan"
+	"github.com/mcphub/mcphub/internal/scan/checks"
+	"github.com/mcphub/mcphub/internal/scan/prepare"
+	"github.com/mcphub/mcphub/internal/trial"
+	"github.com/spf13/cobra"
+)
+
+type scanOptions struct {
+	checks.Options
+	job, json, sarif bool
+	level            string
+}
+
+func newScan() *cobra.Command {
+	var o scanOptions
+
+	cmd := &cobra.Command{
+		Use: "scan [DIR|PACKAGE]", Short: "Run the security checks on this machine", Args: cobra.MaximumNArgs(1),
+		Long: `Run the checks of a hub on a directory, or on a package with its version. It needs no running hub, and uses the
+advisories in the data directory. The exit code is 1 for a severe finding, or if a check failed.`,
+		Example: "  mcphub scan ./my-server\n  mcphub scan npm:some-mcp-server@1.2.0 --sarif",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if o.job {
+				return checks.Serve(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout(), programVersion())
+			}
+
+			return o.run(cmd, append(args, ".")[0])
+		},
+	}
+
+	f := cmd.Flags()
+	f.BoolVar(&o.json, "json", false, "print JSON")
+	f.BoolVar(&o.sarif, "sarif", false, "print SARIF")
+	f.StringVar(&o.level, "level", "high", "the lowest severity that fails: low, medium, high, or critical")
+	f.StringSliceVar(&o.Only, "checks", nil, "run only these checks")
+	f.BoolVar(&o.job, "job", false, "read a job of a hub from stdin")
+	f.Lookup("job").Hidden = true
+
+	return cmd
+}
+
+func (o *scanOptions) run(cmd *cobra.Command, arg string) error {
+	level, err := hub.ParseRisk(o.level)
+	if err = cmp.Or(err, checks.Known(o.Only)); err != nil {
+		return err
+	}
+
+	c, err := loadConfig(cmd)
+	if err != nil {
+		return err
+	}
+
+	dir, err := os.MkdirTemp("", "mcphub-scan-")
+	if err != nil {
+		return hub.Errorf(hub.Unavailable, "cannot create a temporary directory: %v", err)
+	}
+	defer os.RemoveAll(dir)
+
+	p := checks.Job{Dir: dir, AllowPrivate: c.AllowPrivate}.Preparer(programVersion())
+	defer p.Packages.Close()
+
+	subject, err := subjectOf(cmd.Context(), &p, arg)
+	if err != nil {
+		return err
+	}
+
+	options := c.checkOptions()
+	options.Only = o.Only
+
+	r, err := checks.Scan(cmd.Context(), p, subject, options)
+	if err != nil {
+		return err
+	}
+
+	switch out, score := cmd.OutOrStdout(), r.Score(scan.Origin{}); {
+	case o.sarif:
+		_, err = fmt.Fprintf(out, "%s\n", r.SARIF())
+	case o.json:
+		err = json.NewEncoder(out).Encode(scan.Scored{Report: r, Score: score})
+	default:
+		err = r.Print(out, score, scan.Style{})
+	}
+
+	if why := r.Fails(level); why != "" {
+		fmt.Fprintf(cmd.ErrOrStderr(), "Failed: %s.\n", why)
+		return errors.Join(err, errSilent)
+	}
+
+	return err
+}
+
+func subjectOf(ctx context.Context, p *prepare.Preparer, arg string) (*prepare.Subject, error) {
+	if info, err := os.Stat(arg); err == nil && info.IsDir() {
+		return p.Directory(ctx, arg)
+	}
+
+	name, version := arg, ""
+	if i := strings.LastIndexByte(arg, '@'); i > strings.IndexByte(arg, ':')+1 && !strings.HasPrefix(arg, hub.OCIPackage+":") {
+		name, version = arg[:i], arg[i+1:]
+	}
+
+	target, err := hub.ParseTarget(name)
+	if kind, _ := target.Package(); err != nil || !target.Unlisted() || version == "" && (kind == hub.NPMPackage || kind == hub.PyPIPackage) {
+		return nil, hub.Errorf(hub.Invalid, "%.200q is not a directory, or a package with its version", arg).
+			WithHint("use npm:NAME@VERSION, pypi:NAME@VERSION, or oci:IMAGE:TAG; for servers on a hub, use mcpm scan")
+	}
+
+	m, err := trial.Draft(target, version)
+
+	return &prepare.Subject{Manifest: m}, err
+}

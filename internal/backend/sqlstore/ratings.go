@@ -1,0 +1,34 @@
+package sqlstore
+
+import (
+	"context"
+
+	"github.com/uptrace/bun"
+
+	"github.com/mcphub/mcphub/internal/backend/sqlstore/engine"
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// ratingOf reads the column security, which is 0 in older backups.
+func ratingOf(column int) hub.Rating { return hub.Rating{Known: column > 0, Points: max(0, column-1)} }
+
+// SetSecurity implements hub.Ratings.
+func (s *Store) SetSecurity(ctx context.Context, serverID, versionID string, r hub.Rating, ev hub.Event) error {
+	column := 0
+	if r.Known {
+		column = r.Points + 1
+	}
+
+	return s.db.Tx(ctx, func(tx bun.Tx) error {
+		srv, err := s.lockServer(ctx, tx, serverID)
+		if err != nil || srv == nil || srv.LatestID != versionID || srv.Security == column {
+			return err
+		}
+
+		b := engine.NewBatch(tx)
+		b.Addf("UPDATE servers SET security = ? WHERE id = ?", column, serverID)
+		s.appendEvents(ctx, b, newEvent(ev, hub.ActionServerRated, serverID, hub.Name(srv.Name).String(), s.stamp(0)))
+
+		return b.Exec(ctx)
+	})
+}

@@ -1,0 +1,53 @@
+package searchcmd
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/scan"
+)
+
+// showSecurity prints the score, the worst findings, and where the version comes from.
+func (o *infoOptions) showSecurity() {
+	s := o.security
+	if s == nil {
+		return
+	}
+
+	score := s.Score.String()
+	if !s.Full {
+		score += "; its code was not scanned"
+	}
+
+	o.IO.Fact("security", "%s", score)
+
+	counts := map[hub.Risk]int{}
+	for _, f := range (&scan.Report{Results: s.Checks}).Findings() {
+		counts[f.Severity]++
+	}
+
+	var found []string
+
+	for _, risk := range []hub.Risk{hub.Critical, hub.High, hub.Medium, hub.Low} {
+		if counts[risk] > 0 {
+			found = append(found, fmt.Sprint(counts[risk], " ", risk))
+		}
+	}
+
+	o.IO.Fact("findings", "%s", strings.Join(found, ", "))
+
+	p := s.Provenance
+	if by := cmp.Or(p.Builder, p.Publisher); by != "" && p.Log != nil {
+		o.IO.Fact("signed", "published by %s, log entry %d", by, p.Log.Index)
+	}
+
+	for _, a := range p.Attestations {
+		o.IO.Fact("attested", "%s: %s, %s", a.Source, a.Status, cmp.Or(a.Signer, a.Reason))
+	}
+
+	if p.Rebuild != nil {
+		o.IO.Fact("rebuild", "%s", p.Rebuild.Status)
+	}
+}

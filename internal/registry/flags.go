@@ -1,0 +1,73 @@
+package registry
+
+import (
+	"context"
+	"io"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// withFlag returns a hold that also waits for what a stage asked for. h may be nil.
+func (h *Hold) withFlag(v *hub.Version, flag string) *Hold {
+	if flag == "" {
+		return h
+	}
+
+	flagged := Hold{Namespace: strings.ToLower(v.Name.Scope()), By: v.Publisher}
+	if h != nil {
+		flagged = *h
+	}
+
+	flagged.Flagged = short(flag)
+
+	return &flagged
+}
+
+// storeHold creates or replaces the hold of a version.
+func (s *Service) storeHold(ctx context.Context, id string, h Hold, ev hub.Event) error {
+	row, err := s.holds().Get(ctx, id)
+	if hub.KindOf(err) == hub.NotFound {
+		row, err = &hub.Row[Hold]{Key: id}, nil
+	}
+
+	if err != nil {
+		return err
+	}
+
+	row.Value = h
+
+	return s.holds().Save(ctx, row, ev)
+}
+
+// Flag keeps a version in review from being published. With an empty reason, it lifts that, and publishes the version unless
+// it waits for something else. It fails with Forbidden unless the actor is an administrator.
+func (s *Service) Flag(ctx context.Context, actor hub.Actor, id, reason string) error {
+	if !actor.Admin() {
+		return hub.Errorf(hub.Forbidden, "only moderators can hold and release versions")
+	}
+
+	r, row, err := s.review(ctx, actor, id)
+	if err != nil {
+		return err
+	}
+
+	if row.Value.Flagged = short(reason); !row.Value.waits() {
+		_, err := s.release(ctx, actor, r)
+		return err
+	}
+
+	if row.Value == r.Hold {
+		return nil
+	}
+
+	ev := s.event(actor, ActionHoldChanged, r.Version.ServerID, label(r.Version.Name, r.Version.Version))
+	ev.Before, ev.After = hub.JSON(r.Hold), hub.JSON(row.Value)
+
+	return s.holds().Save(ctx, row, ev)
+}
+
+// OpenBundle opens the bundle of a version in any state, for the hub's own checks.
+func (s *Service) OpenBundle(ctx context.Context, v *hub.Version) (io.ReadCloser, error) {
+	return s.openBundle(ctx, v)
+}

@@ -1,0 +1,151 @@
+package alerts
+
+import (
+	"bytes"
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+	"golang.org/x/sync/errgroup"
+)
+
+const (
+	deliveryTime = 10 * time.Second
+	maxAttempts  = 6 // after 1, 4, 16, 64, and 256 minutes
+	atOnce       = 8 // so that a slow receiver does not delay the others
+)
+
+type delivery struct {
+	Alert        Alert     `json:"alert"`
+	Subscription string    `json:"subscription"`
+	Attempts     int       `json:"attempts,omitempty"`
+	Due          time.Time `json:"due,omitzero"`
+}
+
+func (s *Service) deliveries() hub.Table[delivery] {
+	return hub.Table[delivery]{Store: s.Store, Kind: "alert delivery"}
+}
+
+// deliveriesFor returns a delivery for each subscriber who can see the server.
+func (s *Service) deliveriesFor(ctx context.Context, a Alert, srv *hub.Server) (changes []hub.RecordChange, err error) {
+	rows, err := s.subscriptions().List(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+
+	sent := map[string]bool{}
+
+	for _, row := range rows {
+		to := row.Owner + " " + row.Value.Webhook
+		if t := row.Value.Target; sent[to] || t != "" && !hub.Covers(t, string(srv.Name)) {
+			continue
+		}
+
+		viewer, err := s.ViewerOf(ctx, row.Owner)
+		if hub.KindOf(err) == hub.Unauthenticated || err == nil && !viewer.Sees(srv.Name, srv.Restriction) {
+			continue
+		}
+
+		if err != nil {
+			return nil, err
+		}
+
+		sent[to] = true
+		changes = append(changes, s.deliveries().Saving(&hub.Row[delivery]{Key: a.ID + " " + row.Key, Owner: row.Owner, Value: delivery{Alert: a, Subscription: row.Key}}))
+	}
+
+	return changes, nil
+}
+
+// Deliver sends what is due. A receiver may get an alert twice if a hub stops at the wrong moment.
+func (s *Service) Deliver(ctx context.Context) error {
+	rows, err := s.deliveries().List(ctx, "")
+	if err != nil {
+		return err
+	}
+
+	var group errgroup.Group
+
+	group.SetLimit(atOnce)
+
+	for _, row := range rows {
+		if !row.Value.Due.After(s.Now()) {
+			group.Go(func() error { return s.deliver(ctx, row) })
+		}
+	}
+
+	return group.Wait()
+}
+
+func (s *Service) deliver(ctx context.Context, row *hub.Row[delivery]) error {
+	d := &row.Value
+	d.Due, d.Attempts = s.Now().Add(time.Minute<<(2*d.Attempts)), d.Attempts+1
+
+	if err := s.deliveries().Save(ctx, row, hub.Event{}); hub.KindOf(err) == hub.Conflict {
+		return nil // another hub has it
+	} else if err != nil {
+		return err
+	}
+
+	sub, err := s.subscriptions().Get(ctx, d.Subscription)
+	if hub.KindOf(err) == hub.NotFound {
+		return s.deliveries().Delete(ctx, row, hub.Event{})
+	}
+
+	if err != nil {
+		return err
+	}
+
+	failure := ""
+
+	if sub.Value.Webhook == "" {
+		s.Notifier.Notify(ctx, sub.Owner, hub.Notice{Subject: d.Alert.Title,
+			Text: fmt.Sprintf("%s. %s\n\n%s%s\n\nTo unsubscribe: %s/account/alerts", d.Alert.Title, d.Alert.Text, s.BaseURL, d.Alert.Path, s.BaseURL)})
+	} else {
+		failure = s.post(ctx, sub.Value, d.Alert)
+	}
+
+	if sub.Value.Failure != failure {
+		sub.Value.Failure = failure
+		_ = s.subscriptions().Save(ctx, sub, hub.Event{}) // only a note, which another delivery may have just written
+	}
+
+	if failure != "" && d.Attempts < maxAttempts {
+		return nil
+	}
+
+	return s.deliveries().Delete(ctx, row, hub.Event{})
+}
+
+// post returns why a webhook failed, or "".
+func (s *Service) post(ctx context.Context, sub Subscription, a Alert) string {
+	ctx, cancel := context.WithTimeout(ctx, deliveryTime)
+	defer cancel()
+
+	body, mac := hub.JSON(a), hmac.New(sha256.New, []byte(sub.Secret))
+	mac.Write(body)
+
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, sub.Webhook, bytes.NewReader(body))
+	if err != nil {
+		return "the URL is invalid"
+	}
+
+	req.Header.Set("Content-Type", "application/json")
+	req.Header.Set("X-Hub-Signature-256", "sha256="+hex.EncodeToString(mac.Sum(nil)))
+
+	resp, err := s.HTTP.Do(req)
+	if err != nil {
+		return "it could not be reached" // details would describe the hub's network
+	}
+
+	if resp.Body.Close(); resp.StatusCode/100 != 2 {
+		return fmt.Sprintf("it answered %d", resp.StatusCode)
+	}
+
+	return ""
+}

@@ -1,0 +1,112 @@
+package alerts
+
+import (
+	"context"
+	"crypto/rand"
+	"net/url"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+const maxSubscriptions = 20 // of an account
+
+// Subscription asks for alerts.
+type Subscription struct {
+	ID      string `json:"-"`
+	Target  string `json:"target,omitempty"`  // a namespace or a server; "" for all
+	Webhook string `json:"webhook,omitempty"` // "" for email
+	Secret  string `json:"secret,omitempty"`  // signs the requests of the webhook, so it cannot be stored as a hash
+	Failure string `json:"failure,omitempty"` // of the last delivery
+}
+
+func (s *Service) subscriptions() hub.Table[Subscription] {
+	return hub.Table[Subscription]{Store: s.Store, Kind: "alert subscription"}
+}
+
+func inPerson(actor hub.Actor) error {
+	if !actor.InPerson() {
+		return hub.Errorf(hub.Forbidden, "subscriptions require that you sign in yourself")
+	}
+
+	return nil
+}
+
+// Subscriptions returns those of the actor.
+func (s *Service) Subscriptions(ctx context.Context, actor hub.Actor) (all []Subscription, err error) {
+	if err := inPerson(actor); err != nil {
+		return nil, err
+	}
+
+	rows, err := s.subscriptions().List(ctx, actor.AccountID)
+	for _, row := range rows {
+		row.Value.ID = row.Key
+		all = append(all, row.Value)
+	}
+
+	return all, err
+}
+
+// Subscribe adds a subscription. The target need not exist: the answer would reveal private servers.
+func (s *Service) Subscribe(ctx context.Context, actor hub.Actor, target, webhook string) error {
+	have, err := s.Subscriptions(ctx, actor)
+	if err != nil {
+		return err
+	}
+
+	sub := Subscription{Webhook: webhook}
+	if sub.Target, err = parseTarget(target); err != nil {
+		return err
+	}
+
+	if webhook != "" {
+		u, err := url.Parse(webhook)
+		if err != nil || len(webhook) > 500 || u.Host == "" || u.User != nil || u.Scheme != "https" && (u.Scheme != "http" || !hub.Loopback(u.Host)) {
+			return hub.Errorf(hub.Invalid, "the webhook %.100q is not an https URL of at most 500 characters, without a password", webhook)
+		}
+
+		sub.Secret = rand.Text()
+	}
+
+	for _, old := range have {
+		if old.Target == sub.Target && old.Webhook == sub.Webhook {
+			return hub.Errorf(hub.Exists, "you have this subscription already")
+		}
+	}
+
+	if len(have) >= maxSubscriptions {
+		return hub.Errorf(hub.Conflict, "you have %d subscriptions, which is the limit", len(have)).WithHint("remove one, or subscribe to a whole namespace")
+	}
+
+	return s.subscriptions().Save(ctx, &hub.Row[Subscription]{Key: hub.NewID(), Owner: actor.AccountID, Value: sub}, actor.Event("account.subscribed", actor.AccountID, actor.Name))
+}
+
+func parseTarget(text string) (string, error) {
+	switch {
+	case text == "":
+		return "", nil
+	case strings.Contains(text, "/"):
+		name, err := hub.ParseMirrorName(text)
+		return string(name), err
+	}
+
+	return hub.ParseScope(text)
+}
+
+// Unsubscribe removes a subscription of the actor.
+func (s *Service) Unsubscribe(ctx context.Context, actor hub.Actor, id string) error {
+	if err := inPerson(actor); err != nil {
+		return err
+	}
+
+	row, err := s.subscriptions().Get(ctx, id)
+	if hub.KindOf(err) == hub.NotFound || err == nil && row.Owner != actor.AccountID {
+		return hub.Errorf(hub.NotFound, "this subscription no longer exists")
+	}
+
+	if err != nil {
+		return err
+	}
+
+	return s.subscriptions().Delete(ctx, row, actor.Event("account.unsubscribed", actor.AccountID, actor.Name))
+}

@@ -1,0 +1,140 @@
+package moderation
+
+import (
+	"context"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// Role is what an account may do in moderation. Administrators are moderators.
+type Role string
+
+// Roles.
+const (
+	Moderator       Role = "moderator"
+	TrustedReporter Role = "trusted reporter"
+)
+
+// Appointment is an account with a role.
+type Appointment struct {
+	Name string
+	Role Role
+}
+
+func (s *Service) roles() hub.Table[Role] {
+	return hub.Table[Role]{Store: s.Store, Kind: "moderation role"}
+}
+
+// roleOf returns the role that a request can use. Keys that are read-only or limited have none.
+func (s *Service) roleOf(ctx context.Context, actor hub.Actor) (Role, error) {
+	if actor.Admin() {
+		return Moderator, nil
+	}
+
+	if !actor.HasAccount() || !actor.Can(hub.ScopePublish) || actor.Limit != nil && len(actor.Limit.Targets)+len(actor.Limit.Actions) > 0 {
+		return "", nil
+	}
+
+	row, err := s.roles().Get(ctx, actor.AccountID)
+	if hub.KindOf(err) == hub.NotFound {
+		return "", nil
+	}
+
+	if err != nil {
+		return "", err
+	}
+
+	return row.Value, nil
+}
+
+// Moderates reports whether the actor is a moderator.
+func (s *Service) Moderates(ctx context.Context, actor hub.Actor) (bool, error) {
+	role, err := s.roleOf(ctx, actor)
+	return role == Moderator && (actor.InPerson() || actor.Admin() || actor.KeyID != ""), err
+}
+
+func (s *Service) moderating(ctx context.Context, actor hub.Actor) error {
+	ok, err := s.Moderates(ctx, actor)
+	if err == nil && !ok {
+		return hub.Errorf(hub.Forbidden, "this requires a moderator").WithHint("ask an administrator of this hub")
+	}
+
+	return err
+}
+
+// Appoint gives an account a role, or none. It fails with Forbidden unless the actor is an administrator.
+func (s *Service) Appoint(ctx context.Context, actor hub.Actor, name string, role Role) error {
+	if !actor.Admin() {
+		return hub.Errorf(hub.Forbidden, "only administrators can appoint moderators")
+	}
+
+	if role != "" && role != Moderator && role != TrustedReporter {
+		return hub.Errorf(hub.Invalid, "unknown role %.50q", role).WithHint("use %s or %s", Moderator, TrustedReporter)
+	}
+
+	account, err := s.Store.Account(ctx, strings.TrimPrefix(name, "@"))
+	if err != nil {
+		return err
+	}
+
+	row, err := s.roles().Get(ctx, account.ID)
+	if hub.KindOf(err) == hub.NotFound {
+		row, err = &hub.Row[Role]{Key: account.ID, Owner: account.ID}, nil
+	}
+
+	if err != nil || row.Value == role {
+		return err
+	}
+
+	ev := actor.Event("account.moderation_role_changed", account.ID, account.Name)
+	ev.Before, ev.After = hub.JSON(map[string]Role{"role": row.Value}), hub.JSON(map[string]Role{"role": role})
+
+	if row.Value = role; role == "" {
+		return s.roles().Delete(ctx, row, ev)
+	}
+
+	return s.roles().Save(ctx, row, ev)
+}
+
+// Appointments lists the accounts with a role to an administrator.
+func (s *Service) Appointments(ctx context.Context, actor hub.Actor) (all []Appointment, err error) {
+	if !actor.Admin() {
+		return nil, hub.Errorf(hub.Forbidden, "this requires an administrator")
+	}
+
+	rows, err := s.roles().List(ctx, "")
+	for _, row := range rows {
+		account, err := s.Store.Account(ctx, row.Key)
+		if err != nil {
+			return nil, err
+		}
+
+		all = append(all, Appointment{account.Name, row.Value})
+	}
+
+	return all, err
+}
+
+// callModerators tells them of an urgent case. The others wait in the queue, so that strangers cannot fill mailboxes.
+func (s *Service) callModerators(ctx context.Context, c *Case, what string) error {
+	accounts, err := s.Store.Accounts(ctx)
+	if err != nil {
+		return err
+	}
+
+	rows, err := s.roles().List(ctx, "")
+
+	moderators := map[string]bool{}
+	for _, row := range rows {
+		moderators[row.Key] = row.Value == Moderator
+	}
+
+	for _, a := range accounts {
+		if !a.Disabled && (a.Role == hub.RoleAdmin || moderators[a.ID]) {
+			s.Notifier.Notify(ctx, a.ID, hub.Notice{Subject: c.Label() + " needs a moderator", Text: what + "\n\n" + s.BaseURL + Path(c.ID)})
+		}
+	}
+
+	return err
+}

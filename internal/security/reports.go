@@ -1,0 +1,224 @@
+package security
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/notary"
+	"github.com/mcphub/mcphub/internal/scan"
+	"github.com/mcphub/mcphub/internal/scan/imported"
+	"github.com/mcphub/mcphub/internal/wire"
+)
+
+// stored is the last report of a version.
+type stored struct {
+	scan.Report
+	Full     bool `json:"full"`
+	Outdated bool `json:"outdated,omitempty"` // the advisories were
+	Count    int  `json:"count"`              // of the packages, of which only its own are kept
+}
+
+// reports has the ID of the version as key, and no owner, since a transfer must not erase findings.
+func (s *Service) reports() hub.Table[stored] {
+	return hub.Table[stored]{Store: s.Store, Kind: "scan report"}
+}
+
+func (s *Service) histories() hub.Table[[]wire.Vulnerability] {
+	return hub.Table[[]wire.Vulnerability]{Store: s.Store, Kind: "vulnerability history"}
+}
+
+const keptVulnerabilities = 200
+
+// keep stores a report, and returns the findings that the one before did not have.
+func (s *Service) keep(ctx context.Context, v *hub.Version, r *stored) (news []scan.Finding, err error) {
+	old, err := row(ctx, s.reports(), v.ID)
+	if err != nil {
+		return nil, err
+	}
+
+	r.Count, r.Packages = len(r.Packages), slices.DeleteFunc(r.Packages, func(p scan.Package) bool { return !p.Own })
+	r.inherit(&old.Value)
+
+	before := old.Value.Findings()
+	news = slices.DeleteFunc(r.Findings(), func(f scan.Finding) bool { return slices.Contains(before, f) })
+
+	old.Value = *r
+
+	return news, s.reports().Save(ctx, old, hub.Event{})
+}
+
+// inherit keeps the findings of checks that could not run this time, so that a server cannot get rid of them by breaking its scan.
+func (r *stored) inherit(old *stored) {
+	for i := range r.Results {
+		now := &r.Results[i]
+
+		j := slices.IndexFunc(old.Results, func(result scan.Result) bool { return result.Check == now.Check })
+		if j >= 0 && (now.Status == scan.NotRun || now.Status == scan.Failed) {
+			merged := scan.NewResult(now.Check, now.Group, slices.Concat(now.Findings, old.Results[j].Findings))
+			now.Findings, now.Omitted = merged.Findings, max(merged.Omitted, now.Omitted)
+		}
+	}
+}
+
+// Status is all that is known about the security of a version.
+type Status struct {
+	Report  *scan.Report // with imported results, and without what their statements clear
+	Full    bool
+	Waiting bool // a scan is requested
+	Count   int  // of packages
+	Score   scan.Score
+	Cleared []imported.Cleared
+	Origin  *notary.Evidence
+}
+
+// Status returns the status of a version, which the caller may see. One that was never scanned gets the quick checks now.
+func (s *Service) Status(ctx context.Context, v *hub.Version) (*Status, error) {
+	known, err := row(ctx, s.reports(), v.ID)
+	if err != nil {
+		return nil, err
+	}
+
+	r := &known.Value
+
+	if known.Revision == 0 {
+		if r, err = s.scan(ctx, v, false); err != nil {
+			return nil, err
+		}
+
+		r.ScannedAt = time.Time{}
+	}
+
+	request, err := row(ctx, s.requests(), v.ID)
+	if err != nil {
+		return nil, err
+	}
+
+	st := &Status{Report: &r.Report, Full: r.Full, Count: r.Count, Waiting: request.Revision > 0}
+	st.Report.Name = v.Name.String()
+
+	if st.Cleared, err = s.addImported(ctx, v, st.Report); err != nil {
+		return nil, err
+	}
+
+	if st.Origin, err = s.Notary.Evidence(ctx, v); err != nil {
+		return nil, err
+	}
+
+	st.Score = st.Report.Score(originOf(st.Origin))
+
+	return st, nil
+}
+
+func originOf(e *notary.Evidence) scan.Origin {
+	o := scan.Origin{Signed: e.Publisher != "" || e.Attested, Strong: e.Builder != "" || e.Credential == "passkey" || e.Attested}
+
+	if r := e.Rebuild; r != nil && r.Status != wire.RebuildFailed {
+		o.Reproduced = new(r.Status == wire.RebuildMatches)
+	}
+
+	return o
+}
+
+// rate gives a server the score of its latest version, for lists and search. Quick checks on demand do not count there.
+func (s *Service) rate(ctx context.Context, serverID string) error {
+	srv, err := s.Store.Server(ctx, serverID)
+	if err != nil || srv.Latest.VersionID == "" {
+		return err
+	}
+
+	var rating hub.Rating
+
+	if known, err := row(ctx, s.reports(), srv.Latest.VersionID); err != nil {
+		return err
+	} else if known.Revision > 0 {
+		v, err := s.Store.VersionByID(ctx, srv.Latest.VersionID)
+		if err != nil {
+			return err
+		}
+
+		st, err := s.Status(ctx, v)
+		if err != nil {
+			return err
+		}
+
+		rating = hub.Rating{Known: st.Score.Measured > 0, Points: st.Score.Total}
+	}
+
+	if rating == srv.Security {
+		return nil
+	}
+
+	defer s.Registry.Changed()
+
+	ev := hub.System("").Event(hub.ActionServerRated, srv.ID, srv.Name.String())
+	ev.Before, ev.After = hub.JSON(srv.Security), hub.JSON(rating)
+
+	return s.Store.SetSecurity(ctx, srv.ID, srv.Latest.VersionID, rating, ev)
+}
+
+// Vulnerabilities returns the advisories that scans found in the latest versions of a server, the newest first.
+func (s *Service) Vulnerabilities(ctx context.Context, serverID string) ([]wire.Vulnerability, error) {
+	r, err := row(ctx, s.histories(), serverID)
+	if err != nil {
+		return nil, err
+	}
+
+	slices.Reverse(r.Value)
+
+	return r.Value, nil
+}
+
+// remember adds the vulnerabilities of the latest version to the history of its server, and closes those that are gone.
+func (s *Service) remember(ctx context.Context, v *hub.Version, r *stored) error {
+	history, err := row(ctx, s.histories(), v.ServerID)
+	if err != nil || !v.Latest {
+		return err
+	}
+
+	before, found := string(hub.JSON(history.Value)), map[string]bool{}
+
+	for _, f := range r.Findings() {
+		open := func(known wire.Vulnerability) bool { return known.Advisory == f.Advisory && known.GoneIn == "" }
+
+		if found[f.Advisory] = true; f.Advisory != "" && !slices.ContainsFunc(history.Value, open) {
+			history.Value = append(history.Value, wire.Vulnerability{Advisory: f.Advisory, Package: f.Package, Severity: f.Severity, FoundAt: r.ScannedAt, FoundIn: v.Version})
+		}
+	}
+
+	complete := !slices.ContainsFunc(r.Results, func(result scan.Result) bool {
+		return result.Group == scan.Dependencies && (result.Status == scan.NotRun || result.Status == scan.Failed || result.Omitted > 0)
+	})
+
+	for i := range history.Value {
+		if known := &history.Value[i]; complete && !found[known.Advisory] {
+			known.GoneIn = cmp.Or(known.GoneIn, v.Version)
+		}
+	}
+
+	if history.Value = history.Value[max(0, len(history.Value)-keptVulnerabilities):]; string(hub.JSON(history.Value)) == before {
+		return nil
+	}
+
+	return s.histories().Save(ctx, history, hub.Event{})
+}
+
+// tell sends severe new findings to the maintainers of a server.
+func (s *Service) tell(ctx context.Context, v *hub.Version, news []scan.Finding) {
+	news = slices.DeleteFunc(news, func(f scan.Finding) bool { return f.Severity.Rank() < hub.High.Rank() })
+	if len(news) == 0 || v.Mirrored || !v.State.Resolvable() {
+		return
+	}
+
+	var b strings.Builder
+	for _, f := range news[:min(len(news), 10)] {
+		fmt.Fprintf(&b, "%s: %s\n", f.Severity, f.Message)
+	}
+
+	s.Registry.Notify(ctx, hub.MayMaintain, string(v.Name), hub.Notice{Subject: fmt.Sprintf("%s %s has %s", v.Name, v.Version, hub.Plural(len(news), "new security finding")),
+		Text: fmt.Sprintf("%s\n%s/servers/%s/security", b.String(), s.BaseURL, v.Name)})
+}
