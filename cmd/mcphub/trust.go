@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/mcphub/mcphub/internal/api"
+	"github.com/mcphub/mcphub/internal/notary"
 	"github.com/mcphub/mcphub/internal/web"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -15,4 +16,13 @@ func addTrustFlags(*pflag.FlagSet) {}
 
 func addTrustCommands(_, _ *cobra.Command) {}
 
-func (p *hubProgram) openTrust(context.Context, *web.Config, *api.Config) error { return nil }
+func (p *hubProgram) openTrust(ctx context.Context, _ *web.Config, apis *api.Config) error {
+	service, err := notary.New(ctx, notary.Config{Store: p.store, Log: p.log, Now: now})
+	if err != nil {
+		return err
+	}
+
+	p.signer, apis.Notary = service, service
+
+	return nil
+}

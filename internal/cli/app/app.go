@@ -21,6 +21,7 @@ import (
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/trial"
 	"github.com/mcphub/mcphub/internal/values"
+	"github.com/mcphub/mcphub/internal/verify"
 	"github.com/mcphub/mcphub/internal/versions"
 	"github.com/mcphub/mcphub/internal/wire"
 )
@@ -48,6 +49,7 @@ type App struct {
 	engines  packages.Engines
 	builds   build.Consent
 	packages *packages.Manager
+	keeper   *verify.Keeper
 	around   func(ctx context.Context, ask func() error) error // see WhileAsking
 }
 
@@ -120,7 +122,7 @@ func (a *App) loadSettings() (*install.Settings, error) {
 func (a *App) Reload() {
 	a.Close()
 
-	a.Settings = sync.OnceValues(a.loadSettings)
+	a.Settings, a.keeper = sync.OnceValues(a.loadSettings), nil
 }
 
 // Close ends what is still being downloaded.
