@@ -80,6 +80,8 @@ func (s *server) getServer(ctx context.Context, in *ServerRef) (*jsonOut[wire.Se
 	case err == nil:
 		detail := wire.NewVersionDetail(v)
 		out.Body.LatestVersion = &detail
+
+		return out, s.addProvenance(ctx, &detail, v, nil)
 	case hub.KindOf(err) != hub.Gone:
 		return nil, err
 	}
@@ -98,11 +100,15 @@ func (s *server) listVersions(ctx context.Context, in *ServerRef) (*jsonOut[wire
 		out.Body.Versions[i] = wire.NewVersion(v)
 	}
 
-	return out, nil
+	out.Body.Policies, err = s.policiesFor(ctx, srv.Name)
+
+	return out, err
 }
 
 type versionIn struct {
 	VersionRef
+	ProofParams
+	Proof   bool   `query:"proof" doc:"Add the proof that the version is in the transparency log, and the policies that apply to you."`
 	Command string `header:"Mcpm-Command" doc:"The mcpm command that sends the request. install is counted as an install." maxLength:"20" example:"info"`
 	Agent   string `header:"User-Agent" hidden:"true"`
 }
@@ -122,9 +128,18 @@ func (s *server) getVersion(ctx context.Context, in *versionIn) (*jsonOut[wire.V
 	}
 
 	origin, _, err := s.Registry.Submission(ctx, v)
+	if err != nil {
+		return nil, err
+	}
 
 	detail := wire.NewVersionDetail(v)
 	detail.Build = (*wire.Build)(origin.Build)
+
+	if in.Proof {
+		err = s.addProvenance(ctx, &detail, v, &in.ProofParams)
+	} else {
+		err = s.addProvenance(ctx, &detail, v, nil)
+	}
 
 	return &jsonOut[wire.VersionDetail]{Body: detail}, err
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/workspace"
+	"github.com/mcphub/mcphub/internal/trust"
 )
 
 // LockVersion is the current lockfile version, and the newest supported one.
@@ -44,6 +45,7 @@ type Locked struct {
 	Dev          bool                  `json:"dev,omitempty"`       // only required by devDependencies
 	Described    json.RawMessage       `json:"described,omitempty"` // packages without a hub only: the canonical mcp.json, which mcpm wrote
 	Members      []string              `json:"members,omitempty"`   // members of a workspace whose mcp.json requires it: sorted directories, "." for the root
+	Log          *trust.Proof          `json:"log,omitempty"`       // that the version is in the transparency log of Registry; nil if it has none
 
 	extra map[string]json.RawMessage
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/install/hostchoice"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/trust"
 )
 
 // DefaultRegistry is the default registry: a hub on this machine.
@@ -35,6 +36,8 @@ type Settings struct {
 
 	MinimumReleaseAge        time.Duration // how long versions must have been published before they are installed
 	MinimumReleaseAgeExclude []string      // patterns of names without this limit
+
+	Policies []*trust.Policy // of all files and of MCPM_POLICY; each must pass, so no file can loosen another
 
 	Unknown []string // warnings about unknown settings
 
@@ -104,6 +107,10 @@ func LoadSettings(userHome, projectDir string, getenv func(string) string) (*Set
 		}
 	}
 
+	if err := s.readPolicy(getenv(policyVariable)); err != nil {
+		return nil, err
+	}
+
 	return s, nil
 }
 
@@ -147,6 +154,12 @@ func (s *Settings) merge(data []byte, file string, project bool) error {
 	for key, value := range raw {
 		switch key {
 		case "guard": // read by internal/guard/policy
+			continue
+		case "policy":
+			if err := s.addPolicy(hub.JSON(value), file); err != nil {
+				return err
+			}
+
 			continue
 		case "groups":
 			if s.Groups, err = Groups(s.Groups, value, file); err != nil {
@@ -231,7 +244,7 @@ func scoped(key string) bool {
 }
 
 func (s *Settings) unknown(key, file string) {
-	known := append(slices.Collect(maps.Keys(rcKeys)), "hosts", "hostPaths", "guard", "groups")
+	known := append(slices.Collect(maps.Keys(rcKeys)), "hosts", "hostPaths", "guard", "groups", "policy")
 	if scope, _, ok := strings.Cut(key, ":"); ok && strings.HasPrefix(key, "@") {
 		known = append(known, scope+":registry")
 	}

@@ -2,33 +2,17 @@ package install
 
 import (
 	"path"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/trust"
 )
-
-// maxReleaseAge is the longest minimum age. Longer ones are mistakes.
-const maxReleaseAge = 5 * 365 * 24 * time.Hour
 
 // parseAge parses the minimum age of a release: "7d", "36h", or "0".
 func parseAge(value, from, key string) (time.Duration, error) {
-	text := strings.TrimSpace(value)
-
-	age, err := time.ParseDuration(text)
-	if days, isDays := strings.CutSuffix(text, "d"); isDays {
-		var n int
-
-		n, err = strconv.Atoi(days)
-		age = time.Duration(min(max(n, -1), 10_000)) * 24 * time.Hour
-	}
-
-	if text == "0" {
-		age, err = 0, nil
-	}
-
-	if err != nil || age < 0 || age > maxReleaseAge {
+	age, ok := trust.ParseAge(value)
+	if !ok {
 		return 0, hub.Errorf(hub.Invalid, "%s: %s is %.40q, but must be a duration between 0 and 1825d", from, key, value).WithHint("use days or hours, such as 7d or 36h")
 	}
 
@@ -38,10 +22,25 @@ func parseAge(value, from, key string) (time.Duration, error) {
 // NewestRelease returns the time before which a version must be published to be installed, or zero for any. kind is
 // "npm", "pypi", or "" for servers. Names in minimumReleaseAgeExclude are patterns such as "@acme/*" or "npm:zod".
 func (s *Settings) NewestRelease(kind, name string) time.Time {
-	if s.MinimumReleaseAge == 0 {
+	now, age := time.Now(), s.MinimumReleaseAge
+	if age > 0 && s.excludes(kind, name) {
+		age = 0
+	}
+
+	if kind != "" { // for servers, policies are applied to the date in the log
+		for _, p := range s.Policies {
+			age = max(age, p.Age(kind+":"+name, "", now))
+		}
+	}
+
+	if age == 0 {
 		return time.Time{}
 	}
 
+	return now.Add(-age)
+}
+
+func (s *Settings) excludes(kind, name string) bool {
 	name = strings.TrimPrefix(name, "@")
 
 	for _, pattern := range s.MinimumReleaseAgeExclude {
@@ -51,11 +50,16 @@ func (s *Settings) NewestRelease(kind, name string) time.Time {
 		}
 
 		if ok, err := path.Match(strings.TrimPrefix(rest, "@"), name); err == nil && ok && of == kind {
-			return time.Time{}
+			return true
 		}
 	}
 
-	return time.Now().Add(-s.MinimumReleaseAge)
+	return false
+}
+
+// Excepted reports whether a version of a server is only allowed because of minimumReleaseAgeExclude.
+func (s *Settings) Excepted(name string, published time.Time) bool {
+	return s.MinimumReleaseAge > 0 && time.Since(published) < s.MinimumReleaseAge && s.excludes("", name)
 }
 
 // TooNew returns an error of RefusedKind for a version that was published after the allowed time.

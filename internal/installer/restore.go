@@ -22,6 +22,8 @@ type Installer struct {
 	Versions *versions.Source
 	Report   report.Reporter
 
+	Unproven []hub.Name // servers of hubs that Restore installed without a verified entry in a transparency log
+
 	silent map[string]bool // hubs that did not respond
 }
 
@@ -34,7 +36,8 @@ func (in *Installer) Restore(ctx context.Context, p install.Project, name hub.Na
 		return err
 	}
 
-	if err := in.ask(ctx, h, name, e); err != nil {
+	f, err := in.ask(ctx, h, name, e)
+	if err != nil {
 		return err
 	}
 
@@ -44,6 +47,10 @@ func (in *Installer) Restore(ctx context.Context, p install.Project, name hub.Na
 
 	if err != nil {
 		return server.Wrap(err)
+	}
+
+	if err := in.admit(name, e, f); err != nil {
+		return err
 	}
 
 	if b := e.Bundle(); b != nil {
@@ -68,34 +75,62 @@ func (in *Installer) Restore(ctx context.Context, p install.Project, name hub.Na
 	return server.Wrap(in.Packages.Verify(&copied))
 }
 
+// admit verifies the proof in the lockfile, and applies the policies. f is the version on the hub, or nil.
+func (in *Installer) admit(id hub.Name, e *install.Locked, f *versions.Fetched) error {
+	name, keeper := e.Of(id), in.Versions.Verifier()
+
+	proven, err := keeper.Locked(name, e)
+	if err != nil {
+		return err
+	}
+
+	if f != nil { // a mirror may know less than the lockfile, but its policies count
+		proven.Policies, proven.Published = f.Trust.Policies, f.Trust.Published
+
+		if f.Registry == e.Registry || proven.Logged == nil || !keeper.Passes(name, e.Version, proven) {
+			proven = &f.Trust
+		}
+	}
+
+	if proven.Logged == nil && !name.Unlisted() {
+		in.Unproven = append(in.Unproven, id)
+	}
+
+	return keeper.Admit(name, e.Version, proven)
+}
+
 // ask compares a server with its hub if the hub responds. The lockfile is authoritative, and an unreachable hub must
-// not fail a build that needs nothing from it.
-func (in *Installer) ask(ctx context.Context, h install.Home, name hub.Name, e *install.Locked) error {
+// not fail a build that needs nothing from it. It returns nil if the hub was not asked.
+func (in *Installer) ask(ctx context.Context, h install.Home, name hub.Name, e *install.Locked) (*versions.Fetched, error) {
 	if e.Of(name).Unlisted() {
-		return saveDescribed(h, e)
+		return nil, saveDescribed(h, e)
 	}
 
 	lacking := h.Lacking(e, install.Platform)
 	if in.Offline {
 		if lacking != "" && e.Bundle() != nil && !h.HasBundle(*e.Bundle()) {
-			return launcher.Lost(name, e.Version, lacking)
+			return nil, launcher.Lost(name, e.Version, lacking)
 		}
 
-		return nil
+		return nil, nil
 	}
 
 	c, err := in.Versions.Client(e.Of(name))
 	if err != nil {
-		return err
+		return nil, err
 	}
 
 	if in.silent[c.Base()] && lacking == "" {
-		return nil
+		return nil, nil
 	}
 
-	err = in.compareHub(ctx, h, e.Of(name), e)
+	f, err := in.Versions.FetchLocked(ctx, e.Of(name), e.Version, e)
+	if err == nil {
+		return f, in.compareHub(h, e.Of(name), e, f)
+	}
+
 	if hub.KindOf(err) != hub.Unavailable || lacking != "" {
-		return err
+		return nil, err
 	}
 
 	if in.silent == nil {
@@ -105,16 +140,11 @@ func (in *Installer) ask(ctx context.Context, h install.Home, name hub.Name, e *
 	in.silent[c.Base()] = true
 	in.Report.Debugf("mcpm: %v; all of %s %s is kept here\n", err, name, e.Version)
 
-	return nil
+	return nil, nil
 }
 
-// compareHub requests a locked version from the hub and stores its manifest.
-func (in *Installer) compareHub(ctx context.Context, h install.Home, name hub.Name, e *install.Locked) error {
-	f, err := in.Versions.Fetch(ctx, name, e.Version)
-	if err != nil {
-		return err
-	}
-
+// compareHub compares a locked version with that of the hub, and stores its manifest.
+func (in *Installer) compareHub(h install.Home, name hub.Name, e *install.Locked, f *versions.Fetched) error {
 	if s, err := in.Settings(); err != nil {
 		return err
 	} else if at := f.Detail.PublishedAt; at != nil {

@@ -4,7 +4,9 @@ import (
 	"context"
 	"crypto/ed25519"
 	"crypto/rand"
+	"crypto/x509"
 	"encoding/json"
+	"encoding/pem"
 
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/trust"
@@ -39,6 +41,24 @@ func NewKey() ed25519.PrivateKey {
 	rand.Read(seed)
 
 	return ed25519.NewKeyFromSeed(seed)
+}
+
+// EncodeKey returns a private key in PEM.
+func EncodeKey(key ed25519.PrivateKey) []byte {
+	der, _ := x509.MarshalPKCS8PrivateKey(key) // fails only for unknown types of keys
+	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})
+}
+
+// ParseKey reverses EncodeKey. It fails with Invalid.
+func ParseKey(text []byte) (ed25519.PrivateKey, error) {
+	if block, _ := pem.Decode(text); block != nil {
+		parsed, _ := x509.ParsePKCS8PrivateKey(block.Bytes) // nil if it is invalid
+		if key, ok := parsed.(ed25519.PrivateKey); ok {
+			return key, nil
+		}
+	}
+
+	return nil, hub.Errorf(hub.Invalid, "the file has no Ed25519 private key in PEM")
 }
 
 func (s *Service) keyTable() hub.Table[storedKeys] {

@@ -44,7 +44,7 @@ func (s *Service) Publish(ctx context.Context, actor hub.Actor, p Publish) (*hub
 	}
 
 	name := draft.version.Name
-	if err := s.Authorize(ctx, actor, hub.MayStage, string(name)); err != nil {
+	if err := s.Authorize(context.WithValue(ctx, uploadKey{}, draft.version.Version), actor, hub.MayStage, string(name)); err != nil {
 		return nil, err
 	}
 
@@ -288,7 +288,7 @@ func (s *Service) submit(ctx context.Context, actor hub.Actor, d *draft, p Publi
 	v := d.version
 	now := s.now()
 
-	sub := hub.Submission{Server: d.server, Version: v, Event: s.event(actor, hub.ActionVersionSubmitted, v.ID, label(v.Name, v.Version)),
+	sub := hub.Submission{Server: d.server, Version: v, Event: s.uploadEvent(actor, v),
 		Job: hub.Job{ID: hub.NewID(), Kind: hub.JobPublish, Subject: v.ID, RunAt: now, CreatedAt: now}}
 	if v.Bundle == nil {
 		steps, verdict, err := s.runStages(ctx, &Work{Version: v, Manifest: d.manifest})

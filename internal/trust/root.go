@@ -2,7 +2,9 @@ package trust
 
 import (
 	"crypto/ed25519"
+	"crypto/x509"
 	"encoding/json"
+	"encoding/pem"
 	"errors"
 	"slices"
 	"time"
@@ -178,4 +180,10 @@ func (r *Root) Verify(e *Envelope, payloadType string) ([]byte, error) {
 	}
 
 	return nil, failure
+}
+
+// PEM returns the key in the form that Sigstore tools read.
+func (k Key) PEM() string {
+	der, _ := x509.MarshalPKIXPublicKey(ed25519.PublicKey(k.Public)) // fails only for unknown types of keys
+	return string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der}))
 }

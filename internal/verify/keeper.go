@@ -36,11 +36,12 @@ type Keeper struct {
 type known struct {
 	url, dir string
 
-	mu   sync.Mutex
-	root *trust.Root // nil before the first contact
+	mu    sync.Mutex
+	root  *trust.Root          // nil before the first contact
+	heads [2]*trust.Checkpoint // see headFiles
 }
 
-func (h *known) rootFile() string { return filepath.Join(h.dir, "root.json") }
+const rootFile = "root.json"
 
 // at returns the hub at an address without reading its files.
 func (k *Keeper) at(url string) (*known, error) {
@@ -69,14 +70,18 @@ func (k *Keeper) hub(url string) (*known, error) {
 		return read, nil
 	}
 
-	text, err := install.ReadFile(h.rootFile(), maxKept)
+	text, err := install.ReadFile(filepath.Join(h.dir, rootFile), maxKept)
 	if err != nil {
 		return nil, err
 	}
 
 	if text != nil {
 		if h.root, err = trust.ParseRoot(text); err != nil {
-			return nil, trust.Broken("%s: %v", h.rootFile(), err).WithHint("to fetch it again: %s", h.resetCommand())
+			return nil, h.damaged(rootFile, err)
+		}
+
+		if err := h.readHeads(); err != nil {
+			return nil, err
 		}
 	}
 
@@ -116,7 +121,7 @@ func (h *known) adopt(root *trust.Root) error {
 		return nil
 	}
 
-	if err := install.WriteFile(h.rootFile(), root.Bytes(), 0o600); err != nil {
+	if err := install.WriteFile(filepath.Join(h.dir, rootFile), root.Bytes(), 0o600); err != nil {
 		return err
 	}
 

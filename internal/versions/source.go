@@ -15,6 +15,7 @@ import (
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/resolve"
+	"github.com/mcphub/mcphub/internal/verify"
 	"github.com/mcphub/mcphub/internal/wire"
 )
 
@@ -24,6 +25,7 @@ type Source struct {
 	install.Machine
 	Client  func(hub.Name) (*wire.Client, error) // returns the client for the hub of a server
 	Report  report.Reporter
+	Keeper  *verify.Keeper // nil creates one
 	Lock    *install.Lockfile
 	Command string // sent to the hub with each version request: "install" counts as an install
 	Shelf   bool   // with --offline, use what other projects on this machine have locked
@@ -51,6 +53,7 @@ type Fetched struct {
 	Registry  string
 	Shelf     *Entry          // project that has it locked, if no hub was used
 	Locked    *install.Locked // its packages, if they are known already
+	Trust     verify.Result
 }
 
 // shelved returns the versions of a server in other projects, in offline mode.
@@ -113,6 +116,11 @@ func (p *Source) Offer(ctx context.Context, name hub.Name) (*resolve.Offer, erro
 		p.Report.Notef("%s was renamed to %s. The old name keeps working.\n", name, now)
 	}
 
+	policies, err := agePolicies(s, list)
+	if err != nil {
+		return nil, err
+	}
+
 	o := &resolve.Offer{Name: name, DistTags: list.DistTags}
 	for _, v := range list.Versions {
 		rv := resolve.Version{Version: v.Version, State: v.State, Message: v.Message}
@@ -122,6 +130,10 @@ func (p *Source) Offer(ctx context.Context, name hub.Name) (*resolve.Offer, erro
 
 		if newest := s.NewestRelease("", string(name)); v.State.Resolvable() && !newest.IsZero() && !rv.PublishedAt.Before(newest) {
 			rv.State, rv.Message = resolve.TooNew, "published on "+rv.PublishedAt.UTC().Format(time.DateOnly)+", see your minimumReleaseAge"
+		}
+
+		if policy := tooNewFor(policies, name, v.Version, rv.PublishedAt, p.Verifier().Now()); policy != nil && rv.State.Resolvable() {
+			rv.State, rv.Message = resolve.TooNew, "published on "+rv.PublishedAt.UTC().Format(time.DateOnly)+", see the rule minimumReleaseAge in the policy of "+policy.Source
 		}
 
 		o.Versions = append(o.Versions, rv)
@@ -175,6 +187,11 @@ func (p *Source) locked(name hub.Name, version string) *install.Locked {
 
 // Fetch returns a version. Each is requested once.
 func (p *Source) Fetch(ctx context.Context, name hub.Name, version string) (*Fetched, error) {
+	return p.FetchLocked(ctx, name, version, p.anyLocked(name, version))
+}
+
+// FetchLocked is like Fetch. It compares the hub's log with the one in a lockfile entry of the server, which may be nil.
+func (p *Source) FetchLocked(ctx context.Context, name hub.Name, version string, locked *install.Locked) (*Fetched, error) {
 	p.mu.Lock()
 	known := p.fetched[name][version]
 	p.mu.Unlock()
@@ -189,18 +206,25 @@ func (p *Source) Fetch(ctx context.Context, name hub.Name, version string) (*Fet
 	}
 
 	for _, e := range list {
-		if e.Version == version {
-			return &Fetched{Detail: e.Detail(name), Manifest: e.Manifest, Registry: e.Registry, Shelf: &e}, nil
+		if e.Version != version {
+			continue
 		}
-	}
 
-	if name.Unlisted() {
-		m, locked, err := p.Unlisted.Describe(ctx, name, version)
+		proven, err := p.Verifier().Locked(name, e.Locked)
 		if err != nil {
 			return nil, err
 		}
 
-		return p.keep(name, version, Described(m, locked)), nil
+		return &Fetched{Detail: e.Detail(name), Manifest: e.Manifest, Registry: e.Registry, Shelf: &e, Trust: *proven}, nil
+	}
+
+	if name.Unlisted() {
+		m, packages, err := p.Unlisted.Describe(ctx, name, version)
+		if err != nil {
+			return nil, err
+		}
+
+		return p.keep(name, version, Described(m, packages)), nil
 	}
 
 	c, err := p.Client(name)
@@ -208,12 +232,12 @@ func (p *Source) Fetch(ctx context.Context, name hub.Name, version string) (*Fet
 		return nil, err
 	}
 
-	d, err := c.Version(ctx, string(name), version, p.Command)
+	d, proven, err := p.Verifier().Version(ctx, c, verify.Request{Name: name, Version: version, Command: p.Command, Locked: locked})
 	if err != nil {
 		return nil, err
 	}
 
-	f := &Fetched{Detail: d, Registry: c.Base()}
+	f := &Fetched{Detail: d, Registry: c.Base(), Trust: *proven}
 	if f.Manifest, f.Canonical, err = checkManifest(d.Manifest, d.ManifestDigest); err != nil {
 		return nil, hub.Errorf(hub.KindOf(err), "%s %s: %s", name, version, err.Error()).
 			WithHint("try again; if the problem persists, contact the operator of %s", c.Base())
@@ -222,6 +246,10 @@ func (p *Source) Fetch(ctx context.Context, name hub.Name, version string) (*Fet
 	if d.Version.Version != version {
 		return nil, hub.Errorf(hub.Integrity, "the hub returned the wrong version: expected %s %s, got %s", name, version, report.Clean(d.Version.Version)).
 			WithHint("contact the operator of %s", c.Base())
+	}
+
+	if err := f.checkLoggedName(); err != nil {
+		return nil, err
 	}
 
 	return p.keep(name, version, f), nil

@@ -96,6 +96,9 @@ type VersionDetail struct {
 	Description  string           `json:"description,omitempty" doc:"Full description of this version." example:"Runs SQL queries on PostgreSQL."`
 	Build        *Build           `json:"build,omitempty" doc:"The CI job that uploaded this version, if a trusted publisher did."`
 	PublishedBy  string           `json:"publishedBy,omitempty" doc:"Account that published this version. Missing for imported versions." example:"acme"`
+	Provenance   *Provenance      `json:"provenance,omitempty" doc:"Where the version comes from. Missing on hubs without a transparency log."`
+	Proof        *Proof           `json:"proof,omitempty" doc:"Proof that the version is in the transparency log, if you asked for it."`
+	Policies     []HubPolicy      `json:"policies,omitempty" doc:"The policies that apply when you install it, if you asked for the proof."`
 }
 
 // NewVersion renders a version.
@@ -131,6 +134,7 @@ type VersionList struct {
 	Name     string            `json:"name" doc:"Server name." example:"@acme/postgres"`
 	DistTags map[string]string `json:"distTags,omitempty" doc:"Versions by dist-tag." example:"{\"beta\":\"3.0.0-beta.1\"}"`
 	Versions []Version         `json:"versions" doc:"Newest publication first."`
+	Policies []HubPolicy       `json:"policies,omitempty" doc:"The policies that apply when you install the server."`
 }
 
 // ServerDetail is a server with its latest version.

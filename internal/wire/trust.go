@@ -4,6 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
 	"time"
 )
 
@@ -17,7 +20,7 @@ type TrustRoots struct {
 
 // Provenance is what a hub knows about where a version comes from.
 type Provenance struct {
-	Publisher    string        `json:"publisher,omitempty" doc:"Account that uploaded the version. Missing for imports and CI jobs." example:"@acme"`
+	Publisher    string        `json:"publisher,omitempty" doc:"Account that uploaded the version, or the repository of a CI job. Missing for imported versions." example:"@acme"`
 	Credential   string        `json:"credential,omitempty" doc:"How the uploader signed in. Missing for imported versions." enum:"passkey,mfa,session,key,ci,unknown"`
 	Builder      string        `json:"builder,omitempty" doc:"The CI workflow that uploaded the version." example:"https://github.com/acme/db/.github/workflows/release.yml@refs/tags/v1.0.0"`
 	Repository   string        `json:"repository,omitempty" doc:"Repository of that workflow." example:"https://github.com/acme/db"`
@@ -78,4 +81,99 @@ type Rebuild struct {
 func (c *Client) TrustRoots(ctx context.Context) (*TrustRoots, error) {
 	out := &TrustRoots{}
 	return out, c.do(ctx, call{method: http.MethodGet, path: []string{"trust"}}, out)
+}
+
+// Proof shows that a version is in the transparency log.
+type Proof struct {
+	Signature   json.RawMessage   `json:"signature" doc:"Sigstore bundle with the statement about the version. Its log entry is derived from the statement."`
+	Index       int64             `json:"index" doc:"Number of the entry, from 0." example:"1042"`
+	Salt        string            `json:"salt,omitempty" doc:"Random part of an entry in the restricted log." example:"N5WXK3TUMFUW4ZLSON2GC3TEON"`
+	Hashes      string            `json:"hashes" doc:"The hashes of the inclusion proof, joined, in base64." example:"n4bQgYhMfWWaL+qgxVrQFaO/TxsrC4Is0V1sFbDwCgg="`
+	Checkpoint  string            `json:"checkpoint" doc:"The current checkpoint of the log, as a signed note." example:"mcphub/9f86d081884c7d659a2feaa0c55ad015..."`
+	Consistency []Consistency     `json:"consistency,omitempty" doc:"Proofs that the log only grew since the requested sizes."`
+	Roots       []json.RawMessage `json:"roots,omitempty" doc:"The versions of the trust root after the requested one."`
+	Checked     json.RawMessage   `json:"checked,omitempty" doc:"DSSE envelope with the signers of verified attestations, and whether the bundle is reproducible."`
+}
+
+// Consistency shows that a log starts with an earlier state.
+type Consistency struct {
+	Size   int64  `json:"size" doc:"The earlier number of entries." example:"1000"`
+	Hashes string `json:"hashes" doc:"The hashes of the proof, joined, in base64." example:"n4bQgYhMfWWaL+qgxVrQFaO/TxsrC4Is0V1sFbDwCgg="`
+}
+
+// ProofQuery says what a client knows already, so that one answer has all that it lacks.
+type ProofQuery struct {
+	Root      int     // version of its trust root; 0 for none
+	Since     []int64 // sizes of its checkpoints
+	Witnessed bool    // wait for cosignatures
+}
+
+func (q ProofQuery) values() url.Values {
+	v := url.Values{"root": {strconv.Itoa(q.Root)}}
+
+	var sizes []string
+	for _, size := range q.Since {
+		sizes = append(sizes, strconv.FormatInt(size, 10))
+	}
+
+	if len(sizes) > 0 {
+		v.Set("since", strings.Join(sizes, ","))
+	}
+
+	if q.Witnessed {
+		v.Set("witnessed", "true")
+	}
+
+	return v
+}
+
+// ProvenVersion is like Version, and also asks for the proof. Hubs without a log send none.
+func (c *Client) ProvenVersion(ctx context.Context, name, version, command string, q ProofQuery) (*VersionDetail, error) {
+	r := call{method: http.MethodGet, path: []string{"servers", name, "versions", version}, query: q.values()}
+	r.query.Set("proof", "true")
+
+	if command != "" {
+		r.header = http.Header{CommandHeader: {command}}
+	}
+
+	out := &VersionDetail{}
+
+	return out, c.do(ctx, r, out)
+}
+
+// Proof returns only the proof of a version.
+func (c *Client) Proof(ctx context.Context, name, version string, q ProofQuery) (*Proof, error) {
+	out := &Proof{}
+	return out, c.do(ctx, call{method: http.MethodGet, path: []string{"servers", name, "versions", version, "proof"}, query: q.values()}, out)
+}
+
+// HubPolicy is a policy that is stored on a hub.
+type HubPolicy struct {
+	Source string          `json:"source" doc:"Who set it." example:"@acme"`
+	Rules  json.RawMessage `json:"rules" doc:"A list of policies, as described at /docs/trust."`
+}
+
+// PolicyChange replaces a policy.
+type PolicyChange struct {
+	Rules json.RawMessage `json:"rules" doc:"A policy or a list of them, as described at /docs/trust. An empty list removes the policy."`
+}
+
+func policyPath(namespace string) []string {
+	if namespace == "" {
+		return []string{"policy"}
+	}
+
+	return []string{"namespaces", namespace, "policy"}
+}
+
+// Policy returns the policy of a namespace, or the operator's for "".
+func (c *Client) Policy(ctx context.Context, namespace string) (*HubPolicy, error) {
+	out := &HubPolicy{}
+	return out, c.do(ctx, call{method: http.MethodGet, path: policyPath(namespace)}, out)
+}
+
+// SetPolicy replaces the policy of a namespace, or the operator's for "".
+func (c *Client) SetPolicy(ctx context.Context, namespace string, rules json.RawMessage) (*HubPolicy, error) {
+	out := &HubPolicy{}
+	return out, c.do(ctx, call{method: http.MethodPut, path: policyPath(namespace), in: PolicyChange{rules}, repeat: true}, out)
 }

@@ -180,7 +180,7 @@ func (a *App) Launcher() *launcher.Launcher {
 
 // Versions returns the source of server versions. lock may be nil.
 func (a *App) Versions(lock *install.Lockfile) *versions.Source {
-	return &versions.Source{Machine: a.Machine(), Client: a.ClientFor, Report: a.IO, Lock: lock, Unlisted: a.Trial(install.FindProject(a.Dir), lock)}
+	return &versions.Source{Machine: a.Machine(), Client: a.ClientFor, Report: a.IO, Keeper: a.Keeper(), Lock: lock, Unlisted: a.Trial(install.FindProject(a.Dir), lock)}
 }
 
 // Trial returns what describes packages that no hub has, for a project. What its lockfile knows of them stays.

@@ -86,8 +86,24 @@ func (o *ciOptions) run(ctx context.Context) error {
 		return err
 	}
 
+	o.report(scope, names, inst.Unproven)
+
+	return nil
+}
+
+// report prints the result. unverified are the servers without a verified entry in a transparency log.
+func (o *ciOptions) report(scope *workspaces.Selection, names, unverified []hub.Name) {
+	var unproven []string
+	for _, name := range unverified {
+		unproven = append(unproven, name.String())
+	}
+
 	if o.JSON {
 		answer := map[string]any{"servers": len(names), "inStep": true}
+
+		if len(unproven) > 0 {
+			answer["unverified"] = unproven
+		}
 
 		if !scope.Alone() {
 			var who []string
@@ -100,7 +116,7 @@ func (o *ciOptions) run(ctx context.Context) error {
 
 		app.PrintJSON(o.IO, answer)
 
-		return nil
+		return
 	}
 
 	of := ""
@@ -110,7 +126,9 @@ func (o *ciOptions) run(ctx context.Context) error {
 
 	o.IO.Notef("Installed %s%s. All files match the lockfile.\n", hub.Plural(len(names), "server"), of)
 
-	return nil
+	if len(unproven) > 0 {
+		o.IO.Notef("Not verified in a transparency log: %s.\n", hub.List(unproven))
+	}
 }
 
 // locals finds the workspace members that each mcp.json depends on. A missing one, or one with another version, is

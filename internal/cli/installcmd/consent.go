@@ -50,6 +50,10 @@ func (o *apply) consent(ctx context.Context, a *app.App, pl *plan) error {
 		} else {
 			showChange(ctx, a, st)
 		}
+
+		if !st.Name.Unlisted() {
+			fmt.Fprintf(a.IO.Err, "  %s\n", a.IO.Dim(a.IO.Wrap(report.Clean(st.new.Trust.Label()), 2)))
+		}
 	}
 
 	return o.decide(ctx, a, pl, asking, true)

@@ -182,6 +182,7 @@ type installedJSON struct {
 	Tools    int               `json:"tools"`
 	Members  []string          `json:"members,omitempty"` // workspace members that depend on it
 	Started  *bool             `json:"started,omitempty"` // missing if it was not tried
+	Verified bool              `json:"verified"`          // it is in the transparency log of its hub
 }
 
 type hostJSON struct {
@@ -361,6 +362,8 @@ func (pl *plan) answer(changes []install.Change, dryRun bool, seconds float64) c
 	out := changeJSON{Installed: []installedJSON{}, Removed: []string{}, Hosts: []hostJSON{}, Beyond: pl.beyond, DryRun: dryRun, Seconds: seconds}
 	for _, st := range pl.steps {
 		j := installedJSON{Name: st.ID().String(), Version: st.Version, By: pl.next.Servers[st.ID()].Publisher, Asks: permissions.Of(st.new.Manifest), Tools: st.new.Detail.Tools, Members: pl.next.Servers[st.ID()].Members}
+		j.Verified = st.new.Trust.Logged != nil
+
 		if st.Name != st.ID() {
 			j.Server = st.Name.String()
 		}

@@ -39,6 +39,8 @@ type plan struct {
 	strays []*workspaces.Part // members with their own lockfile
 	folded map[hub.Name]bool
 
+	removing bool // it is an uninstall
+
 	requests map[hub.Name]*trial.Request
 	setups   map[hub.Name]*setup
 }
@@ -146,6 +148,8 @@ func warnManifest(a *app.App, p install.Project, text []byte) {
 // prepare sets the machine's environment and the flags in the resolver.
 func (o *apply) prepare(ctx context.Context, a *app.App, pl *plan) error {
 	pl.provider.Shelf, pl.trial.NoStart = o.verb == "install", o.noStart
+	pl.removing = o.verb == "uninstall"
+
 	switch {
 	case o.lowest:
 		pl.solver.Prefer = resolve.PreferLowest
@@ -324,13 +328,9 @@ func (pl *plan) compare(ctx context.Context) error {
 		}
 
 		if old != nil && old.Version == c.Version && lacking == "" {
-			if err := pl.asLocked(h, id, old); err != nil {
+			if err := pl.keep(ctx, h, c, old, asking[id]); err != nil {
 				return err
 			}
-
-			kept := *old
-			kept.Dev, kept.Members = c.Dev, asking[id]
-			pl.next.Servers[id] = &kept
 
 			continue
 		}
@@ -344,21 +344,9 @@ func (pl *plan) compare(ctx context.Context) error {
 			return err
 		}
 
-		if old != nil && old.Version == c.Version && old.Manifest != f.Detail.ManifestDigest {
-			return hub.Errorf(hub.Integrity, "%s %s on the hub differs from the locked version", c.Name, c.Version).
-				WithIssues([]hub.Issue{{Message: "locked    " + old.Manifest}, {Message: "hub       " + f.Detail.ManifestDigest}}).
-				WithHint("restore mcpm-lock.json from version control. If that does not help, contact the operator of %s: published versions must never change", f.Registry)
-		}
-
-		if err := packages.StartableIn(f.Manifest); err != nil {
-			return named(err, step{Choice: c})
-		}
-
-		e := f.Entry()
-		if old != nil && old.Version == c.Version {
-			if err := sameArtifacts(c.Name, old, e); err != nil {
-				return err
-			}
+		e, err := pl.entry(c, f, old)
+		if err != nil {
+			return err
 		}
 
 		e.Members = asking[id]
@@ -385,6 +373,47 @@ func (pl *plan) compare(ctx context.Context) error {
 	}
 
 	return nil
+}
+
+// entry returns the lockfile entry of a version that may be installed. old is the earlier entry, or nil.
+func (pl *plan) entry(c resolve.Choice, f *versions.Fetched, old *install.Locked) (e *install.Locked, err error) {
+	if old != nil && old.Version == c.Version && old.Manifest != f.Detail.ManifestDigest {
+		return nil, hub.Errorf(hub.Integrity, "%s %s on the hub differs from the locked version", c.Name, c.Version).
+			WithIssues([]hub.Issue{{Message: "locked    " + old.Manifest}, {Message: "hub       " + f.Detail.ManifestDigest}}).
+			WithHint("restore mcpm-lock.json from version control. If that does not help, contact the operator of %s: published versions must never change", f.Registry)
+	}
+
+	if err := packages.StartableIn(f.Manifest); err != nil {
+		return nil, named(err, step{Choice: c})
+	}
+
+	e = f.Entry()
+	if old != nil && old.Version == c.Version {
+		if err := sameArtifacts(c.Name, old, e); err != nil {
+			return nil, err
+		}
+	}
+
+	e.Log, err = pl.provider.Admit(c.Name, f, old)
+
+	return e, err
+}
+
+// keep takes over the entry of a server that stays as it is.
+func (pl *plan) keep(ctx context.Context, h install.Home, c resolve.Choice, old *install.Locked, members []string) (err error) {
+	if err := pl.asLocked(h, c.ID(), old); err != nil {
+		return err
+	}
+
+	kept := *old
+	kept.Dev, kept.Members = c.Dev, members
+	pl.next.Servers[c.ID()] = &kept
+
+	if !pl.removing { // of two refused servers, neither could be removed
+		kept.Log, err = pl.provider.Readmit(ctx, c.Name, old)
+	}
+
+	return err
 }
 
 // asLocked refuses an entry whose version differs from its manifest, because it could not start.

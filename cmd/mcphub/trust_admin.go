@@ -1,0 +1,232 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/input"
+	"github.com/mcphub/mcphub/internal/notary"
+	"github.com/mcphub/mcphub/internal/trust"
+	"github.com/spf13/cobra"
+)
+
+// atNotary is atDesk for commands that need the notary.
+func atNotary(cmd *cobra.Command, fn func(context.Context, *desk, *notary.Service) error) error {
+	return atDesk(cmd, func(ctx context.Context, d *desk) error {
+		s, err := notary.New(ctx, notary.Config{Store: d.store, Registry: d.registry, Log: slog.New(slog.DiscardHandler), Now: now})
+		if err != nil {
+			return err
+		}
+
+		return fn(ctx, d, s)
+	})
+}
+
+func newAdminTrust() *cobra.Command {
+	cmd := &cobra.Command{Use: "trust", Short: "Manage the keys and the transparency log", RunE: needsVerb}
+	cmd.AddCommand(newTrustRoot(), newTrustRotate(), newTrustLog(), newTrustCheck())
+
+	return cmd
+}
+
+func newTrustRoot() *cobra.Command {
+	return &cobra.Command{
+		Use: "root", Short: "Print the trust root, for mcpm trust add", Args: cobra.NoArgs, Example: "  mcphub admin trust root > root.json",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return atNotary(cmd, func(ctx context.Context, _ *desk, s *notary.Service) error {
+				root, _, err := s.Roots(ctx)
+				if err == nil {
+					_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s\n", root.Bytes())
+				}
+
+				return err
+			})
+		},
+	}
+}
+
+func newTrustRotate() *cobra.Command {
+	var (
+		r            notary.Rotation
+		old, saveKey string
+	)
+
+	cmd := &cobra.Command{
+		Use: "rotate", Short: "Replace the keys of the hub", Args: cobra.NoArgs,
+		Long: "Replace the root key and the signing key. The old root key signs the new trust root, so clients and witnesses follow by themselves. " +
+			"Running hubs use the new key at once.",
+		Example: "  mcphub admin trust rotate\n  mcphub admin trust rotate --save-root-key root-2.pem\n  mcphub admin trust rotate --revoke --root-key root-2.pem --save-root-key root-3.pem",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if old != "" {
+				text, err := input.File(old, 16<<10)
+				if err == nil {
+					r.RootKey, err = notary.ParseKey(text)
+				}
+
+				if err != nil {
+					return hub.Errorf(hub.Invalid, "--root-key %s: %v", old, err)
+				}
+			}
+
+			return atNotary(cmd, func(ctx context.Context, d *desk, s *notary.Service) error {
+				if saveKey != "" { // first, since a root whose key is lost can never be replaced
+					r.NextKey = notary.NewKey()
+					if err := createFile(saveKey, notary.EncodeKey(r.NextKey)); err != nil {
+						return hub.Errorf(hub.Invalid, "cannot save the new root key: %v", err).WithHint("choose a file that does not exist yet")
+					}
+				}
+
+				root, err := s.Rotate(ctx, d.actor, r)
+				if hub.KindOf(err) == hub.Invalid && saveKey != "" { // nothing was stored
+					_ = os.Remove(saveKey) // an unused key does no harm
+				}
+
+				if err != nil {
+					return err
+				}
+
+				fmt.Fprintf(cmd.OutOrStdout(), "%s now has version %d of its trust root.\n", root.Origin, root.Version)
+
+				if saveKey != "" {
+					fmt.Fprintf(cmd.OutOrStdout(), "The root key is only in %s. The next rotation needs it.\n", saveKey)
+				}
+
+				return nil
+			})
+		},
+	}
+	cmd.Flags().BoolVar(&r.Revoke, "revoke", false, "make all signatures of the old keys invalid, after a leak")
+	cmd.Flags().StringVar(&old, "root-key", "", "`FILE` with the current root key, if it is not in the database")
+	cmd.Flags().StringVar(&saveKey, "save-root-key", "", "save the new root key in a `FILE` instead of the database")
+
+	return cmd
+}
+
+func createFile(path string, data []byte) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+
+	_, err = f.Write(data)
+
+	return errors.Join(err, f.Sync(), f.Close())
+}
+
+func newTrustLog() *cobra.Command {
+	var (
+		restricted bool
+		from       int64
+	)
+
+	cmd := &cobra.Command{
+		Use: "log", Short: "Print the entries of the transparency log as JSON lines", Args: cobra.NoArgs,
+		Example: "  mcphub admin trust log --from 1000\n  mcphub admin trust log --restricted",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return atNotary(cmd, func(ctx context.Context, d *desk, s *notary.Service) error {
+				if err := s.CatchUp(ctx); err != nil {
+					return err
+				}
+
+				for {
+					entries, err := s.Entries(ctx, d.actor, restricted, from)
+					if err != nil || len(entries) == 0 {
+						return err
+					}
+
+					for _, e := range entries {
+						if _, err := fmt.Fprintf(cmd.OutOrStdout(), "{\"index\":%d,\"entry\":%s}\n", from, e); err != nil {
+							return err
+						}
+
+						from++
+					}
+				}
+			})
+		},
+	}
+	cmd.Flags().BoolVar(&restricted, "restricted", false, "print the log of what is not public")
+	cmd.Flags().Int64Var(&from, "from", 0, "index of the first entry")
+
+	return cmd
+}
+
+func newTrustCheck() *cobra.Command {
+	return &cobra.Command{
+		Use: "check SERVER VERSION", Short: "Look for attestations of a version, rebuild it, and print the result", Args: cobra.ExactArgs(2),
+		Long:    "Do now what the next scan would do, as far as the settings sigstore-root and rebuild turn it on. The result is stored, and printed as JSON.",
+		Example: "  mcphub admin trust check @acme/db 1.2.0 --sigstore-root trusted_root.json --rebuild",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return atNotary(cmd, func(ctx context.Context, d *desk, s *notary.Service) error {
+				dir, err := os.MkdirTemp("", "mcphub-rebuild-*") // a running hub uses the one in its data directory
+				if err != nil {
+					return err
+				}
+				defer os.RemoveAll(dir)
+
+				if err := d.config.addProvenance(&s.Config, d.blobs, dir); err != nil {
+					return err
+				}
+
+				v, err := d.registry.Version(ctx, args[0], args[1])
+				if err != nil {
+					return err
+				}
+
+				if err := errors.Join(s.Attest(ctx, v), s.Rebuild(ctx, v)); err != nil {
+					return err
+				}
+
+				evidence, err := s.Evidence(ctx, v)
+				if err != nil {
+					return err
+				}
+
+				return printIndented(cmd, evidence)
+			})
+		},
+	}
+}
+
+func printIndented(cmd *cobra.Command, value any) error {
+	out := json.NewEncoder(cmd.OutOrStdout())
+	out.SetIndent("", "  ")
+
+	return out.Encode(value)
+}
+
+func newAdminPolicy() *cobra.Command {
+	return &cobra.Command{
+		Use: "policy [FILE]", Short: "Show or replace the policy for all uploads and installs", Args: cobra.MaximumNArgs(1),
+		Long:    "Show the policy of the hub. With a file, replace it; a file with [] removes it.",
+		Example: "  mcphub admin policy\n  mcphub admin policy policy.json",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return atNotary(cmd, func(ctx context.Context, d *desk, s *notary.Service) error {
+				if len(args) == 0 {
+					p, err := s.Policy(ctx, d.actor, "")
+					if err != nil {
+						return err
+					}
+
+					return printIndented(cmd, p.Rules)
+				}
+
+				text, err := input.File(args[0], trust.MaxPolicy)
+				if err != nil {
+					return hub.Errorf(hub.Invalid, "%s %v", args[0], err)
+				}
+
+				if _, err = s.SetPolicy(ctx, d.actor, "", text); err == nil {
+					fmt.Fprintln(cmd.OutOrStdout(), "Saved the policy of the hub.")
+				}
+
+				return err
+			})
+		},
+	}
+}

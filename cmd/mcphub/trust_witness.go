@@ -1,0 +1,99 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/notary/witness"
+	"github.com/mcphub/mcphub/internal/trust"
+	"github.com/spf13/cobra"
+)
+
+type witnessOptions struct {
+	witness.Config
+	listen string
+	logs   []string
+}
+
+func newWitness() *cobra.Command {
+	o := &witnessOptions{}
+	cmd := &cobra.Command{
+		Use: "witness", Short: "Cosign the transparency logs of hubs", Args: cobra.NoArgs,
+		Long: "Run a witness. It cosigns a checkpoint only if the log has only grown since the last one, so a hub cannot show different logs to different people. " +
+			"Run it apart from the hub, and keep its directory: it has the key, and what the witness has seen.",
+		Example: "  mcphub witness --name witness.example.com --hub https://hub.example.com --listen :8090",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := loadConfig(cmd)
+			if err != nil {
+				return err
+			}
+
+			if o.Log, err = newLog(c); err != nil {
+				return err
+			}
+
+			return o.run(cmd.Context(), cmd.OutOrStdout())
+		},
+	}
+	cmd.Flags().StringVar(&o.Name, "name", "", "name in its cosignatures, such as its host name")
+	cmd.Flags().StringArrayVar(&o.Hubs, "hub", nil, "`URL` of a hub to witness; repeatable")
+	cmd.Flags().StringArrayVar(&o.logs, "log-key", nil, "verifier `KEY` of another log to witness; repeatable")
+	cmd.Flags().StringVar(&o.listen, "listen", "127.0.0.1:8090", "address to listen on")
+	cmd.Flags().StringVar(&o.Dir, "dir", "witness", "directory for its key and the last checkpoints")
+
+	return cmd
+}
+
+func (o *witnessOptions) run(ctx context.Context, out io.Writer) error {
+	if o.Name == "" || len(o.Hubs)+len(o.logs) == 0 {
+		return hub.Errorf(hub.Invalid, "a witness needs a name and a log").WithHint("mcphub witness --name witness.example.com --hub https://hub.example.com")
+	}
+
+	for _, text := range o.logs {
+		key, err := trust.ParseLogKey(text)
+		if err != nil {
+			return err
+		}
+
+		o.Logs = append(o.Logs, key)
+	}
+
+	if err := makeData(o.Dir); err != nil {
+		return hub.Errorf(hub.Unavailable, "%v", err).WithHint("choose another with --dir DIR")
+	}
+
+	unlock, err := lockData(o.Dir) // two processes could cosign two histories
+	if err != nil {
+		return hub.Errorf(hub.KindOf(err), "cannot lock the directory %s", o.Dir).WithHint("stop the witness that uses it, or choose another with --dir DIR").WithCause(err)
+	}
+	defer unlock.Close()
+
+	o.HTTP, o.Now = operatorClient(), now
+
+	w, err := witness.New(o.Config)
+	if err != nil {
+		return err
+	}
+
+	listener, err := net.Listen("tcp", o.listen)
+	if err != nil {
+		return hub.Errorf(hub.Unavailable, "cannot listen on %s: %v", o.listen, err).WithHint("choose another address with --listen HOST:PORT")
+	}
+
+	fmt.Fprintf(out, "The witness %s is running at http://%s\n  for policies  %s\n  for the hub   --witnesses 'http://%[2]s#%[3]s'\n", o.Name, listener.Addr(), w.Key())
+
+	server := &http.Server{Handler: w, ReadTimeout: 10 * time.Second, WriteTimeout: 30 * time.Second, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10}
+	defer context.AfterFunc(ctx, func() { server.Close() })()
+
+	if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
+		return err
+	}
+
+	return nil
+}

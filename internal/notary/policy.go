@@ -1,0 +1,235 @@
+package notary
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/registry"
+	"github.com/mcphub/mcphub/internal/trust"
+	"github.com/mcphub/mcphub/internal/wire"
+)
+
+// Actions in the event log.
+const (
+	ActionPolicyChanged = "policy.changed"
+	ActionExcepted      = "policy.exception_added"
+)
+
+const (
+	operatorKey    = "operator"
+	operatorSource = "the hub's operator"
+)
+
+// policyTable has the operator's policy, and one for each account or organization by its ID.
+func (s *Service) policyTable() hub.Table[json.RawMessage] {
+	return hub.Table[json.RawMessage]{Store: s.Store, Kind: "policy"}
+}
+
+func sourceOf(namespace string) string {
+	if namespace == "" {
+		return operatorSource
+	}
+
+	return strings.TrimSuffix(hub.Name(namespace+"/x").String(), "/x")
+}
+
+// policyRow returns the policy of a namespace, or the operator's for "", if the actor has a permission for it.
+func (s *Service) policyRow(ctx context.Context, actor hub.Actor, p hub.Permission, namespace string) (row *hub.Row[json.RawMessage], source string, err error) {
+	if namespace == "" {
+		if !actor.Admin() {
+			return nil, "", hub.Errorf(hub.Forbidden, "only administrators can manage the policy of the hub").WithHint("ask an administrator of this hub")
+		}
+
+		row, err = find(ctx, s.policyTable(), operatorKey)
+
+		return row, operatorSource, err
+	}
+
+	n, err := s.Registry.ManagedNamespace(ctx, actor, p, namespace)
+	if err != nil {
+		return nil, "", err
+	}
+
+	if row, err = find(ctx, s.policyTable(), n.AccountID); err != nil {
+		return nil, "", err
+	}
+
+	row.Owner = n.AccountID
+
+	return row, sourceOf(n.Scope), nil
+}
+
+func rulesOf(row *hub.Row[json.RawMessage]) json.RawMessage {
+	if row.Value == nil {
+		return json.RawMessage("[]")
+	}
+
+	return row.Value
+}
+
+// Policy returns the policy of a namespace, or the operator's for "".
+func (s *Service) Policy(ctx context.Context, actor hub.Actor, namespace string) (*wire.HubPolicy, error) {
+	row, source, err := s.policyRow(ctx, actor, hub.MayManage, namespace)
+	if err != nil {
+		return nil, err
+	}
+
+	return &wire.HubPolicy{Source: source, Rules: rulesOf(row)}, nil
+}
+
+// SetPolicy replaces the policy of a namespace, or the operator's for "". All namespaces of an organization share one.
+func (s *Service) SetPolicy(ctx context.Context, actor hub.Actor, namespace string, text []byte) (*wire.HubPolicy, error) {
+	row, source, err := s.policyRow(ctx, actor, hub.MayManage, namespace)
+	if err != nil {
+		return nil, err
+	}
+
+	policies, err := trust.ParsePolicies(text, source)
+	if err != nil {
+		return nil, err
+	}
+
+	ev := actor.Event(ActionPolicyChanged, row.Owner, source)
+	ev.Before, ev.After = rulesOf(row), hub.JSON(append([]*trust.Policy{}, policies...))
+
+	if _, err := trust.ParsePolicies(ev.After, source); err != nil { // escapes can make it too long for clients
+		return nil, err
+	}
+
+	result := &wire.HubPolicy{Source: source, Rules: ev.After}
+	if slices.Equal(ev.Before, ev.After) {
+		return result, nil
+	}
+
+	row.Value = ev.After
+	if err := s.policyTable().Save(ctx, row, ev); err != nil {
+		return nil, err
+	}
+
+	s.Registry.Changed()
+
+	return result, s.logExceptions(ctx, ev, policies)
+}
+
+// logExceptions appends an event for each new exception, so that the audit log shows it with its reason.
+func (s *Service) logExceptions(ctx context.Context, changed hub.Event, policies []*trust.Policy) error {
+	var old []trust.Policy
+
+	_ = json.Unmarshal(changed.Before, &old) // if it is damaged, all exceptions are new
+
+	for _, p := range policies {
+		for _, e := range p.Exceptions {
+			if slices.ContainsFunc(old, func(o trust.Policy) bool { return slices.Contains(o.Exceptions, e) }) {
+				continue
+			}
+
+			ev := changed
+			ev.Action, ev.Before, ev.After, ev.Reason = ActionExcepted, nil, hub.JSON(e), fmt.Sprintf("%.500s", hub.Plain(e.Reason))
+
+			if err := s.Store.WriteRecords(ctx, ev); err != nil {
+				return err
+			}
+		}
+	}
+
+	return nil
+}
+
+// policies returns the operator's policies and those of namespaces, by source.
+func (s *Service) policies(ctx context.Context, namespaces []string) ([]*trust.Policy, error) {
+	keys, sources := []string{operatorKey}, []string{operatorSource}
+
+	for _, scope := range namespaces {
+		n, err := s.Store.Namespace(ctx, strings.ToLower(scope))
+		if hub.KindOf(err) == hub.NotFound {
+			continue
+		}
+
+		if err != nil {
+			return nil, err
+		}
+
+		if !slices.Contains(keys, n.AccountID) {
+			keys, sources = append(keys, n.AccountID), append(sources, sourceOf(n.Scope))
+		}
+	}
+
+	var all []*trust.Policy
+
+	for i, key := range keys {
+		row, err := find(ctx, s.policyTable(), key)
+		if err != nil {
+			return nil, err
+		}
+
+		if row.Value == nil {
+			continue
+		}
+
+		list, err := trust.ParsePolicies(row.Value, sources[i])
+		if err != nil {
+			return nil, err
+		}
+
+		all = append(all, list...)
+	}
+
+	return all, nil
+}
+
+// PoliciesFor returns the policies that apply when an actor installs a server: the operator's, and those of the namespaces in
+// which the actor has a role. They say nothing about other servers.
+func (s *Service) PoliciesFor(ctx context.Context, actor hub.Actor, name hub.Name) ([]wire.HubPolicy, error) {
+	var namespaces []string
+
+	for _, g := range actor.AllGrants() {
+		if !strings.Contains(g.Target, "/") {
+			namespaces = append(namespaces, g.Target)
+		}
+	}
+
+	all, err := s.policies(ctx, namespaces)
+	if err != nil {
+		return nil, err
+	}
+
+	var out []wire.HubPolicy
+
+	for _, p := range all {
+		if p.Applies(name.String()) {
+			out = append(out, wire.HubPolicy{Source: p.Source, Rules: hub.JSON([]*trust.Policy{p.For(name.String())})})
+		}
+	}
+
+	return out, nil
+}
+
+// CheckUpload is a registry.Condition. It refuses an upload that the policy of the operator or of its namespace would not
+// let anyone install.
+func (s *Service) CheckUpload(ctx context.Context, actor hub.Actor, _ hub.Permission, target string) error {
+	version := registry.Uploading(ctx)
+	if version == "" {
+		return nil
+	}
+
+	name := hub.Name(target)
+
+	all, err := s.policies(ctx, []string{name.Scope()})
+	if err != nil {
+		return err
+	}
+
+	for _, p := range all {
+		for _, v := range p.CheckUpload(name.String(), version, uploaderOf(actor, registry.CredentialOf(actor)), s.Now()) {
+			if v.Exception == nil {
+				return hub.Errorf(hub.Forbidden, "%s %s is refused: %s", name, version, v).WithHint("publish it as the rule requires, or ask %s for an exception", v.Source)
+			}
+		}
+	}
+
+	return nil
+}

@@ -1,0 +1,90 @@
+package notary
+
+import (
+	"context"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/digest"
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/trust"
+	"github.com/mcphub/mcphub/internal/wire"
+	"golang.org/x/mod/sumdb/tlog"
+)
+
+// Prove returns all that a client needs to verify a visible version. The caller checks who may see it.
+func (s *Service) Prove(ctx context.Context, v *hub.Version, q wire.ProofQuery) (*wire.Proof, error) {
+	r, err := s.logged(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+
+	ring, err := s.keys(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	l, current := logOf(r.Restricted), s.checkpoint
+	if q.Witnessed && len(s.Witnesses) > 0 {
+		current = s.witnessed
+	}
+
+	c, err := current(ctx, ring, l)
+	if err != nil {
+		return nil, err
+	}
+
+	hashes := s.hashes(ctx, l)
+
+	inclusion, err := tlog.ProveRecord(c.Tree.N, r.Index, hashes)
+	if err != nil {
+		return nil, err
+	}
+
+	p := &wire.Proof{Signature: ring.bundle(r), Index: r.Index, Salt: r.Salt, Hashes: trust.JoinHashes(inclusion), Checkpoint: c.String(),
+		Roots: ring.roots[min(max(q.Root, 0), len(ring.roots)):]}
+
+	for _, size := range slices.Compact(slices.Sorted(slices.Values(q.Since))) {
+		if size <= 0 || size >= c.Tree.N {
+			continue
+		}
+
+		proof, err := tlog.ProveTree(c.Tree.N, size, hashes)
+		if err != nil {
+			return nil, err
+		}
+
+		p.Consistency = append(p.Consistency, wire.Consistency{Size: size, Hashes: trust.JoinHashes(proof)})
+	}
+
+	found, err := find(ctx, s.findingsTable(), v.ID)
+	if err != nil {
+		return nil, err
+	}
+
+	if checked := (trust.Checked{Signers: found.Value.Signers, Reproducible: found.Value.reproducible()}); checked.Signers != nil || checked.Reproducible {
+		checked.Statement = digest.SHA256(r.Statement)
+		p.Checked = hub.JSON(trust.Seal(trust.CheckedType, hub.JSON(checked), ring.signing))
+	}
+
+	return p, nil
+}
+
+func (k *keyring) bundle(r *release) []byte {
+	return trust.NewBundle(trust.Seal(trust.InTotoType, r.Statement, k.signing))
+}
+
+// Signature returns the Sigstore bundle in which the hub certifies who published a visible version. The caller checks who
+// may see it.
+func (s *Service) Signature(ctx context.Context, v *hub.Version) ([]byte, error) {
+	r, err := s.logged(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+
+	ring, err := s.keys(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	return ring.bundle(r), nil
+}
