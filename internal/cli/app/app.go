@@ -21,6 +21,7 @@ import (
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/trial"
 	"github.com/mcphub/mcphub/internal/values"
+	"github.com/mcphub/mcphub/internal/verify"
 	"github.com/mcphub/mcphub/internal/versions"
 	"github.com/mcphub/mcphub/internal/wire"
 )
@@ -48,6 +49,7 @@ type App struct {
 	engines  packages.Engines
 	builds   build.Consent
 	packages *packages.Manager
+	keeper   *verify.Keeper
 	around   func(ctx context.Context, ask func() error) error // see WhileAsking
 }
 
@@ -120,7 +122,7 @@ func (a *App) loadSettings() (*install.Settings, error) {
 func (a *App) Reload() {
 	a.Close()
 
-	a.Settings = sync.OnceValues(a.loadSettings)
+	a.Settings, a.keeper = sync.OnceValues(a.loadSettings), nil
 }
 
 // Close ends what is still being downloaded.
@@ -178,7 +180,7 @@ func (a *App) Launcher() *launcher.Launcher {
 
 // Versions returns the source of server versions. lock may be nil.
 func (a *App) Versions(lock *install.Lockfile) *versions.Source {
-	return &versions.Source{Machine: a.Machine(), Client: a.ClientFor, Report: a.IO, Lock: lock, Unlisted: a.Trial(install.FindProject(a.Dir), lock)}
+	return &versions.Source{Machine: a.Machine(), Client: a.ClientFor, Report: a.IO, Keeper: a.Keeper(), Lock: lock, Unlisted: a.Trial(install.FindProject(a.Dir), lock)}
 }
 
 // Trial returns what describes packages that no hub has, for a project. What its lockfile knows of them stays.
