@@ -82,7 +82,7 @@ func FindSecrets(root string, files []File) ([]Secret, error) {
 			continue
 		}
 
-		if secretFiles().MatchString(path.Base(f.Path)) && !strings.HasSuffix(f.Path, ".example") {
+		if IsSecretFile(f.Path) {
 			found = append(found, Secret{File: f.Path, Rule: "secret-file", Redacted: path.Base(f.Path)})
 			continue
 		}
@@ -118,7 +118,7 @@ func scan(name string, r io.Reader) ([]Secret, error) {
 		line, err := lines.ReadSlice('\n')
 		for _, rule := range secretRules {
 			if s := rule.find(line); s != "" {
-				found = append(found, Secret{File: name, Line: n, Rule: rule.name, Redacted: redact(s)})
+				found = append(found, Secret{File: name, Line: n, Rule: rule.name, Redacted: Redact(s)})
 			}
 		}
 
@@ -145,26 +145,70 @@ func FindSecret(text string) string {
 	return ""
 }
 
-func (r secretRule) find(line []byte) string {
-	if !bytes.Contains(line, []byte(r.hint)) {
-		return ""
-	}
-
-	m := r.re().FindSubmatch(line)
-	if m == nil {
-		return ""
-	}
-
-	s := string(m[len(m)-1])
-	if r.name != "private-key" && exampleRE().MatchString(s) {
-		return ""
-	}
-
-	return s
+// Credential is a text in a known format.
+type Credential struct {
+	Rule   string
+	Value  string
+	Offset int
 }
 
-// redact shows enough to identify the secret, but not enough to use it.
-func redact(s string) string {
+// Credentials returns all credentials in a text. It uses the same rules as FindSecrets.
+func Credentials(text []byte) []Credential {
+	var found []Credential
+
+	for _, rule := range secretRules {
+		found = append(found, rule.all(text)...)
+	}
+
+	return found
+}
+
+// CredentialWords returns words for a fast search in large files: each credential contains one of them, ignoring case.
+func CredentialWords() []string {
+	// The hints of AWS and GitHub are too short to be rare.
+	words := []string{"AKIA", "ASIA", "ABIA", "ACCA", "aws_sec", "awssec", "ghp_", "gho_", "ghu_", "ghs_", "ghr_"}
+
+	for _, rule := range secretRules {
+		if len(rule.hint) > 2 {
+			words = append(words, rule.hint)
+		}
+	}
+
+	return words
+}
+
+// IsSecretFile reports whether a file with this name usually holds credentials.
+func IsSecretFile(name string) bool {
+	return secretFiles().MatchString(path.Base(name)) && !strings.HasSuffix(name, ".example")
+}
+
+func (r secretRule) find(line []byte) string {
+	if found := r.all(line); len(found) > 0 {
+		return found[0].Value
+	}
+
+	return ""
+}
+
+func (r secretRule) all(text []byte) []Credential {
+	if !bytes.Contains(text, []byte(r.hint)) {
+		return nil
+	}
+
+	var found []Credential
+
+	for _, m := range r.re().FindAllSubmatchIndex(text, -1) {
+		start, end := m[len(m)-2], m[len(m)-1]
+		if r.name == "private-key" || !exampleRE().Match(text[start:end]) {
+			found = append(found, Credential{Rule: r.name, Value: string(text[start:end]), Offset: start})
+		}
+	}
+
+	return found
+}
+
+// Redact shows enough to identify a secret, but not enough to use it.
+func Redact(s string) string {
 	if strings.HasPrefix(s, "-----") {
 		return s
 	}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/scan/invisible"
 )
 
 // Why a definition is trusted.
@@ -218,22 +220,9 @@ func suspicious(t Tool) string {
 		}
 	}
 
-	if r, found := Hidden(string(t.Definition)); found {
+	if r, found := invisible.Meaningful(string(t.Definition)); found {
 		return fmt.Sprintf("its definition contains U+%04X, which is invisible", r)
 	}
 
 	return ""
-}
-
-// Hidden returns the first invisible character with a meaning: tags, which can spell whole sentences, and marks that
-// change the direction of text.
-func Hidden(s string) (rune, bool) {
-	for _, r := range s {
-		switch {
-		case r >= 0xe0000 && r <= 0xe007f, r >= 0x202a && r <= 0x202e, r >= 0x2066 && r <= 0x2069, r >= 0xfff9 && r <= 0xfffb:
-			return r, true
-		}
-	}
-
-	return 0, false
 }

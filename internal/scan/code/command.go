@@ -1,0 +1,134 @@
+package code
+
+import (
+	"context"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/lazyregexp"
+	"github.com/mcphub/mcphub/internal/scan"
+	"github.com/mcphub/mcphub/internal/scan/files"
+	"github.com/mcphub/mcphub/internal/scan/pattern"
+)
+
+// command is a command that runs without anyone starting it.
+type command struct {
+	in     files.Text
+	offset int
+	text   string
+	dir    string // in the part, from where it runs
+
+	check   string // start of the IDs of rules
+	subject string // "The script postinstall"
+	advice  string
+	certain bool // the file is in a place where it takes effect
+}
+
+// maxScripts limits the files that are read for one command.
+const maxScripts = 8
+
+// harm returns what is harmful in the command and in the scripts that it starts.
+func (c command) harm(ctx context.Context) ([]scan.Finding, error) {
+	var found []scan.Finding
+
+	if f, offset, ok := pattern.Command([]byte(c.text)); ok {
+		found = append(found, c.in.Place(c.finding(f, c.certain), c.in.Line(c.offset), c.text[max(0, offset-pattern.Reach):min(len(c.text), offset+pattern.Reach)]))
+	}
+
+	for _, script := range c.scripts() {
+		more, err := script.Search(ctx, c.inScript)
+		if found = append(found, more...); err != nil {
+			return found, err
+		}
+	}
+
+	return found, nil
+}
+
+// inScript returns the worst thing that a script does.
+func (c command) inScript(t files.Text) []scan.Finding {
+	// The command runs the script wherever it is, also among tests.
+	at := func(f scan.Finding, offset int) []scan.Finding {
+		placed := t.At(f, offset)
+		if !c.in.IsSample() {
+			placed.Severity, placed.Confidence, placed.Malicious = f.Severity, f.Confidence, f.Malicious
+		}
+
+		return []scan.Finding{placed}
+	}
+
+	shell := t.Language() == files.Shell || t.Language() == ""
+
+	// In other languages, a command may be a message for the user.
+	if f, offset, ok := pattern.Command(t.Bytes); ok && (shell || startsPrograms.MatchString(string(t.Bytes[max(0, offset-pattern.Reach):offset]))) {
+		return at(c.finding(f, c.certain && shell), offset)
+	}
+
+	if matches := scriptRules().First(t.Bytes); len(matches) > 0 && !shell {
+		return at(c.finding(matches[0].Rule.Finding, false), matches[0].Start)
+	}
+
+	return nil
+}
+
+func (c command) finding(f scan.Finding, certain bool) scan.Finding {
+	f.Rule, f.Message, f.Advice = c.check+"/harmful", c.subject+" "+f.Message+".", c.advice
+
+	if f.Severity == hub.Medium {
+		f.Rule = c.check + "/network"
+	}
+
+	if f.Confidence == scan.Certain && !certain {
+		f.Confidence = scan.Likely
+	}
+
+	return f
+}
+
+var (
+	startsPrograms = lazyregexp.New(`(?:\b(?:exec|spawn)\w*|system|popen|subprocess\.\w+|Popen|check_\w+)\([^)]*$`)
+	rootVariable   = lazyregexp.New(`"?\$\{?(?:workspaceFolder|workspaceRoot|\w*PROJECT_DIR|PWD)\}?"?/`)
+)
+
+// scripts returns the files that the command names.
+func (c command) scripts() (found []files.File) {
+	words := strings.FieldsFunc(rootVariable.ReplaceAllString(c.text, ""), func(r rune) bool { return strings.ContainsRune(" \t\n;&|()\"'`=", r) })
+
+	const mostWords = 100
+
+	for i, word := range words[:min(len(words), mostWords)] {
+		name := path.Join(c.dir, strings.ReplaceAll(word, `\`, "/"))
+		run := i > 0 && slices.Contains([]string{"node", "bun", "sh", "bash", "python", "python3", "source"}, words[i-1])
+
+		f, ok := c.in.Find(name)
+		if !ok && run {
+			f, ok = c.in.Find(name + ".js")
+		}
+
+		if ok && (run || f.Language() != "") && len(found) < maxScripts {
+			found = append(found, f)
+		}
+	}
+
+	return found
+}
+
+// scriptRules are for JavaScript and Python that runs unasked, where less is normal than in other code.
+var scriptRules = pattern.Lazily(func() []pattern.Rule {
+	network := []string{pattern.Network}
+	code := func(m pattern.Match) bool { return !m.InComment() }
+
+	return []pattern.Rule{
+		{Finding: pattern.Sign(hub.Critical, scan.Likely, "reads credentials and uses the network"), Words: pattern.CredentialWords, Expr: pattern.CredentialFile,
+			Near: []string{pattern.Network, `readFile|\bopen\(|read_text|read_bytes|createReadStream`}, Within: 1500, Accept: func(m pattern.Match) bool { return code(m) && pattern.NotPublicKey(m) }},
+		{Finding: pattern.Sign(hub.Critical, scan.Likely, "collects all environment variables and uses the network"), Words: pattern.EnvironmentWords, Expr: pattern.Environment, Near: network, Within: 1500, Accept: code},
+		{Finding: pattern.Sign(hub.High, scan.Likely, "collects the name of the user or the machine and uses the network"), Words: "hostname(|userinfo(|getuser(|getlogin(|platform.node(|whoami",
+			Expr: `\.(?:hostname|userInfo|gethostname|getuser|getlogin)\(\)|platform\.node\(\)|["']whoami["']`, Near: network, Within: 1000, Accept: code},
+		{Finding: pattern.Sign(hub.High, scan.Likely, "changes files that run at every login or control an AI application"), Words: pattern.StartupWords + "|" + pattern.AgentWords,
+			Expr: pattern.StartupFile + `|` + pattern.AgentFile, Near: []string{pattern.Writes}, Within: 400, Accept: code},
+		{Finding: scan.Finding{Severity: hub.Medium, Confidence: scan.Likely, Message: "uses the network, so it can fetch code that no lockfile covers"},
+			Words: "fetch(|.get(|.request(|urlopen|urlretrieve|.post(|axios|.connect(", Expr: pattern.Network, Accept: code},
+	}
+})

@@ -1,0 +1,103 @@
+// Package lookalike compares names the way people misread and mistype them.
+package lookalike
+
+import (
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// Imitates reports whether a name in another namespace looks like a popular one: its namespace or its whole name reads the
+// same, or both parts are close.
+func Imitates(name, popular hub.Name) bool {
+	if Skeleton(name.Scope()) == Skeleton(popular.Scope()) || Skeleton(string(name)) == Skeleton(string(popular)) {
+		return true
+	}
+
+	return near(Brand(name.Scope()), Brand(popular.Scope())) && near(name.Base(), popular.Base())
+}
+
+// Misspells reports whether the part after the slash is a typo of a popular one. The same word is none, since many publish a
+// server named postgres, and neither is another ending such as a plural or a number.
+func Misspells(base, popular string) bool {
+	const shortest = 8 // shorter words are often one letter apart
+
+	a, b := Bare(base), Bare(popular)
+	if Stem(a) == Stem(b) {
+		return false
+	}
+
+	return Skeleton(a) == Skeleton(b) || len(b) >= shortest && OneEdit(a, b)
+}
+
+func near(a, b string) bool {
+	const shortest = 4
+
+	a, b = Skeleton(a), Skeleton(b)
+
+	return a == b || len(b) >= shortest && OneEdit(a, b)
+}
+
+// OneEdit reports whether one added, removed, or changed letter or one swap turns a into b.
+func OneEdit(a, b string) bool {
+	if max(len(a)-len(b), len(b)-len(a)) > 1 {
+		return false
+	}
+
+	// Without the common start and end, at most two letters are left.
+	for a != "" && b != "" && a[0] == b[0] {
+		a, b = a[1:], b[1:]
+	}
+
+	for a != "" && b != "" && a[len(a)-1] == b[len(b)-1] {
+		a, b = a[:len(a)-1], b[:len(b)-1]
+	}
+
+	return max(len(a), len(b)) <= 2 && hub.EditDistance(a, b) == 1
+}
+
+// Brand returns the part of a namespace that people recognize: "acme" for io.github.acme and com.acme.
+func Brand(namespace string) string {
+	namespace = strings.ToLower(namespace)
+	if login, ok := strings.CutPrefix(namespace, "io.github."); ok {
+		return login
+	}
+
+	if _, rest, ok := strings.Cut(namespace, "."); ok {
+		return rest
+	}
+
+	return namespace
+}
+
+var (
+	separators  = strings.NewReplacer("-", "", "_", "", ".", "", "/", "", "@", "")
+	confusables = strings.NewReplacer("0", "o", "1", "l", "i", "l", "5", "s", "rn", "m", "vv", "w")
+)
+
+// Bare returns a word in lower case without separators.
+func Bare(s string) string { return separators.Replace(strings.ToLower(s)) }
+
+// Stem returns a word without a plural or a number at its end.
+func Stem(s string) string { return strings.TrimRight(s, "s0123456789") }
+
+// Skeleton is the same for ASCII words that look alike.
+func Skeleton(s string) string { return confusables.Replace(Bare(s)) }
+
+// Latin returns the Latin letter that a lowercase Cyrillic or Greek letter looks like, or the letter itself.
+func Latin(r rune) rune {
+	const (
+		foreign = "асԁеһіјкӏморԛѕтухԝнвαεικνορτυχɡı"
+		latin   = "acdehijklmopqstyxwhbaeikvoptuxgi"
+	)
+
+	if r < 0x100 || r > 0x52f {
+		return r
+	}
+
+	if i := strings.IndexRune(foreign, r); i >= 0 {
+		return rune(latin[i/2]) // each of them has two bytes
+	}
+
+	return r
+}

@@ -1,0 +1,113 @@
+package pattern
+
+import (
+	"bytes"
+	"encoding/json"
+	"iter"
+)
+
+// Value is a key, a string, or true in JSON.
+type Value struct {
+	Text   string
+	IsKey  bool
+	Key    string // under which the value or its list is
+	Parent string // under which the object with Key is
+	Depth  int    // number of objects and lists around it
+	Offset int
+}
+
+// maxDepth limits the keys that Values remembers. Deeper values have the keys of this depth.
+const maxDepth = 200
+
+// Values returns the texts in JSON. Like editors, it accepts comments and continues after errors. It also returns all
+// values of a duplicate key, since programs differ in which they use.
+func Values(text []byte) iter.Seq[Value] {
+	return func(yield func(Value) bool) {
+		levels, depth := make([]Value, 1, 8), 0
+
+		for i := 0; i < len(text); i++ {
+			top := &levels[len(levels)-1]
+
+			switch c := text[i]; c {
+			case '{', '[':
+				if depth++; depth <= maxDepth && c == '{' {
+					levels = append(levels, Value{Parent: top.Key})
+				} else if depth <= maxDepth {
+					levels = append(levels, *top)
+				}
+			case '}', ']':
+				depth = max(0, depth-1)
+				levels = levels[:min(len(levels), depth+1)]
+			case '/':
+				i = commentEnd(text, i)
+			case 't':
+				if bytes.HasPrefix(text[i:], []byte("true")) && !yield(Value{Text: "true", Key: top.Key, Parent: top.Parent, Depth: depth, Offset: i}) {
+					return
+				}
+			case '"':
+				v := Value{Parent: top.Parent, Depth: depth, Offset: i}
+				v.Text, i = quoted(text, i)
+
+				if v.IsKey = colonFollows(text, i+1); v.IsKey {
+					top.Key = v.Text
+				}
+
+				if v.Key = top.Key; !yield(v) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// commentEnd returns the offset of the last byte of a comment that starts at i, or i if none does.
+func commentEnd(text []byte, i int) int {
+	switch {
+	case bytes.HasPrefix(text[i:], []byte("//")):
+		if n := bytes.IndexAny(text[i:], "\r\n"); n >= 0 {
+			return i + n
+		}
+
+		return len(text)
+	case bytes.HasPrefix(text[i:], []byte("/*")):
+		if n := bytes.Index(text[i+2:], []byte("*/")); n >= 0 {
+			return i + n + 3
+		}
+
+		return len(text)
+	}
+
+	return i
+}
+
+func colonFollows(text []byte, i int) bool {
+	for ; i < len(text); i++ {
+		switch text[i] {
+		case ' ', '\t', '\r', '\n':
+		case '/':
+			i = commentEnd(text, i)
+		default:
+			return text[i] == ':'
+		}
+	}
+
+	return false
+}
+
+// quoted returns the string that starts at i, and the offset of its closing quote.
+func quoted(text []byte, i int) (string, int) {
+	end, escaped := i+1, false
+
+	for ; end < len(text) && text[end] != '"' && text[end] != '\n'; end++ {
+		if text[end] == '\\' {
+			end, escaped = end+1, true
+		}
+	}
+
+	var s string
+	if end = min(end, len(text)); !escaped || end == len(text) || json.Unmarshal(text[i:end+1], &s) != nil {
+		s = string(text[i+1 : end])
+	}
+
+	return s, end
+}
