@@ -163,7 +163,8 @@ func (o *output) String() string {
 	return string(o.b)
 }
 
-// startHub starts a hub on a free port, and waits until it is ready.
+// startHub starts a hub on a free port, and waits until it is ready. Unless args say otherwise, it has no full scans, which would
+// connect to the addresses in manifests.
 func startHub(data string, env []string, args ...string) (*hub, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -173,7 +174,7 @@ func startHub(data string, env []string, args ...string) (*hub, error) {
 	addr := l.Addr().String()
 	l.Close()
 
-	h := &hub{url: "http://" + addr, data: data, args: append([]string{"serve", "--addr", addr, "--data", data, "--rate-limit", "0"}, args...)}
+	h := &hub{url: "http://" + addr, data: data, args: append([]string{"serve", "--addr", addr, "--data", data, "--rate-limit", "0", "--scan", "quick"}, args...)}
 
 	return h, h.start(env)
 }

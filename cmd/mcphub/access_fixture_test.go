@@ -274,13 +274,13 @@ func (c *company) prepare(r route, credential string, server hub.Name) func() *h
 		credential = c.imageToken(credential, string(server))
 	}
 
-	reads := r.method == "GET" || r.method == "HEAD" || strings.Contains(r.path, "/try/")
+	reads := r.method == "GET" || r.method == "HEAD" || strings.Contains(r.path, "/try/") || strings.HasSuffix(r.path, "/security")
 	version, tag := map[bool]string{true: "1.0.0", false: "9.9.9"}[reads], map[bool]string{true: "v1", false: "missing"}[reads]
 	namespace := map[bool]string{true: "invalid.example", false: "acme"}[strings.HasSuffix(r.path, "/verification")]
 
 	fill := strings.NewReplacer("$SERVER", server.String(), "$NAME", string(server), "$PUBLISHER", publisher, "{$}", "",
 		":id", id, "{id}", id, ":serverName", id, "{ref}", id, "{scope}", "@acme", "{name}", server.Base(), ":version", version, "{version}", version,
-		":namespace", namespace, ":org", "acme", "{org}", "acme", ":offer", noSuchID, ":host", "cursor", "{host}", "cursor", ":method", "dns", ":tag", "beta",
+		":namespace", namespace, ":org", "acme", "{org}", "acme", ":offer", noSuchID, ":case", noSuchID, ":host", "cursor", "{host}", "cursor", ":method", "dns", ":tag", "beta",
 		":member", "missing", ":team", "missing", ":file", "missing", "{type}/{name...}", "tool/feed_okapi", "{use}", "data", "{tab}", "dependencies",
 		"{tool}", "query", "{picture}", "missing", "{provider}", "missing", "{kind}", "version.svg", "{feed}", "withdrawn.atom", "{part}", "servers-1.xml",
 		"{page}", "ci", "{operation}", "getServer",

@@ -7,7 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/scan"
@@ -76,8 +78,7 @@ func (o *scanOptions) run(cmd *cobra.Command, arg string) error {
 		return err
 	}
 
-	options := c.checkOptions()
-	options.Only = o.Only
+	options := checks.Options{Only: o.Only, YARARules: c.Security.YARARules, Clamd: c.Security.Clamd, Database: newestFile(filepath.Join(c.Data, "advisories", "*.db"))}
 
 	r, err := checks.Scan(cmd.Context(), p, subject, options)
 	if err != nil {
@@ -120,4 +121,19 @@ func subjectOf(ctx context.Context, p *prepare.Preparer, arg string) (*prepare.S
 	m, err := trial.Draft(target, version)
 
 	return &prepare.Subject{Manifest: m}, err
+}
+
+// newestFile returns the last modified file that matches a pattern, or "". It spares a scan from opening the hub's database.
+func newestFile(pattern string) (newest string) {
+	paths, _ := filepath.Glob(pattern) // an odd data directory has none
+
+	var at time.Time
+
+	for _, path := range paths {
+		if info, err := os.Stat(path); err == nil && info.ModTime().After(at) {
+			newest, at = path, info.ModTime()
+		}
+	}
+
+	return newest
 }

@@ -84,7 +84,10 @@ func (p *hubProgram) openSecurity(_ context.Context, pages *web.Config, apis *ap
 		Alerts: &alerts.Service{Store: p.store, Notifier: p.auth, ViewerOf: p.auth.ViewerOf, Now: now, BaseURL: base,
 			HTTP: safehttp.NewClient(safehttp.Options{AllowPrivate: p.config.AllowPrivate, UserAgent: "mcphub/" + programVersion()})},
 		Dir: filepath.Join(dir, "work"), Environ: scannerEnvironment(os.Environ(), dir), Workers: settings.Workers, Nightly: strings.TrimSuffix(settings.Nightly, "off"),
-		AllowPrivate: p.config.AllowPrivate, Layers: p.images.ReadLayers, Options: p.checkOptions(apis),
+		AllowPrivate: p.config.AllowPrivate, Layers: p.images.ReadLayers,
+		Options: func(ctx context.Context) (checks.Options, bool, error) {
+			return checks.Options{YARARules: settings.YARARules, Clamd: settings.Clamd}, false, nil
+		},
 	}
 
 	if settings.Scan != "quick" {
@@ -100,9 +103,9 @@ func (p *hubProgram) openSecurity(_ context.Context, pages *web.Config, apis *ap
 		p.log.Warn("could not remove the files of earlier scans", "error", err)
 	}
 
-	service := security.New(c)
-	pages.Security, apis.Security = service, service
-	p.tasks = append(p.tasks, func(ctx context.Context) { service.Run(ctx, p.config.Role != "web") })
+	p.security = security.New(c)
+	pages.Security, apis.Security = p.security, p.security
+	p.tasks = append(p.tasks, func(ctx context.Context) { p.security.Run(ctx, p.config.Role != "web") })
 
 	return nil
 }

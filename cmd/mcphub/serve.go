@@ -29,6 +29,7 @@ import (
 	"github.com/mcphub/mcphub/internal/oci"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/search"
+	"github.com/mcphub/mcphub/internal/security"
 	"github.com/mcphub/mcphub/internal/web"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
@@ -73,6 +74,7 @@ type hubProgram struct {
 	blobs     *blobstore.Store
 	images    *oci.Service
 	signer    hub.Signer
+	security  *security.Service
 	instance  string
 	health    *health
 	closers   []io.Closer

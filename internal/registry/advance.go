@@ -29,7 +29,7 @@ func (s *Service) advance(ctx context.Context, job *hub.Job, v *hub.Version) {
 
 	origin, hold, err := s.Submission(ctx, v)
 	if err == nil && verdict == nil && work.Flag != "" {
-		hold = hold.withFlag(v, work.Flag)
+		hold = hold.withFlag(v, v.Publisher, work.Flag)
 		err = s.storeHold(ctx, v.ID, *hold, hub.Event{})
 	}
 

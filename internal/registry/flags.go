@@ -9,12 +9,12 @@ import (
 )
 
 // withFlag returns a hold that also waits for what a stage asked for. h may be nil.
-func (h *Hold) withFlag(v *hub.Version, flag string) *Hold {
+func (h *Hold) withFlag(v *hub.Version, by, flag string) *Hold {
 	if flag == "" {
 		return h
 	}
 
-	flagged := Hold{Namespace: strings.ToLower(v.Name.Scope()), By: v.Publisher}
+	flagged := Hold{Namespace: strings.ToLower(v.Name.Scope()), By: by}
 	if h != nil {
 		flagged = *h
 	}

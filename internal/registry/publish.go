@@ -291,7 +291,9 @@ func (s *Service) submit(ctx context.Context, actor hub.Actor, d *draft, p Publi
 	sub := hub.Submission{Server: d.server, Version: v, Event: s.uploadEvent(actor, v),
 		Job: hub.Job{ID: hub.NewID(), Kind: hub.JobPublish, Subject: v.ID, RunAt: now, CreatedAt: now}}
 	if v.Bundle == nil {
-		steps, verdict, err := s.runStages(ctx, &Work{Version: v, Manifest: d.manifest})
+		work := &Work{Version: v, Manifest: d.manifest}
+
+		steps, verdict, err := s.runStages(ctx, work)
 		if err != nil {
 			return nil, err
 		}
@@ -300,6 +302,7 @@ func (s *Service) submit(ctx context.Context, actor hub.Actor, d *draft, p Publi
 			return nil, verdict // nothing is stored of what can be refused at once
 		}
 
+		d.hold = d.hold.withFlag(v, actor.Name, work.Flag)
 		sub.Steps = append(steps, d.hold.lastStep())
 		d.server.Score = hub.Score(d.server, v.Facts, false)
 	}

@@ -1,16 +1,13 @@
 package web
 
 import (
-	"context"
 	"net/http"
 	"path"
-	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/docs"
 	"github.com/mcphub/mcphub/internal/hosts"
 	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/web/markdown"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )

@@ -25,7 +25,7 @@ type scanView struct {
 	Publishes bool // the visitor can publish the server
 }
 
-func (s *site) scanView(ctx context.Context, actor hub.Actor, v *hub.Version) (*scanView, error) {
+func (s *site) scanView(ctx context.Context, actor hub.Actor, srv *hub.Server, v *hub.Version) (*scanView, error) {
 	if s.Security == nil {
 		return nil, nil
 	}
@@ -38,6 +38,7 @@ func (s *site) scanView(ctx context.Context, actor hub.Actor, v *hub.Version) (*
 	all := st.Report.Findings()
 	out := &scanView{Status: st, Findings: all[:min(len(all), shownFindings)], Publishes: actor.May(hub.MayPublish, string(v.Name))}
 	out.More = len(all) - len(out.Findings)
+
 	out.History, err = s.Security.Vulnerabilities(ctx, v.ServerID)
 
 	return out, err

@@ -20,32 +20,31 @@ import (
 // serverView is everything the pages of one server show.
 type serverView struct {
 	*ui.Frame
-	Server     *hub.Server
-	Version    *hub.Version
-	Manifest   *manifest.Manifest
-	Count      int            // of all versions
-	Versions   []*hub.Version // on the pages that tell them apart; newest publication first, of a mirrored server the highest
-	Exact      bool           // the address names the version
-	Tab        string
-	Base       string // path of the overview of what is shown
-	Asks       []describe.Ask
-	Inputs     []describe.Input
-	Ways       []describe.Way
-	Host       hostView
-	Readme     markdown.Page
-	Hidden     int // characters in descriptions that cannot be seen
-	Links      linkView
-	Related    []*hub.Server
-	Also       []*hub.Server // entries of other catalogs for the same package
-	Find       string        // what the list of tools is filtered by
-	Quality    hub.Quality
-	Installs   chart
-	Build      *hub.Build // nil unless a trusted publisher uploaded the version
-	Scan       *scanView  // nil on a hub without scans
-	Advisories []choice
-	Downloads  int64
-	Playable   bool   // its tools can be tried here
-	Declined   string // why they cannot, "" when nobody can try tools on this hub
+	Server    *hub.Server
+	Version   *hub.Version
+	Manifest  *manifest.Manifest
+	Count     int            // of all versions
+	Versions  []*hub.Version // on the pages that tell them apart; newest publication first, of a mirrored server the highest
+	Exact     bool           // the address names the version
+	Tab       string
+	Base      string // path of the overview of what is shown
+	Asks      []describe.Ask
+	Inputs    []describe.Input
+	Ways      []describe.Way
+	Host      hostView
+	Readme    markdown.Page
+	Hidden    int // characters in descriptions that cannot be seen
+	Links     linkView
+	Related   []*hub.Server
+	Also      []*hub.Server // entries of other catalogs for the same package
+	Find      string        // what the list of tools is filtered by
+	Quality   hub.Quality
+	Installs  chart
+	Build     *hub.Build // nil unless a trusted publisher uploaded the version
+	Scan      *scanView  // nil on a hub without scans
+	Downloads int64
+	Playable  bool   // its tools can be tried here
+	Declined  string // why they cannot, "" when nobody can try tools on this hub
 }
 
 // chartDays is how far back the chart of installs goes.
@@ -179,7 +178,7 @@ func (s *site) server(w http.ResponseWriter, r *http.Request) error {
 			v.Playable = v.Declined == ""
 		}
 	case "security":
-		if v.Scan, err = s.scanView(r.Context(), visitorOf(r), v.Version); err != nil {
+		if v.Scan, err = s.scanView(r.Context(), visitorOf(r), v.Server, v.Version); err != nil {
 			return err
 		}
 	case "dependencies":

@@ -34,6 +34,7 @@ type Review struct {
 	URL           string `json:"url" doc:"Page on which the version is approved or rejected." example:"https://hub.acme.example/account/approvals"`
 	Maintainer    bool   `json:"maintainer" doc:"Whether a maintainer must approve the version."`
 	Administrator bool   `json:"administrator" doc:"Whether an administrator must approve the name, which resembles a popular one."`
+	Security      string `json:"security,omitempty" doc:"Why a scan or a moderator must release the version." example:"it waits for its scan"`
 }
 
 // Publishing says how a hub accepts versions.

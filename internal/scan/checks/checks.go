@@ -2,27 +2,61 @@
 package checks
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"maps"
 	"os"
 	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/scan/behavior"
+	"github.com/mcphub/mcphub/internal/scan/code"
+	"github.com/mcphub/mcphub/internal/scan/dependencies"
+	"github.com/mcphub/mcphub/internal/scan/malware"
 	"github.com/mcphub/mcphub/internal/scan/prepare"
+	"github.com/mcphub/mcphub/internal/scan/text"
 )
 
 // Options configure the checks.
 type Options struct {
-	Only      []string      `json:"only,omitempty"` // names of checks; nil for all
+	Only      []string      `json:"only,omitempty"`     // names of checks; nil for all
+	Database  string        `json:"database,omitempty"` // path of the advisories
+	YARARules string        `json:"yaraRules,omitempty"`
+	Clamd     string        `json:"clamd,omitempty"`
 	Previous  *scan.History `json:"previous,omitempty"`
 	Publisher string        `json:"publisher,omitempty"`
 }
 
 // list returns all checks in order. Behavior comes before text, which also reads what the running server said.
 func (o Options) list(p *prepare.Preparer, s *prepare.Subject) []scan.Check {
-	return slices.Concat([]scan.Check{behavior.Check(p, s)})
+	return slices.Concat(
+		dependencies.Checks(dependencies.Options{Database: o.Database}),
+		malware.Checks(malware.Options{YARARules: o.YARARules, Clamd: o.Clamd}),
+		code.Checks(code.Options{}),
+		[]scan.Check{behavior.Check(p, s)},
+		[]scan.Check{withTools(text.Checks(text.Options{})[0])},
+	)
+}
+
+// withTools keeps the check of texts from passing for a server whose tools nobody has seen.
+func withTools(c scan.Check) scan.Check {
+	run := c.Run
+	c.Run = func(ctx context.Context, t *scan.Target) ([]scan.Finding, error) {
+		found, err := run(ctx, t)
+
+		described := slices.ContainsFunc(t.Capabilities, func(c hub.Capability) bool { return c.Description != "" })
+		if !t.Listed && !described && len(t.Manifest.Servers) > 0 {
+			return found, scan.Skip("its tools are unknown: %s", cmp.Or(t.Unlisted, "it was not started"))
+		}
+
+		return found, err
+	}
+
+	return c
 }
 
 // Names returns the names of all checks in order.
@@ -53,9 +87,46 @@ func Scan(ctx context.Context, p prepare.Preparer, s *prepare.Subject, o Options
 	}
 	defer os.RemoveAll(temp)
 
-	p.Temp = temp
+	p.Temp, p.Inventory = temp, dependencies.Inventory
 
 	return o.run(ctx, p.Target(ctx, s), o.list(&p, s)), ctx.Err()
+}
+
+// quick are the checks that have something to say about a manifest alone.
+var quick = []string{"malicious-packages", "vulnerabilities", "typosquatting", "ownership", "text"}
+
+// Quick runs the checks that download and start nothing, within milliseconds. The others get the status and the reason.
+func Quick(ctx context.Context, m *manifest.Manifest, o Options, status scan.Status, reason string) *scan.Report {
+	t := prepare.Describe(m)
+	t.Packages, t.Unlisted = prepare.Named(m), reason
+
+	local := slices.ContainsFunc(slices.Collect(maps.Values(m.Servers)), func(s manifest.ServerSpec) bool { return s.Command != "" || s.Package != nil })
+	if local {
+		t.Missing = []scan.Gap{{Kind: scan.Bundle, Reason: reason}}
+	}
+
+	all := o.list(nil, nil)
+
+	for i, c := range all {
+		switch {
+		case slices.Contains(quick, c.Name):
+		case status == scan.Failed:
+			all[i].Run = func(context.Context, *scan.Target) ([]scan.Finding, error) { return nil, errors.New(reason) }
+		case local || m.Repository != nil && c.Name == "autorun":
+			all[i].Run = func(context.Context, *scan.Target) ([]scan.Finding, error) { return nil, scan.Skip("%s", reason) }
+		default:
+			all[i].Run = func(context.Context, *scan.Target) ([]scan.Finding, error) {
+				return nil, scan.NothingToCheck("it has no files")
+			}
+		}
+	}
+
+	r := o.run(ctx, t, all)
+	for i := range r.Results {
+		r.Results[i].Millis = 0 // so that answers on demand are the same each time
+	}
+
+	return r
 }
 
 func (o Options) run(ctx context.Context, t *scan.Target, all []scan.Check) *scan.Report {

@@ -1,0 +1,222 @@
+package main
+
+import (
+	"archive/tar"
+	"bytes"
+	"compress/gzip"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"os"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/registry"
+	"github.com/mcphub/mcphub/internal/sandbox"
+	"github.com/mcphub/mcphub/internal/scan"
+	"github.com/mcphub/mcphub/internal/scan/checks"
+	"github.com/mcphub/mcphub/internal/wire"
+)
+
+// TestMain lets the test program be the scanner, which a hub starts as its own program.
+func TestMain(m *testing.M) {
+	sandbox.Init()
+
+	if len(os.Args) > 1 && os.Args[1] == "scan" {
+		main()
+	}
+
+	m.Run()
+}
+
+// guarded is a company whose scanner says what a test wants.
+type guarded struct {
+	*company
+	ahead time.Duration // of the clock of scans and alerts
+	mail  *mailbox
+}
+
+type mailbox struct {
+	hub.Notifier
+	mu   sync.Mutex
+	sent map[string][]hub.Notice // by account
+}
+
+func (m *mailbox) Notify(_ context.Context, account string, n hub.Notice) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	m.sent[account] = append(m.sent[account], n)
+}
+
+func newGuarded(t *testing.T, args ...string) *guarded {
+	t.Helper()
+
+	g := &guarded{company: newCompany(t, args...), mail: &mailbox{sent: map[string][]hub.Notice{}}}
+	clock := func() time.Time { return now().Add(g.ahead) }
+
+	g.registry.SetNotifier(g.mail)
+	g.security.Now, g.security.Alerts.Now, g.security.Moderation.Notifier, g.security.Alerts.Notifier = clock, clock, g.mail, g.mail
+	g.finds()
+	g.settle()
+
+	return g
+}
+
+// mailTo returns the subjects and texts that a person got since the last call.
+func (g *guarded) mailTo(role string) string {
+	g.mail.mu.Lock()
+	defer g.mail.mu.Unlock()
+	defer delete(g.mail.sent, g.people[role].ID)
+
+	return fmt.Sprint(g.mail.sent[g.people[role].ID])
+}
+
+var (
+	theft = scan.Finding{Rule: "behavior/decoy-leak", Severity: hub.Critical, Confidence: scan.Certain, Malicious: true, Message: "It revealed <b>the key</b>.", Tool: "query"}
+	flaw  = scan.Finding{Rule: "vulnerabilities/known", Severity: hub.High, Confidence: scan.Likely, Message: "lib is vulnerable.", Advisory: "GHSA-1", Package: "npm:lib@1.0.0"}
+)
+
+// finds makes all checks complete with these findings.
+func (g *guarded) finds(findings ...scan.Finding) { g.reports(func(*scan.Result) {}, findings...) }
+
+func (g *guarded) reports(change func(*scan.Result), findings ...scan.Finding) {
+	r := scan.Report{}
+
+	for _, name := range checks.Names() {
+		group := map[string]scan.Group{"vulnerabilities": scan.Dependencies, "behavior": scan.Behavior, "text": scan.Text}[name]
+		if group == "" {
+			group = scan.Code
+		}
+
+		var own []scan.Finding
+
+		for _, f := range findings {
+			if strings.HasPrefix(f.Rule, name+"/") {
+				own = append(own, f)
+			}
+		}
+
+		result := scan.NewResult(name, group, own)
+		change(&result)
+		r.Results = append(r.Results, result)
+	}
+
+	g.security.Command = []string{"/bin/sh", "-c", `printf %s "$0"`, string(hub.JSON(r))}
+}
+
+// settle does the background work that is due.
+func (g *guarded) settle() {
+	g.t.Helper()
+
+	for more := true; more; {
+		followed, err := g.security.Follow(g.t.Context())
+		must(g.t, err)
+
+		scanned, err := g.security.ScanRequested(g.t.Context())
+		must(g.t, err)
+
+		more = followed || scanned
+	}
+
+	must(g.t, g.security.Alerts.Deliver(g.t.Context()))
+}
+
+// upload publishes a version of @acme/tool with a bundle, and returns it after its checks.
+func (g *guarded) upload(version string, more ...string) *hub.Version {
+	g.t.Helper()
+
+	text := fmt.Sprintf(`{"name": "@acme/tool", "version": %q, "description": "Runs queries.", "servers": {"default": {"command": "node", "args": ["${bundle}/index.js"]}}}`, version)
+
+	var archive bytes.Buffer
+
+	z := gzip.NewWriter(&archive)
+	w := tar.NewWriter(z)
+
+	for files := append([]string{"index.js", "// " + version + "\n", "mcp.json", text}, more...); len(files) > 0; files = files[2:] {
+		must(g.t, w.WriteHeader(&tar.Header{Name: files[0], Mode: 0o644, Size: int64(len(files[1]))}))
+
+		_, err := w.Write([]byte(files[1]))
+		must(g.t, err)
+	}
+
+	must(g.t, w.Close())
+	must(g.t, z.Close())
+
+	v := g.publish(registry.Publish{Manifest: []byte(text), Bundle: &archive})
+	ctx, stop := context.WithCancel(g.t.Context())
+
+	var work sync.WaitGroup
+
+	work.Go(func() { g.registry.Run(ctx, true) })
+
+	for end := time.Now().Add(2 * time.Minute); g.stateOf(v).Checking() && time.Now().Before(end); {
+		time.Sleep(10 * time.Millisecond)
+	}
+
+	stop()
+	work.Wait()
+	g.settle()
+
+	return v
+}
+
+func (g *guarded) stateOf(v *hub.Version) hub.State {
+	g.t.Helper()
+
+	now, err := g.store.VersionByID(g.t.Context(), v.ID)
+	must(g.t, err)
+
+	return now.State
+}
+
+func (g *guarded) wantState(v *hub.Version, want hub.State) {
+	g.t.Helper()
+
+	if got := g.stateOf(v); got != want {
+		g.t.Fatalf("%s %s is %s, want %s\n%s", v.Name, v.Version, got, want, &g.logged)
+	}
+}
+
+// ask sends a request as a role, and fails unless the answer has the status and all texts. A text after ! must be missing.
+func (g *guarded) ask(role, request, body string, status int, texts ...string) string {
+	g.t.Helper()
+
+	method, target, _ := strings.Cut(request, " ")
+
+	w := g.send(g.credential(role), method, target, body)
+	if w.Code != status {
+		g.t.Fatalf("%s as %s: status %d, want %d: %.2000s", request, role, w.Code, status, w.Body)
+	}
+
+	g.has(w.Body.String(), texts...)
+
+	return w.Body.String()
+}
+
+func (g *guarded) has(got string, texts ...string) {
+	g.t.Helper()
+
+	for _, text := range texts {
+		if text, absent := strings.CutPrefix(text, "!"); strings.Contains(got, text) == absent {
+			g.t.Errorf("want %q: %v in %.6000s", text, !absent, got)
+		}
+	}
+}
+
+func (g *guarded) securityOf(server string) (s wire.Security) {
+	g.t.Helper()
+	must(g.t, json.Unmarshal([]byte(g.ask("anonymous", "GET /api/v1/servers/acme%2F"+server+"/security", "", http.StatusOK)), &s))
+
+	return s
+}
+
+func (g *guarded) decide(role string, v *hub.Version, action string, status int, texts ...string) {
+	g.t.Helper()
+	g.ask(role, "POST /api/v1/moderation/cases/"+v.ID+"/decisions", `{"action":"`+action+`","reason":"Because of `+action+`."}`, status, texts...)
+	g.settle()
+}
