@@ -123,6 +123,7 @@ func (g *guarded) settle() {
 		more = followed || scanned
 	}
 
+	must(g.t, g.security.Notary.CatchUp(g.t.Context()))
 	must(g.t, g.security.Alerts.Deliver(g.t.Context()))
 }
 

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"encoding/json"
 	"cmp"
 	"context"
 	"net/http"
@@ -36,7 +37,11 @@ func (s *server) securityRoutes(api huma.API) {
 	upload := secured(operation("security", "importReport", "POST /api/v1/servers/{id}/versions/{version}/security", "Import the report of another scanner",
 		"Takes SARIF, CycloneDX, OpenVEX, or a report of Clair, and replaces the last report of the same tool. Only for those who can publish the server.",
 		http.StatusGone, http.StatusConflict))
-	upload.MaxBodyBytes = imported.MaxSize
+	upload.MaxBodyBytes, upload.SkipValidateBody = imported.MaxSize, true
+	upload.RequestBody = &huma.RequestBody{Required: true, Description: "The report.", Content: map[string]*huma.MediaType{"application/json": {
+		Schema:  &huma.Schema{Type: huma.TypeObject, AdditionalProperties: true},
+		Example: map[string]any{"version": "2.1.0", "runs": []any{}},
+	}}}
 	register(s, api, upload, scanning(s, s.importReport))
 
 	s.moderationRoutes(api)
@@ -142,7 +147,7 @@ func (s *server) requestScan(ctx context.Context, in *scanIn) (*jsonOut[wire.Sec
 
 type importIn struct {
 	VersionRef
-	RawBody []byte `contentType:"application/json"`
+	Body json.RawMessage
 }
 
 func (s *server) importReport(ctx context.Context, in *importIn) (*jsonOut[wire.Security], error) {
@@ -151,7 +156,7 @@ func (s *server) importReport(ctx context.Context, in *importIn) (*jsonOut[wire.
 		return nil, err
 	}
 
-	v, err := s.Security.Import(ctx, actor, in.ID, in.Version, in.RawBody)
+	v, err := s.Security.Import(ctx, actor, in.ID, in.Version, in.Body)
 	if err != nil {
 		return nil, err
 	}

@@ -61,6 +61,7 @@ type Part struct {
 type Gap struct {
 	Kind   PartKind
 	Reason string
+	NoRoom bool // the disk is full, so it is a failure of this machine
 }
 
 // Package is a locked package.

@@ -89,7 +89,12 @@ func Scan(ctx context.Context, p prepare.Preparer, s *prepare.Subject, o Options
 
 	p.Temp, p.Inventory = temp, dependencies.Inventory
 
-	return o.run(ctx, p.Target(ctx, s), o.list(&p, s)), ctx.Err()
+	t := p.Target(ctx, s)
+	if i := slices.IndexFunc(t.Missing, func(g scan.Gap) bool { return g.NoRoom }); i >= 0 {
+		return nil, hub.Errorf(hub.Unavailable, "the disk is full: %s", t.Missing[i].Reason).WithHint("free some space, and scan again")
+	}
+
+	return o.run(ctx, t, o.list(&p, s)), ctx.Err()
 }
 
 // quick are the checks that have something to say about a manifest alone.

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"syscall"
 
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
@@ -96,7 +97,7 @@ func (p *Preparer) Target(ctx context.Context, s *Subject) *scan.Target {
 }
 
 func gap(t *scan.Target, kind scan.PartKind, err error) {
-	t.Missing = append(t.Missing, scan.Gap{Kind: kind, Reason: err.Error()})
+	t.Missing = append(t.Missing, scan.Gap{Kind: kind, Reason: err.Error(), NoRoom: errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)})
 }
 
 // addEntry locks or fetches what one way of starting the server needs. All count, since users may choose any.
