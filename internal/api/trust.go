@@ -110,7 +110,7 @@ func (s *server) getTrustRoots(ctx context.Context, _ *struct{}) (*wire.TrustRoo
 // ProofParams say what a client knows already.
 type ProofParams struct {
 	Root      int     `query:"root" minimum:"0" maximum:"1000" default:"0" doc:"The version of the trust root that you have. The proof has the later ones."`
-	Since     []int64 `query:"since" maxItems:"4" example:"1000" doc:"Earlier sizes of the log, for which the proof shows that it only grew."`
+	Since     []int64 `query:"since" maxItems:"4" example:"[1000]" doc:"Earlier sizes of the log, for which the proof shows that it only grew."`
 	Witnessed bool    `query:"witnessed" doc:"Wait up to 3 seconds for the cosignatures of the hub's witnesses."`
 }
 

@@ -27,7 +27,7 @@ type Envelope struct {
 
 // Signature is a signature in an Envelope.
 type Signature struct {
-	KeyID string `json:"keyid"`
+	KeyID string `json:"keyid,omitempty"`
 	Sig   Bytes  `json:"sig"`
 }
 

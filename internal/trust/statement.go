@@ -140,6 +140,7 @@ type SigstoreBundle struct {
 func NewBundle(e *Envelope) []byte {
 	b := SigstoreBundle{MediaType: BundleType, Envelope: *e}
 	b.Material.PublicKey.Hint = e.Signatures[0].KeyID
+	b.Envelope.Signatures = []Signature{{Sig: e.Signatures[0].Sig}} // Sigstore tools skip signatures with other IDs than theirs
 
 	return hub.JSON(b)
 }
@@ -147,10 +148,11 @@ func NewBundle(e *Envelope) []byte {
 // OpenBundle verifies a Sigstore bundle of the hub, and returns its statement. It fails with Integrity.
 func (r *Root) OpenBundle(text []byte) ([]byte, error) {
 	var b SigstoreBundle
-	if err := json.Unmarshal(text, &b); err != nil || b.MediaType != BundleType || len(b.Envelope.Signatures) != 1 ||
-		b.Material.PublicKey.Hint != b.Envelope.Signatures[0].KeyID {
+	if err := json.Unmarshal(text, &b); err != nil || b.MediaType != BundleType || len(b.Envelope.Signatures) != 1 {
 		return nil, Broken("the Sigstore bundle is damaged").WithCause(err)
 	}
+
+	b.Envelope.Signatures[0].KeyID = b.Material.PublicKey.Hint
 
 	return r.Verify(&b.Envelope, InTotoType)
 }
