@@ -35,7 +35,9 @@ type loggingHub struct {
 	forge        func(*wire.VersionDetail)
 }
 
-func keyOf(seed byte) ed25519.PrivateKey { return ed25519.NewKeyFromSeed(bytes.Repeat([]byte{seed}, 32)) }
+func keyOf(seed byte) ed25519.PrivateKey {
+	return ed25519.NewKeyFromSeed(bytes.Repeat([]byte{seed}, 32))
+}
 
 func newLoggingHub(t *testing.T) *loggingHub {
 	l := &loggingHub{world: newWorld(t)}
@@ -217,11 +219,15 @@ func TestDishonestHub(t *testing.T) {
 		"statement":    {inBundle(`"payload":"`), "the signature does not match"},
 		"bundle":       {inBundle(`"mediaType":"`), "the Sigstore bundle is damaged"},
 		"inclusion":    {forging(func(d *wire.VersionDetail) { d.Proof.Hashes = flip(d.Proof.Hashes, "") }), "is not in the log"},
-		"checkpoint":   {forging(func(d *wire.VersionDetail) { d.Proof.Checkpoint = flip(d.Proof.Checkpoint, "\n\n— "+d.Proof.Checkpoint[:39]+" ") }), "the signature of the checkpoint is invalid"},
-		"archive":      {forging(func(d *wire.VersionDetail) { d.Bundle = &wire.Bundle{Integrity: "sha512-AAAA"} }), "the bundle is not the one in the log"},
+		"checkpoint": {forging(func(d *wire.VersionDetail) {
+			d.Proof.Checkpoint = flip(d.Proof.Checkpoint, "\n\n— "+d.Proof.Checkpoint[:39]+" ")
+		}), "the signature of the checkpoint is invalid"},
+		"archive": {forging(func(d *wire.VersionDetail) { d.Bundle = &wire.Bundle{Integrity: "sha512-AAAA"} }), "the bundle is not the one in the log"},
 		"sent root": {func(l *loggingHub) {
 			l.rotate(l.rootKey, false)
-			l.forge = func(d *wire.VersionDetail) { d.Proof.Roots = []json.RawMessage{[]byte(flip(string(l.roots[1]), `"payload":"`))} }
+			l.forge = func(d *wire.VersionDetail) {
+				d.Proof.Roots = []json.RawMessage{[]byte(flip(string(l.roots[1]), `"payload":"`))}
+			}
 		}, "trust root"},
 		"kept root": {func(l *loggingHub) {
 			text, _ := os.ReadFile(l.keptFile("root.json"))

@@ -163,6 +163,7 @@ func (s *Service) Rotate(ctx context.Context, actor hub.Actor, r Rotation) (*tru
 	signing := NewKey()
 
 	row.Value.Root, row.Value.Signing = nil, signing.Seed()
+
 	if r.NextKey == nil {
 		r.NextKey = NewKey()
 		row.Value.Root = r.NextKey.Seed()

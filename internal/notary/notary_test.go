@@ -251,7 +251,9 @@ func TestSeveralHubs(t *testing.T) {
 func TestWhoPublished(t *testing.T) {
 	f := newFixture(t)
 	job := func(issuer string) func(*hub.Actor) {
-		return func(a *hub.Actor) { a.Build = &hub.Build{Issuer: issuer, Repository: "acme/db", Workflow: "ci.yml", Ref: "refs/tags/v1"} }
+		return func(a *hub.Actor) {
+			a.Build = &hub.Build{Issuer: issuer, Repository: "acme/db", Workflow: "ci.yml", Ref: "refs/tags/v1"}
+		}
 	}
 
 	for i, tt := range []struct {

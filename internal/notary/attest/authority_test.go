@@ -47,11 +47,17 @@ type holder struct {
 	cert *x509.Certificate
 }
 
-func newHolder() *holder { return &holder{PrivateKey: must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))} }
+func newHolder() *holder {
+	return &holder{PrivateKey: must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))}
+}
 
-func (h *holder) sign(message []byte) []byte { return must(ecdsa.SignASN1(rand.Reader, h.PrivateKey, sha(message))) }
-func (h *holder) public() []byte             { return must(x509.MarshalPKIXPublicKey(&h.PublicKey)) }
-func (h *holder) pem() []byte                { return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: h.cert.Raw}) }
+func (h *holder) sign(message []byte) []byte {
+	return must(ecdsa.SignASN1(rand.Reader, h.PrivateKey, sha(message)))
+}
+func (h *holder) public() []byte { return must(x509.MarshalPKIXPublicKey(&h.PublicKey)) }
+func (h *holder) pem() []byte {
+	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: h.cert.Raw})
+}
 
 // issue gives a holder a certificate that is valid for ten minutes.
 func (h *holder) issue(to *holder, c x509.Certificate) *holder {
@@ -99,7 +105,9 @@ func (a *authority) root() []byte {
 		"certificateAuthorities": chain(a.ca), "timestampAuthorities": chain(a.tsa, a.ca)})
 }
 
-func prefixed(data []byte) []byte { return append(binary.BigEndian.AppendUint16(nil, uint16(len(data))), data...) }
+func prefixed(data []byte) []byte {
+	return append(binary.BigEndian.AppendUint16(nil, uint16(len(data))), data...)
+}
 
 // signer returns a key with the certificate of a workflow.
 func (a *authority) signer() *holder {
@@ -118,7 +126,9 @@ func (a *authority) signer() *holder {
 	return a.ca.issue(h, c)
 }
 
-func hashOf(data []byte) object { return object{"algorithm": "sha256", "value": hex.EncodeToString(sha(data))} }
+func hashOf(data []byte) object {
+	return object{"algorithm": "sha256", "value": hex.EncodeToString(sha(data))}
+}
 
 // entry logs a signature.
 func (a *authority) entry(kind string, spec object, at time.Time) object {
@@ -181,11 +191,13 @@ func element(class, tag int, parts ...[]byte) []byte {
 	return der(asn1.RawValue{Class: class, Tag: tag, IsCompound: true, Bytes: slices.Concat(parts...)})
 }
 
-func sequence(parts ...[]byte) []byte { return element(asn1.ClassUniversal, asn1.TagSequence, parts...) }
-func set(parts ...[]byte) []byte      { return element(asn1.ClassUniversal, asn1.TagSet, parts...) }
-func tagged(parts ...[]byte) []byte   { return element(asn1.ClassContextSpecific, 0, parts...) }
-func oid(numbers ...int) []byte       { return der(asn1.ObjectIdentifier(numbers)) }
-func sha256Algorithm() []byte         { return sequence(oid(2, 16, 840, 1, 101, 3, 4, 2, 1)) }
+func sequence(parts ...[]byte) []byte {
+	return element(asn1.ClassUniversal, asn1.TagSequence, parts...)
+}
+func set(parts ...[]byte) []byte    { return element(asn1.ClassUniversal, asn1.TagSet, parts...) }
+func tagged(parts ...[]byte) []byte { return element(asn1.ClassContextSpecific, 0, parts...) }
+func oid(numbers ...int) []byte     { return der(asn1.ObjectIdentifier(numbers)) }
+func sha256Algorithm() []byte       { return sequence(oid(2, 16, 840, 1, 101, 3, 4, 2, 1)) }
 
 // cms returns a signature in CMS, with or without its content.
 func (h *holder) cms(kind, content []byte, detached bool) []byte {

@@ -149,6 +149,7 @@ func (b *Builder) run(ctx context.Context, j job, network []string) (*outcome, e
 	bad := json.NewDecoder(io.LimitReader(from, maxOutcome)).Decode(result)
 
 	from.Close() // a step that writes more ends
+
 	code, err := p.Wait()
 
 	ended()

@@ -75,6 +75,7 @@ func run(ctx context.Context, dir string, env []string, command ...string) (stri
 	var messages bytes.Buffer
 
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
+
 	cmd.Dir, cmd.Env, cmd.Stderr = dir, append(os.Environ(), env...), &messages
 
 	out, err := cmd.Output()

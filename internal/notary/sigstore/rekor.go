@@ -206,6 +206,7 @@ func isAbout(text []byte, s *signature) bool {
 		return bytes.Equal(v.Data.Digest, s.digest) && same(v.Signature.Content, v.Signature.Verifier.X509Certificate.RawBytes)
 	case "dsse 0.0.2":
 		v := spec.DSSEV002
+
 		return len(v.PayloadHash.Digest) == crypto.SHA256.Size() && bytes.Equal(v.PayloadHash.Digest, s.payload) && len(v.Signatures) == 1 &&
 			same(v.Signatures[0].Content, v.Signatures[0].Verifier.X509Certificate.RawBytes)
 	}
