@@ -176,13 +176,27 @@ func (s *server) addProvenance(ctx context.Context, d *wire.VersionDetail, v *hu
 	return err
 }
 
-func (s *server) getSignature(ctx context.Context, in *VersionRef) (json.RawMessage, error) {
+// SigstoreBundle is a signed statement in the format of Sigstore.
+type SigstoreBundle struct {
+	MediaType string          `json:"mediaType" doc:"Version of the format." example:"application/vnd.dev.sigstore.bundle.v0.3+json"`
+	Material  json.RawMessage `json:"verificationMaterial" doc:"Names the key of the hub that signed."`
+	Envelope  json.RawMessage `json:"dsseEnvelope" doc:"The in-toto statement and its signature."`
+}
+
+func (s *server) getSignature(ctx context.Context, in *VersionRef) (*SigstoreBundle, error) {
 	v, err := s.Registry.Version(ctx, in.ID, in.Version)
 	if err != nil {
 		return nil, err
 	}
 
-	return s.Notary.Signature(ctx, v)
+	text, err := s.Notary.Signature(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+
+	bundle := &SigstoreBundle{}
+
+	return bundle, json.Unmarshal(text, bundle)
 }
 
 func (s *server) getHubPolicy(ctx context.Context, _ *struct{}) (*wire.HubPolicy, error) {

@@ -148,8 +148,6 @@ func warnManifest(a *app.App, p install.Project, text []byte) {
 // prepare sets the machine's environment and the flags in the resolver.
 func (o *apply) prepare(ctx context.Context, a *app.App, pl *plan) error {
 	pl.provider.Shelf, pl.trial.NoStart = o.verb == "install", o.noStart
-	pl.removing = o.verb == "uninstall"
-
 	switch {
 	case o.lowest:
 		pl.solver.Prefer = resolve.PreferLowest

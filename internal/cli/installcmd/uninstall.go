@@ -62,6 +62,8 @@ func (o *uninstallOptions) run(ctx context.Context) error {
 		return err
 	}
 
+	pl.removing = true
+
 	for _, r := range refs {
 		if r.Given {
 			return app.Usage("uninstall does not take a version; %s has one", r.Name).WithHint("mcpm uninstall %s", r.Name)
