@@ -2,17 +2,246 @@ package main
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
 
+	"github.com/mcphub/mcphub/internal/advisories"
+	"github.com/mcphub/mcphub/internal/advisory"
 	"github.com/mcphub/mcphub/internal/api"
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/input"
+	"github.com/mcphub/mcphub/internal/report"
+	"github.com/mcphub/mcphub/internal/safehttp"
 	"github.com/mcphub/mcphub/internal/web"
+	"github.com/mcphub/mcphub/internal/wire"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
 
-type advisorySettings struct{}
+type advisorySettings struct {
+	OSVURL         string        `koanf:"osv-url"`
+	Ecosystems     []string      `koanf:"osv-ecosystems"`
+	OSVInterval    time.Duration `koanf:"osv-interval"`
+	Upstreams      []string      `koanf:"advisories-from"`
+	RecallInterval time.Duration `koanf:"recall-interval"`
+}
 
-func addAdvisoryFlags(*pflag.FlagSet) {}
+func addAdvisoryFlags(f *pflag.FlagSet) {
+	f.String("osv-url", "", "download advisories from ECOSYSTEM/all.zip below this URL (default: download none)")
+	f.StringSlice("osv-ecosystems", []string{advisory.NPM, advisory.PyPI, advisory.Go, advisory.Debian, advisory.Alpine}, "ecosystems to download from osv-url")
+	f.Duration("osv-interval", 6*time.Hour, "time between downloads from osv-url")
+	f.StringSlice("advisories-from", nil, "hubs whose advisories and recalls apply to the servers mirrored from them")
+	f.Duration("recall-interval", 24*time.Hour, "time after which mcpm run asks for recalls again, at most 24h; 0 for every start")
+}
 
-func addAdvisoryCommands(_, _ *cobra.Command) {}
+func (c advisorySettings) check() error {
+	for _, text := range append([]string{c.OSVURL}, c.Upstreams...) {
+		if u, err := url.Parse(text); text != "" && (err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http") {
+			return hub.Errorf(hub.Invalid, "osv-url and advisories-from take http or https URLs, not %s", shown(text))
+		}
+	}
 
-func (p *hubProgram) openAdvisories(context.Context, *web.Config, *api.Config) error { return nil }
+	switch {
+	case c.OSVInterval < time.Minute:
+		return hub.Errorf(hub.Invalid, "osv-interval: %s is too short", c.OSVInterval).WithHint("use at least 1m")
+	case c.RecallInterval < 0 || c.RecallInterval > 24*time.Hour:
+		return hub.Errorf(hub.Invalid, "recall-interval: %s is not between 0 and 24h", c.RecallInterval)
+	}
+
+	return nil
+}
+
+// newAdvisories completes a configuration with the settings.
+func newAdvisories(c *config, with advisories.Config) (*advisories.Service, error) {
+	a := c.Advisories
+
+	with.Now, with.BaseURL, with.Dir = now, c.BaseURL, filepath.Join(c.Data, "advisories")
+	with.OSVURL, with.Ecosystems, with.OSVInterval, with.Upstreams, with.RecallInterval = a.OSVURL, a.Ecosystems, a.OSVInterval, a.Upstreams, a.RecallInterval
+	with.HTTP = safehttp.NewClient(safehttp.Options{AllowPrivate: true, Proxy: http.ProxyFromEnvironment, UserAgent: "mcphub/" + programVersion(), Timeout: 30 * time.Minute})
+
+	return advisories.New(with), a.check()
+}
+
+func (p *hubProgram) openAdvisories(_ context.Context, pages *web.Config, apis *api.Config) error {
+	service, err := newAdvisories(p.config, advisories.Config{Store: p.store, Blobs: p.blobs, Registry: p.registry, Signer: p.signer, Log: p.log})
+
+	pages.Advisories, apis.Advisories = service, service
+	p.tasks = append(p.tasks, func(ctx context.Context) { service.Run(ctx, p.config.Role != "web") })
+
+	return err
+}
+
+func addAdvisoryCommands(_, admin *cobra.Command) {
+	cmd := &cobra.Command{Use: "advisories", Short: "Import advisories from OSV and other hubs", RunE: needsVerb}
+	cmd.AddCommand(newAdvisoryImport(), newAdvisoryUpdate(), newAdvisoryStatus(), newAdvisorySync())
+	admin.AddCommand(cmd)
+}
+
+// withAdvisories returns the function of a command that works on the hub's advisories. The hub can be running.
+func withAdvisories(fn func(cmd *cobra.Command, args []string, s *advisories.Service, actor hub.Actor) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		return atDesk(cmd, func(_ context.Context, d *desk) error {
+			log, err := newLog(d.config)
+			if err != nil {
+				return err
+			}
+
+			s, err := newAdvisories(d.config, advisories.Config{Store: d.store, Blobs: d.blobs, Registry: d.registry, Log: log})
+			if err != nil {
+				return err
+			}
+
+			return fn(cmd, args, s, d.actor)
+		})
+	}
+}
+
+func newAdvisoryImport() *cobra.Command {
+	return &cobra.Command{
+		Use: "import FILE|DIR...", Short: "Import advisories in the OSV format, without a network", Args: cobra.MinimumNArgs(1),
+		Long: "Add the advisories in .zip files as OSV exports them, in .json files, and in directories with both. " +
+			"Newer entries replace older ones, and withdrawn ones remove them. The database is as current as its newest entry.",
+		Example: "  mcphub admin advisories import npm/all.zip PyPI/all.zip\n  mcphub admin advisories import /media/osv",
+		RunE: withAdvisories(func(cmd *cobra.Command, args []string, s *advisories.Service, actor hub.Actor) error {
+			r, err := s.Import(cmd.Context(), actor, args...)
+			if err != nil {
+				return err
+			}
+
+			return printAdvisoryImport(cmd, r)
+		}),
+	}
+}
+
+func newAdvisoryUpdate() *cobra.Command {
+	return &cobra.Command{
+		Use: "update", Short: "Download advisories from --osv-url now", Args: cobra.NoArgs,
+		Example: "  mcphub admin advisories update --osv-url https://osv.example.com",
+		RunE: withAdvisories(func(cmd *cobra.Command, _ []string, s *advisories.Service, actor hub.Actor) error {
+			r, err := s.Download(cmd.Context(), actor)
+			if err != nil {
+				return err
+			}
+
+			return printAdvisoryImport(cmd, r)
+		}),
+	}
+}
+
+func printAdvisoryImport(cmd *cobra.Command, r *advisories.ImportReport) error {
+	for _, problem := range r.Problems {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: skipped %s\n", report.Clean(problem))
+	}
+
+	fmt.Fprintf(cmd.OutOrStdout(), "Advisories: %d read, %d skipped. The database has %s.\n", r.Read, r.Invalid, hub.Plural(r.Records, "record"))
+	_, err := printDates(cmd.OutOrStdout(), r.Meta)
+
+	return err
+}
+
+// printDates lists how current each ecosystem is.
+func printDates(out io.Writer, meta advisory.Meta) (outdated bool, err error) {
+	w := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
+	fmt.Fprintln(w, "ecosystem\tas of\tstatus")
+
+	for _, ecosystem := range slices.Sorted(maps.Keys(meta.AsOf)) {
+		date, status := meta.DateOf(ecosystem), "current"
+		if now().Sub(date) > advisory.MaxAge {
+			outdated, status = true, "outdated"
+		}
+
+		fmt.Fprintf(w, "%s\t%s\t%s\n", report.Clean(ecosystem), date.UTC().Format("2006-01-02 15:04"), status)
+	}
+
+	return outdated, w.Flush()
+}
+
+func newAdvisoryStatus() *cobra.Command {
+	return &cobra.Command{
+		Use: "status", Short: "Show how current the advisory database is", Args: cobra.NoArgs,
+		Long:    "Show the date of each ecosystem. The exit code is 1 if there is no database, or if one is more than 7 days old.",
+		Example: "  mcphub admin advisories status",
+		RunE: withAdvisories(func(cmd *cobra.Command, _ []string, s *advisories.Service, _ hub.Actor) error {
+			db, err := s.Database(cmd.Context())
+			if err != nil {
+				return err
+			}
+
+			fmt.Fprintf(cmd.OutOrStdout(), "%s in %s\n", hub.Plural(db.Records, "record"), db.Path)
+
+			outdated, err := printDates(cmd.OutOrStdout(), db.Meta)
+			if err == nil && outdated {
+				return errSilent
+			}
+
+			return err
+		}),
+	}
+}
+
+func newAdvisorySync() *cobra.Command {
+	var roots, origin string
+
+	cmd := &cobra.Command{
+		Use: "sync URL|FILE", Short: "Take over the advisories and recalls of a mirrored hub", Args: cobra.ExactArgs(1),
+		Long: "Verify the signed advisories of another hub, and apply them to the servers that this hub mirrors. " +
+			"Without a network, pass that hub's /api/v1/advisories/export as FILE, and its /api/v1/trust with --trust. " +
+			"To repeat it every hour, start the hub with --advisories-from URL.",
+		Example: "  mcphub admin advisories sync https://hub.example.com\n  mcphub admin advisories sync export.json --trust trust.json",
+		RunE: withAdvisories(func(cmd *cobra.Command, args []string, s *advisories.Service, actor hub.Actor) (err error) {
+			var r *advisories.SyncReport
+
+			if strings.Contains(args[0], "://") {
+				r, err = s.Sync(cmd.Context(), actor, args[0], origin)
+			} else {
+				t := advisories.Takeover{Origin: origin}
+				if err = readTakeover(&t, args[0], roots); err == nil {
+					r, err = s.TakeOver(cmd.Context(), actor, t)
+				}
+			}
+
+			if err == nil {
+				fmt.Fprintf(cmd.OutOrStdout(), "Verified the advisories of %s: %d changed, %d skipped, %s.\n", r.Origin, r.Changed, r.Skipped, hub.Plural(r.Quarantines, "quarantined version"))
+			}
+
+			return err
+		}),
+	}
+	cmd.Flags().StringVar(&roots, "trust", "", "`FILE` with the trust roots of the other hub")
+	cmd.Flags().StringVar(&origin, "origin", "", "the identity that the other hub must have, such as mcphub/9f86d0...")
+
+	return cmd
+}
+
+func readTakeover(t *advisories.Takeover, file, rootsFile string) (err error) {
+	if rootsFile == "" {
+		return hub.Errorf(hub.Invalid, "cannot verify %s without the trust roots of its hub", file).WithHint("save /api/v1/trust of that hub, and pass it with --trust FILE")
+	}
+
+	if t.Envelope, err = input.File(file, 128<<20); err != nil {
+		return hub.Errorf(hub.Invalid, "%s %v", file, err)
+	}
+
+	text, err := input.File(rootsFile, 128<<20)
+	if err != nil {
+		return hub.Errorf(hub.Invalid, "%s %v", rootsFile, err)
+	}
+
+	var roots wire.TrustRoots
+	if json.Unmarshal(text, &roots) != nil || len(roots.Roots) == 0 {
+		return hub.Errorf(hub.Invalid, "%s has no trust roots", rootsFile).WithHint("save /api/v1/trust of the other hub")
+	}
+
+	t.Roots = roots.Roots
+
+	return nil
+}

@@ -41,7 +41,7 @@ type RecallList struct {
 
 	// Records has quarantines, the hub's advisories, and the latest malicious packages.
 	Records []Record `json:"records,omitempty"`
-	Omitted int      `json:"omitted,omitempty"` // advisories that did not fit; never recalls
+	Omitted int      `json:"omitted,omitempty"` // advisories that did not fit; never quarantines
 
 	Database File `json:"database,omitzero"` // the hub's copy of OSV
 	Extract  File `json:"extract,omitzero"`  // its small part that concerns real npm and PyPI packages

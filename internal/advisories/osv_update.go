@@ -1,0 +1,322 @@
+package advisories
+
+import (
+	"cmp"
+	"compress/gzip"
+	"context"
+	"fmt"
+	"hash/maphash"
+	"io"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/advisory"
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+const actionImported = "osv.imported"
+
+// update merges advisories into the database. In memory, it has only a number for each.
+type update struct {
+	now    time.Time
+	report ImportReport
+	asOf   map[string]time.Time
+	etags  map[string]string
+
+	added *advisory.Writer // the records of what was read
+	seed  maphash.Seed
+	best  map[uint64]int64 // by the hash of each ID, the rank of its latest entry
+}
+
+// rank is higher for later entries, and at the same time for the one that was just read.
+func rank(modified time.Time, added bool) int64 {
+	if added {
+		return 2*max(modified.Unix(), 0) + 1
+	}
+
+	return 2 * max(modified.Unix(), 0)
+}
+
+func (u *update) key(id string) uint64 { return maphash.String(u.seed, id) }
+
+func (u *update) skip(name string, err error) {
+	if u.report.Invalid++; len(u.report.Problems) < 5 {
+		u.report.Problems = append(u.report.Problems, fmt.Sprintf("%.200s: %v", name, err))
+	}
+}
+
+func (u *update) knownUntil(ecosystem string, at time.Time) {
+	if at.After(u.now) {
+		at = u.now
+	}
+
+	if at.After(u.asOf[ecosystem]) {
+		u.asOf[ecosystem] = at.UTC().Truncate(time.Second)
+	}
+}
+
+// add reads an entry. Unless it is from a whole export, it does not make the rest of the database look current.
+func (u *update) add(name string, data []byte, whole bool) error {
+	e, err := advisory.ParseEntry(data)
+	if err != nil {
+		u.skip(name, err)
+		return nil
+	}
+
+	u.report.Read++
+	key, latest := u.key(e.ID), rank(e.Modified, true)
+	wins := latest > u.best[key]
+
+	for _, r := range e.Records() {
+		if r.Ecosystem == advisory.MCP { // those come signed, see TakeOver
+			continue
+		}
+
+		if _, known := u.asOf[r.Ecosystem]; whole || !known {
+			u.knownUntil(r.Ecosystem, e.Modified)
+		}
+
+		if !wins {
+			continue
+		}
+
+		if err := u.added.Add(&r); hub.KindOf(err) == hub.Invalid {
+			u.skip(name, err)
+		} else if err != nil {
+			return err
+		}
+	}
+
+	u.best[key] = max(u.best[key], latest)
+
+	return nil
+}
+
+// update lets read add entries, and then replaces the database. After an error, the old one stays.
+func (s *Service) update(ctx context.Context, actor hub.Actor, read func(*update) error) (*ImportReport, error) {
+	if !actor.Admin() {
+		return nil, hub.Errorf(hub.Forbidden, "only administrators can import advisories")
+	}
+
+	row, err := rowOrNew(ctx, s.mirrors(), mirrorKey)
+	if err != nil {
+		return nil, err
+	}
+
+	f, discard, err := s.temp()
+	if err != nil {
+		return nil, err
+	}
+	defer discard()
+
+	u := &update{now: s.now(), asOf: map[string]time.Time{}, etags: map[string]string{}, added: advisory.NewWriter(f), seed: maphash.MakeSeed(), best: map[uint64]int64{}}
+
+	old, err := s.startFrom(ctx, &row.Value, u)
+	if err != nil {
+		return nil, err
+	}
+
+	if old != nil {
+		defer old.Close()
+	}
+
+	if err := read(u); err != nil || u.report.Read == 0 {
+		return &u.report, err
+	}
+
+	if err := u.added.Finish(advisory.Meta{}); err != nil {
+		return nil, diskError(err)
+	}
+
+	added, err := advisory.Open(f.Name())
+	if err != nil {
+		return nil, err
+	}
+	defer added.Close()
+
+	next, err := s.merge(ctx, u, old, added)
+	if err != nil {
+		return nil, diskError(err)
+	}
+
+	u.report.Meta = next.Meta
+
+	return &u.report, s.replace(ctx, actor, row, next)
+}
+
+// startFrom opens the current database, and notes its entries. It returns nil if there is none, or if it is damaged.
+func (s *Service) startFrom(ctx context.Context, m *mirror, u *update) (*advisory.Database, error) {
+	var old *advisory.Database
+
+	local, err := s.localCopy(ctx, m)
+	if err == nil {
+		old, err = advisory.Open(local.Path)
+	}
+
+	if err == nil {
+		err = old.Each(func(r *advisory.Record) error {
+			u.best[u.key(r.ID)] = rank(r.Modified, false)
+			return ctx.Err()
+		})
+		if err != nil {
+			old.Close()
+		}
+	}
+
+	if k := hub.KindOf(err); k == hub.NotFound || k == hub.Integrity {
+		clear(u.best)
+		return nil, nil
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	maps.Copy(u.asOf, m.Meta.AsOf)
+	maps.Copy(u.etags, m.ETags)
+	u.report.Meta = m.Meta
+
+	return old, nil
+}
+
+// merge stores the database and its extract with the latest entry for each ID.
+func (s *Service) merge(ctx context.Context, u *update, old, added *advisory.Database) (*mirror, error) {
+	each := func(fn func(*advisory.Record) error) error {
+		for _, db := range []*advisory.Database{old, added} {
+			if db == nil {
+				continue
+			}
+
+			if err := db.Each(func(r *advisory.Record) error {
+				if u.best[u.key(r.ID)] != rank(r.Modified, db == added) {
+					return ctx.Err()
+				}
+
+				return fn(r)
+			}); err != nil {
+				return err
+			}
+		}
+
+		return nil
+	}
+
+	next := &mirror{Meta: advisory.Meta{AsOf: u.asOf}, ETags: u.etags}
+
+	var (
+		malware latest
+		err     error
+	)
+
+	next.Database, err = s.store(ctx, next.Meta, func(w *advisory.Writer) error {
+		return each(func(r *advisory.Record) error {
+			next.Meta.Records++
+			malware.add(r)
+
+			return w.Add(r)
+		})
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	next.Latest = malware.records()
+	next.Extract, err = s.store(ctx, next.Meta, func(w *advisory.Writer) error {
+		return each(func(r *advisory.Record) error {
+			if !locked(r) || onlyMalware(r) {
+				return nil
+			}
+
+			return w.Add(r)
+		})
+	})
+
+	return next, err
+}
+
+// locked reports whether lockfiles have the packages of a record's ecosystem.
+func locked(r *advisory.Record) bool { return r.Ecosystem == advisory.NPM || r.Ecosystem == advisory.PyPI }
+
+// onlyMalware reports whether a record is about a package that never had a harmless version. Most of OSV is.
+func onlyMalware(r *advisory.Record) bool {
+	return r.Malicious && slices.Contains(r.Ranges, advisory.Range{Introduced: "0"})
+}
+
+// latest collects the newest malware. Hijacked packages have their own share, since waves of spam would displace them.
+type latest struct{ hijacked, others []advisory.Record }
+
+const latestOfEach = 200
+
+func (l *latest) add(r *advisory.Record) {
+	if !r.Malicious || !locked(r) || len(r.Versions)+len(r.Ranges) > 50 {
+		return
+	}
+
+	list := &l.hijacked
+	if onlyMalware(r) {
+		list = &l.others
+	}
+
+	if *list = append(*list, *r); len(*list) >= 4*latestOfEach {
+		*list = newest(*list)
+	}
+}
+
+func (l *latest) records() []advisory.Record { return slices.Concat(newest(l.hijacked), newest(l.others)) }
+
+func newest(list []advisory.Record) []advisory.Record {
+	slices.SortFunc(list, func(a, b advisory.Record) int {
+		return cmp.Or(b.Modified.Compare(a.Modified), cmp.Compare(a.ID, b.ID))
+	})
+
+	return list[:min(len(list), latestOfEach)]
+}
+
+// store writes a database to the blob store, in gzip.
+func (s *Service) store(ctx context.Context, meta advisory.Meta, fill func(*advisory.Writer) error) (out advisory.File, err error) {
+	f, discard, err := s.temp()
+	if err != nil {
+		return out, err
+	}
+	defer discard()
+
+	packed := gzip.NewWriter(f)
+	w := advisory.NewWriter(packed)
+
+	if err := fill(w); err != nil {
+		return out, err
+	}
+
+	if err := cmp.Or(w.Finish(meta), packed.Close()); err != nil {
+		return out, err
+	}
+
+	out.Digest, out.Size, err = s.Blobs.Write(ctx, io.NewSectionReader(f, 0, advisory.MaxFile), advisory.MaxFile)
+
+	return out, err
+}
+
+// replace makes a stored database the current one, and removes the files that are no longer needed.
+func (s *Service) replace(ctx context.Context, actor hub.Actor, row *hub.Row[mirror], next *mirror) error {
+	old := row.Value
+	row.Value = *next
+
+	ev := actor.Event(actionImported, "", "OSV database")
+	ev.Before, ev.After = hub.JSON(old.Meta), hub.JSON(next.Meta)
+
+	err := s.mirrors().Save(ctx, row, ev)
+	if lostRace(err) {
+		return hub.Errorf(hub.Conflict, "another import changed the advisory database in the meantime").WithHint("try again")
+	}
+
+	for _, f := range []advisory.File{old.Database, old.Extract} {
+		if err == nil && f.Digest != "" && f != next.Database && f != next.Extract {
+			if err := s.Blobs.Remove(ctx, f.Digest); err != nil {
+				s.Log.WarnContext(ctx, "could not remove an old advisory database", "digest", f.Digest, "error", err)
+			}
+		}
+	}
+
+	return err
+}
