@@ -152,4 +152,6 @@ func rowOrNew[T any](ctx context.Context, t hub.Table[T], key string) (*hub.Row[
 }
 
 // lostRace reports whether a row could not be saved because another hub was faster.
-func lostRace(err error) bool { return hub.KindOf(err) == hub.Conflict || hub.KindOf(err) == hub.Exists }
+func lostRace(err error) bool {
+	return hub.KindOf(err) == hub.Conflict || hub.KindOf(err) == hub.Exists
+}

@@ -236,7 +236,9 @@ func (s *Service) merge(ctx context.Context, u *update, old, added *advisory.Dat
 }
 
 // locked reports whether lockfiles have the packages of a record's ecosystem.
-func locked(r *advisory.Record) bool { return r.Ecosystem == advisory.NPM || r.Ecosystem == advisory.PyPI }
+func locked(r *advisory.Record) bool {
+	return r.Ecosystem == advisory.NPM || r.Ecosystem == advisory.PyPI
+}
 
 // onlyMalware reports whether a record is about a package that never had a harmless version. Most of OSV is.
 func onlyMalware(r *advisory.Record) bool {
@@ -263,7 +265,9 @@ func (l *latest) add(r *advisory.Record) {
 	}
 }
 
-func (l *latest) records() []advisory.Record { return slices.Concat(newest(l.hijacked), newest(l.others)) }
+func (l *latest) records() []advisory.Record {
+	return slices.Concat(newest(l.hijacked), newest(l.others))
+}
 
 func newest(list []advisory.Record) []advisory.Record {
 	slices.SortFunc(list, func(a, b advisory.Record) int {

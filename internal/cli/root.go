@@ -14,6 +14,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/allow"
 	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/cli/auditcmd"
 	"github.com/mcphub/mcphub/internal/cli/authcmd"
 	"github.com/mcphub/mcphub/internal/cli/cache"
 	"github.com/mcphub/mcphub/internal/cli/ci"
@@ -64,13 +65,17 @@ func Main(ctx context.Context, env *app.Env, args []string) int {
 	started := false
 	markStart(root, &started)
 
-	var watch *updatecheck.Watch
+	var (
+		watch  *updatecheck.Watch
+		warner *auditcmd.Warner
+	)
 
 	begin := root.PersistentPreRunE
 	root.PersistentPreRunE = func(c *cobra.Command, args []string) error {
 		err := begin(c, args)
 		if err == nil {
 			watch = updatecheck.Start(a, c.Name(), app.Version)
+			warner = auditcmd.Start(a, c)
 		}
 
 		return err
@@ -83,6 +88,10 @@ func Main(ctx context.Context, env *app.Env, args []string) int {
 
 	if err == nil && slices.Contains([]string{"install", "ci", "update", "test"}, ran.Name()) {
 		err = env.RememberPrograms()
+	}
+
+	if err == nil || ran.Name() == "outdated" && app.CodeOf(err) == app.ExitNo {
+		warner.End(ctx)
 	}
 
 	if err != nil {
@@ -191,6 +200,8 @@ func addCommands(root *cobra.Command, a *app.App) {
 		scancmd.New(a),
 		list.NewList(a),
 		list.NewOutdated(a),
+		auditcmd.New(a),
+		scancmd.New(a),
 		list.NewWhy(a),
 		list.NewOpen(a),
 		run.NewRun(a),

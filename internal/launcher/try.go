@@ -35,6 +35,10 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 		return false, err
 	}
 
+	if recalls := ln.Recalls(in); len(recalls) > 0 {
+		return false, install.Refused("it was recalled: %s", recalls[0].Title()).WithHint("see %s", recalls[0].Page())
+	}
+
 	c, err := ln.Confinement(in, Asked{})
 	if err != nil || !c.On && !a.Unconfined {
 		return false, err

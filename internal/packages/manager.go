@@ -38,6 +38,8 @@ type Manager struct {
 	Trace func(method, url, answer string, took time.Duration)
 	// Token returns the user's token for a hub, or "".
 	Token func(ctx context.Context, registry string) (string, error)
+	// Avoid reports whether a version should only be chosen if no other fits. It may be nil, and is set before the first lock.
+	Avoid func(kind, name, version string) bool
 
 	mu      sync.Mutex
 	npm     map[string]*npm.Engine  // by registry
@@ -69,7 +71,7 @@ func (pm *Manager) tools() Tools {
 		}
 	}
 
-	t := Tools{LookPath: pm.LookPath, Environ: env, Offline: pm.Offline}
+	t := Tools{LookPath: pm.LookPath, Environ: env, Offline: pm.Offline, Fresh: pm.Avoid != nil}
 	if h, err := pm.Home(); err == nil {
 		t.Recent = Resolved(h)
 	}

@@ -52,7 +52,7 @@ func (t Tools) recentPath(p Package) string {
 // recent returns a cached resolution, or nil. It ignores invalid ones.
 func (t Tools) recent(p Package) *Document {
 	path := t.recentPath(p)
-	if path == "" {
+	if path == "" || t.Fresh {
 		return nil
 	}
 

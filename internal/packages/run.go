@@ -20,6 +20,7 @@ type Tools struct {
 	Environ  []string                     // environment of the programs
 	Offline  bool                         // no downloads: packages missing in the caches are Unavailable
 	Recent   string                       // directory that caches resolutions for an hour, to speed up other projects; "" for none
+	Fresh    bool                         // replace those resolutions instead of using them
 
 	// The engines of npm and PyPI packages. They take time to start: one asks Python for its version.
 	NPM  func() (*npm.Engine, error)

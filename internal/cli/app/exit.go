@@ -27,6 +27,9 @@ const (
 	ExitInterrupt = 130 // Ctrl-C
 )
 
+// RecalledKind is the kind of errors about a server that a hub has recalled. All their details are shown.
+const RecalledKind hub.Kind = "recalled"
+
 // exitOf maps kinds of errors to exit codes.
 var exitOf = map[hub.Kind]int{
 	hub.Invalid:         exitUsage,
@@ -41,6 +44,7 @@ var exitOf = map[hub.Kind]int{
 	hub.RateLimited:     exitNetwork,
 	hub.Unavailable:     exitNetwork,
 	hub.Integrity:       exitIntegrity,
+	RecalledKind:        exitRefused,
 }
 
 // ExitError ends the program with this exit code. If err is nil, nothing is printed.
@@ -117,7 +121,7 @@ func Report(io *term.IO, err error, asJSON bool) {
 
 	fmt.Fprintf(io.Err, "%s\n", io.Wrap(io.Red("error:")+" "+report.Clean(e.Message), 0))
 
-	why := reasons(e, io.Verbosity > 0)
+	why := reasons(e, io.Verbosity > 0 || e.Kind == RecalledKind)
 	if len(why) > 1 || len(why) == 1 && !strings.Contains(e.Message, why[0]) { // don't repeat what the message says
 		fmt.Fprintln(io.Err)
 

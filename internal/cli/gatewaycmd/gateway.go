@@ -14,6 +14,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/allow"
 	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/cli/recall"
 	"github.com/mcphub/mcphub/internal/gateway"
 	"github.com/mcphub/mcphub/internal/gateway/aggregate"
 	"github.com/mcphub/mcphub/internal/hub"
@@ -73,7 +74,10 @@ func (o *gatewayOptions) run(ctx context.Context) error {
 		return err
 	}
 
-	m, err := newMembers(ctx, o)
+	gate := recall.NewGate(ctx, o.App)
+	defer gate.Close()
+
+	m, err := newMembers(ctx, o, gate)
 	if err != nil {
 		return err
 	}

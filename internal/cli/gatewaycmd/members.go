@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/authcmd"
 	"github.com/mcphub/mcphub/internal/cli/guardcmd"
+	"github.com/mcphub/mcphub/internal/cli/recall"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
 	"github.com/mcphub/mcphub/internal/gateway"
 	"github.com/mcphub/mcphub/internal/gateway/aggregate"
@@ -36,17 +37,19 @@ type members struct {
 	shared map[hub.Name]bool
 	once   map[string]*aggregate.Shared // by name and stamp
 
+	gate      *recall.Gate
+	recalled  map[hub.Name]bool // those that were reported
 	guards    *guardcmd.Guards
 	launching sync.Mutex // settings and keychains are used by one server at a time
 }
 
-func newMembers(ctx context.Context, o *gatewayOptions) (*members, error) {
+func newMembers(ctx context.Context, o *gatewayOptions, gate *recall.Gate) (*members, error) {
 	h, err := o.Store()
 	if err != nil {
 		return nil, err
 	}
 
-	m := &members{o: o, ctx: ctx, home: h, project: h.Global(), guards: guardcmd.New(o.App), once: map[string]*aggregate.Shared{}}
+	m := &members{o: o, ctx: ctx, home: h, project: h.Global(), gate: gate, recalled: map[hub.Name]bool{}, guards: guardcmd.New(o.App), once: map[string]*aggregate.Shared{}}
 	if !o.global {
 		m.project = install.FindProject(o.Dir)
 	}
@@ -61,7 +64,12 @@ func newMembers(ctx context.Context, o *gatewayOptions) (*members, error) {
 			return nil, app.Usage("gateway uses the locked version; omit the version of %s", r.Name)
 		}
 
-		if _, err := app.Startable(ctx, o.App, r.Name, o.global); err != nil {
+		in, err := app.Startable(ctx, o.App, r.Name, o.global)
+		if err == nil && len(refs) == 1 { // one of several is only left out
+			err = gate.Admit(in)
+		}
+
+		if err != nil {
 			return nil, err
 		}
 
@@ -75,6 +83,10 @@ func newMembers(ctx context.Context, o *gatewayOptions) (*members, error) {
 	m.seen = m.files()
 	if m.now, err = m.read(); err != nil {
 		return nil, err
+	}
+
+	if len(m.now) == 0 && len(m.recalled) > 0 {
+		return nil, hub.Errorf(app.RecalledKind, "all servers of this gateway were recalled")
 	}
 
 	if len(m.now) == 0 {
@@ -159,10 +171,40 @@ func (m *members) read() ([]aggregate.Member, error) {
 
 	for i, n := range names {
 		kept := memories[n]
+		if !m.admits(kept) {
+			continue
+		}
+
 		out = append(out, aggregate.Member{Name: texts[i], Prefix: prefixes[texts[i]], Stamp: kept.stamp, Open: m.opener(kept), Memory: kept, Rules: kept.revision})
 	}
 
 	return out, nil
+}
+
+// admits reports whether a server may be a member. A recalled one is left out, so that not even its remembered tools reach
+// a model.
+func (m *members) admits(kept *memory) bool {
+	in := &launcher.Installed{Name: kept.name, Project: kept.project, Locked: kept.locked}
+	if in.Locked == nil {
+		return true
+	}
+
+	m.launching.Lock()
+	defer m.launching.Unlock()
+
+	err := m.gate.Admit(in)
+	if hub.KindOf(err) != app.RecalledKind {
+		delete(m.recalled, kept.name)
+		return true
+	}
+
+	if !m.recalled[kept.name] {
+		app.Report(m.o.IO, err, false)
+	}
+
+	m.recalled[kept.name] = true
+
+	return false
 }
 
 // memories returns the memory of each server. Like mcpm run, it looks among the global servers if the project lacks one.
@@ -207,7 +249,7 @@ func (m *members) memoryOf(p install.Project, name hub.Name, locked *install.Loc
 		text = append(text, " without a guard"...)
 	}
 
-	return &memory{home: m.home, project: p, name: name, stamp: string(text), rules: rules, linked: locked == nil}
+	return &memory{home: m.home, project: p, name: name, stamp: string(text), rules: rules, locked: locked}
 }
 
 // opener returns the function that connects a client session to a server, either its own process or the shared one.
@@ -280,6 +322,10 @@ func (m *members) launch(ctx context.Context, kept *memory) (*launcher.Installed
 		return nil, nil, nil, err
 	}
 
+	if recalls := m.o.Launcher().Recalls(in); len(recalls) > 0 { // since the members were read
+		return nil, nil, nil, recall.Explain(m.o.App, in, recalls)
+	}
+
 	confined, err := m.o.confined.For(m.o.App, in)
 	if err != nil {
 		return nil, nil, nil, err
@@ -339,9 +385,9 @@ func (m *members) follow(ctx context.Context, g *aggregate.Gateway) {
 	}
 }
 
-// files returns the size and time of the files.
+// files returns the size and time of the files, including those with recalls.
 func (m *members) files() string {
-	text := ""
+	text := m.gate.Stamp()
 
 	for _, path := range append(policy.Files(m.o.Env.UserHome, m.project), m.project.Manifest(), m.project.Lock()) {
 		if st, err := os.Stat(path); err == nil {

@@ -24,7 +24,7 @@ type memory struct {
 	name    hub.Name
 	stamp   string
 	rules   *guardcmd.Rules
-	linked  bool // its author changes the lists, so only Missed is remembered
+	locked  *install.Locked // nil for a linked one, whose author changes the lists, so only Missed is remembered
 
 	mu    sync.Mutex
 	entry string // of the manifest, with which the server was started
@@ -142,7 +142,7 @@ func (m *memory) Record(client json.RawMessage, method string, items []json.RawM
 			r.Missed, r.Latest, r.Entry = false, kind, m.entry
 		}
 
-		if m.linked {
+		if m.locked == nil {
 			return
 		}
 

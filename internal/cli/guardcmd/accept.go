@@ -210,7 +210,7 @@ func (o *acceptOptions) accept(in *launcher.Installed, list []waiting) error {
 		return err
 	}
 
-	log := &audit.Log{Dir: logDir(h.Dir)}
+	log := &audit.Log{Dir: LogDir(h.Dir)}
 	defer log.Close()
 
 	shown := map[*pins.Store]map[string]string{}

@@ -68,7 +68,9 @@ func (g *Guard) Refused(what, command string) {
 
 // pinsDir and logDir are the directories of the guard under MCPM_HOME.
 func pinsDir(home string) string { return filepath.Join(home, "guard") }
-func logDir(home string) string  { return filepath.Join(home, "log") }
+
+// LogDir returns the directory of the guard's log.
+func LogDir(home string) string { return filepath.Join(home, "log") }
 
 // For creates the guard of a server that is about to start. key is its entry in the manifest.
 func (gs *Guards) For(in *launcher.Installed, key string, spec manifest.ServerSpec, secrets map[string]string) (*Guard, error) {
@@ -86,7 +88,7 @@ func (gs *Guards) For(in *launcher.Installed, key string, spec manifest.ServerSp
 		return nil, err
 	}
 
-	gs.findLog.Do(func() { gs.log.Dir = logDir(h.Dir) })
+	gs.findLog.Do(func() { gs.log.Dir = LogDir(h.Dir) })
 
 	c := guard.Config{
 		Server: in.Name.String(), Policy: rules.Policy, Only: rules.Only, Reload: source.Current, Vault: &gs.vault, Log: &gs.log,

@@ -59,7 +59,7 @@ func (o *logOptions) run(ctx context.Context) error {
 		return err
 	}
 
-	dir := logDir(h.Dir)
+	dir := LogDir(h.Dir)
 	t := &term.Table{Flex: []int{5, 2}, Drop: []int{4}, Least: 12}
 	count := 0
 

@@ -14,9 +14,11 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/authcmd"
 	"github.com/mcphub/mcphub/internal/cli/guardcmd"
+	"github.com/mcphub/mcphub/internal/cli/recall"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
 	"github.com/mcphub/mcphub/internal/gateway"
+	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/spf13/cobra"
@@ -28,6 +30,7 @@ type runOptions struct {
 	global    bool
 	entry     string
 	allowHTTP bool
+	recalled  bool
 	confined  allow.Flags
 	name      string
 	extra     []string
@@ -41,7 +44,7 @@ func NewRun(a *app.App) *cobra.Command {
 		Long: "Starts the locked version of a server. AI applications use this command. It connects remote servers to\n" +
 			"stdin and stdout, too. The exit code is that of the server.\n\n" +
 			"The guard blocks tools that have changed until you accept them, and keeps secrets from leaking (mcpm help\n" +
-			"guard).",
+			"guard). A version that its hub has recalled does not start.",
 		Example: "  mcpm run @acme/postgres\n  mcpm run @acme/postgres -- --read-only\n  mcpm run -g @acme/tickets\n" +
 			"  mcpm run @acme/tickets --allow net=api.acme.example:443\n  mcpm run @acme/tickets --learn",
 		Args: func(c *cobra.Command, list []string) error {
@@ -68,6 +71,7 @@ func NewRun(a *app.App) *cobra.Command {
 	c.Flags().BoolVarP(&o.global, "global", "g", false, "use the server installed for all projects")
 	c.Flags().StringVar(&o.entry, "entry", "", "the `KEY` in \"servers\" of its mcp.json, if there are several")
 	c.Flags().BoolVar(&o.allowHTTP, "allow-http", false, "allow remote servers without https")
+	c.Flags().BoolVar(&o.recalled, "allow-recalled", false, "start the server even if it is quarantined or known as malware")
 	o.confined.SandboxFlag(c)
 	o.confined.AllowFlag(c)
 	o.confined.LearnFlags(c)
@@ -82,9 +86,6 @@ func (o *runOptions) run(ctx context.Context) error {
 	// Signals are forwarded to the server, so the context, which they cancel, must not stop it.
 	used, stop := gateway.WithClient(context.WithoutCancel(ctx), o.Files[0], o.Files[1])
 	defer stop()
-
-	used, abort := context.WithCancel(used)
-	defer abort()
 
 	if err := o.members.Enter(o.App); err != nil {
 		return err
@@ -103,6 +104,34 @@ func (o *runOptions) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
+	gate := recall.NewGate(ctx, o.App)
+	defer gate.Close()
+
+	used, end := context.WithCancelCause(used)
+	defer end(nil)
+
+	switch err := gate.Admit(in); {
+	case o.recalled && hub.KindOf(err) == app.RecalledKind:
+		o.IO.Warnf("%v", err)
+	case err != nil:
+		return err
+	case !o.recalled:
+		gate.Watch(in, end)
+	}
+
+	err = o.start(used, ctx, in)
+	if cause := context.Cause(used); hub.KindOf(cause) == app.RecalledKind {
+		return cause
+	}
+
+	return err
+}
+
+// start runs a server until used is done. ctx is canceled by signals.
+func (o *runOptions) start(used, ctx context.Context, in *launcher.Installed) error {
+	used, abort := context.WithCancel(used)
+	defer abort()
 
 	confined, err := o.confined.For(o.App, in)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/authcmd"
 	"github.com/mcphub/mcphub/internal/cli/permissions"
+	"github.com/mcphub/mcphub/internal/cli/recall"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
 	"github.com/mcphub/mcphub/internal/gateway"
@@ -238,7 +239,15 @@ func (o *testOptions) target(ctx context.Context) (*launcher.Installed, error) {
 			return nil, app.Usage("test uses the locked version; omit the version").WithHint("mcpm test %s", r.Name)
 		}
 
-		return app.Startable(ctx, o.App, r.Name, o.global)
+		in, err := app.Startable(ctx, o.App, r.Name, o.global)
+		if err != nil {
+			return nil, err
+		}
+
+		gate := recall.NewGate(ctx, o.App)
+		defer gate.Close()
+
+		return in, gate.Admit(in)
 	}
 
 	p := install.FindProject(o.Dir)

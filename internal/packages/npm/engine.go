@@ -24,6 +24,9 @@ type Engine struct {
 	Before func(name string) time.Time // only versions published before; nil or zero for all
 	Show   func(done, total int)       // reports downloads; may be nil
 
+	// Avoid reports whether a version should only be chosen if no other fits. It may be nil.
+	Avoid func(name, version string) bool
+
 	// Build runs install scripts. If it is nil, packages that need them cannot be used.
 	Build    *build.Builder
 	Programs func(context.Context) (Programs, error)
@@ -66,7 +69,7 @@ func (e *Engine) Close() {
 
 func (e *Engine) registry(server string) *registry {
 	return &registry{
-		server: server, fetch: e.Fetch, config: e.Config, by: preferences{node: e.Host.Node, before: e.Before},
+		server: server, fetch: e.Fetch, config: e.Config, by: preferences{node: e.Host.Node, before: e.Before, avoid: e.Avoid},
 		documents: e.descriptions(), ahead: map[string]bool{},
 	}
 }

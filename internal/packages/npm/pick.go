@@ -12,6 +12,11 @@ import (
 type preferences struct {
 	node   func() string               // version of Node.js, or "" if unknown; nil for unknown
 	before func(name string) time.Time // only versions published before; zero for all
+	avoid  func(name, version string) bool
+}
+
+func (by preferences) avoids(name, version string) bool {
+	return by.avoid != nil && by.avoid(name, version)
 }
 
 func (by preferences) limit(name string) time.Time {
@@ -23,7 +28,7 @@ func (by preferences) limit(name string) time.Time {
 }
 
 // pick returns the version of a package to install, like npm: the one with the tag "latest" if it fits, or else the
-// highest. Versions that are deprecated or need another Node.js come last.
+// highest. Versions that are deprecated, need another Node.js, or are avoided come last.
 func (p *packument) pick(s spec, by preferences) (*Manifest, error) {
 	missing := func() error {
 		return hub.Errorf(hub.NotFound, "the registry has no version of %s that fits %q", s.name, s.text).WithHint("use another version")
@@ -44,7 +49,7 @@ func (p *packument) pick(s spec, by preferences) (*Manifest, error) {
 	}
 
 	if latest := p.Tags["latest"]; s.any || s.rng.Fits(latest, nil) {
-		if m := p.manifest(latest); m != nil && p.oldEnough(latest, by) && !bool(m.Deprecated) && m.runsOn(by.node) {
+		if m := p.manifest(latest); m != nil && p.oldEnough(latest, by) && !bool(m.Deprecated) && m.runsOn(by.node) && !by.avoids(p.Name, latest) {
 			return m, nil
 		}
 	}
@@ -54,6 +59,12 @@ func (p *packument) pick(s spec, by preferences) (*Manifest, error) {
 	for version := range p.Versions {
 		if s.rng.Fits(version, nil) && p.oldEnough(version, by) {
 			fits = append(fits, version)
+		}
+	}
+
+	if avoided := func(version string) bool { return by.avoids(p.Name, version) }; by.avoid != nil {
+		if rest := slices.DeleteFunc(slices.Clone(fits), avoided); len(rest) > 0 {
+			fits = rest
 		}
 	}
 

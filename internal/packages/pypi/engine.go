@@ -29,6 +29,9 @@ type Engine struct {
 	Before  func(name string) time.Time // only files published before; nil or zero for all
 	Show    func(done, total int)       // reports downloads; may be nil
 
+	// Avoid reports whether a version should only be chosen if no other fits. It may be nil.
+	Avoid func(name, version string) bool
+
 	// Build builds releases without a wheel for this machine. If it is nil, they cannot be used.
 	Build       *build.Builder
 	Interpreter string // absolute path of the program for Python
@@ -42,6 +45,8 @@ type Engine struct {
 func (e *Engine) begin() *Engine {
 	e.once.Do(func() {
 		e.indexes, e.archives = newIndexes(e.Fetch, e.Indexes, e.Before), fetch.NewQueue[*contentstore.Pack](e.Show)
+		e.indexes.avoid = e.Avoid
+
 		if e.Store.Dir != "" {
 			e.indexes.inside = e.metadata
 		}

@@ -38,6 +38,7 @@ type indexes struct {
 	client *fetch.Client
 	list   []Index
 	before func(name string) time.Time
+	avoid  func(name, version string) bool
 	turns  chan struct{}
 	inside func(context.Context, *file) ([]byte, error) // reads the metadata in a wheel and keeps it; nil without a store
 

@@ -264,7 +264,7 @@ func (s *search) node(name, extra string) (int, error) {
 		return 0, err
 	}
 
-	usual := s.era.order(p)
+	usual := s.x.avoidedLast(p, s.era.order(p))
 	n := &node{project: p, extra: extra, order: usual}
 
 	first := s.prefer[name]
@@ -293,6 +293,25 @@ func (s *search) node(name, extra string) (int, error) {
 	}
 
 	return s.byName[key], nil
+}
+
+// avoidedLast moves the stable releases that are not avoided to the front.
+func (x *indexes) avoidedLast(p *project, order []*release) []*release {
+	if x.avoid == nil {
+		return order
+	}
+
+	var good, rest []*release
+
+	for _, r := range order {
+		if r.version.IsPrerelease() || x.avoid(p.name, r.version.String()) {
+			rest = append(rest, r)
+		} else {
+			good = append(good, r)
+		}
+	}
+
+	return append(good, rest...)
 }
 
 // pinned reports whether the user asks for exactly this release.

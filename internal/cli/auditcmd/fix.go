@@ -1,0 +1,109 @@
+package auditcmd
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/mcphub/mcphub/internal/advisory"
+	"github.com/mcphub/mcphub/internal/advisory/local"
+	"github.com/mcphub/mcphub/internal/cli/installcmd"
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/install"
+)
+
+// repair installs what fixes findings, and returns what remains.
+func (o *options) repair(ctx context.Context, auditor *local.Auditor, before *outcome, lock *install.Lockfile, hubs []local.Kept) (*outcome, error) {
+	j := &judge{auditor: auditor, lock: lock, floors: map[string]string{}}
+	for _, kept := range hubs {
+		j.hubs = append(j.hubs, kept.URL)
+	}
+
+	want := installcmd.Wanted{AvoidServer: j.avoidServer, AvoidPackage: j.avoidPackage, Servers: map[hub.Name]bool{}}
+
+	for i := range before.findings {
+		f := &before.findings[i]
+		want.Servers[f.Server] = true
+		j.note(f)
+	}
+
+	changes, err := o.fixer.Fix(ctx, o.App, &o.members, o.global, want)
+	if err != nil {
+		return nil, err
+	}
+
+	if _, lock, err = o.read(); err != nil {
+		return nil, err
+	}
+
+	after, err := o.check(auditor, before.project, lock, hubs)
+	if err == nil {
+		after.Changes, after.Fixed = changes, max(len(before.findings)-len(after.findings), 0)
+	}
+
+	return after, err
+}
+
+// judge tells the solvers, which work concurrently, what to avoid.
+type judge struct {
+	mu      sync.Mutex
+	auditor *local.Auditor
+	lock    *install.Lockfile
+	hubs    []string
+
+	// floors has the lowest vulnerable version of packages. Older ones are no fix: they only predate the advisory.
+	floors map[string]string
+}
+
+func (j *judge) note(f *local.Finding) {
+	if f.Package == nil || f.Malicious {
+		return
+	}
+
+	key := advisory.Key(f.Package.Ecosystem, f.Package.Name)
+	if c, ok := advisory.Compare(f.Package.Ecosystem, f.Package.Version, j.floors[key]); !ok || c < 0 {
+		j.floors[key] = f.Package.Version
+	}
+}
+
+func (j *judge) avoidPackage(kind, name, version string) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+
+	ecosystem := local.EcosystemOf(kind)
+	if c, ok := advisory.Compare(ecosystem, version, j.floors[advisory.Key(ecosystem, name)]); ok && c < 0 {
+		return true
+	}
+
+	return len(advisory.Affecting(j.auditor.About(j.hubs, ecosystem, name), version)) > 0
+}
+
+// avoidServer says whether a version is affected. If the locked one is recalled, a version that is only vulnerable will do as a last
+// resort.
+func (j *judge) avoidServer(name hub.Name, version string, lastResort bool) bool {
+	if kind, identifier := name.Package(); kind != "" {
+		return local.EcosystemOf(kind) != "" && j.avoidPackage(kind, identifier, version)
+	}
+
+	j.mu.Lock()
+	defer j.mu.Unlock()
+
+	for id, e := range j.lock.Servers {
+		if e.Of(id) != name {
+			continue
+		}
+
+		records := j.auditor.AboutServer(id, e)
+		recalled := slices.ContainsFunc(records, func(r advisory.Record) bool { return r.Recalls() && r.Affects(e.Version) })
+
+		if slices.ContainsFunc(records, func(r advisory.Record) bool { return r.Affects(version) && (r.Recalls() || !lastResort || !recalled) }) {
+			return true
+		}
+
+		if c, ok := advisory.Compare(advisory.MCP, version, e.Version); ok && c < 0 && !recalled {
+			return true
+		}
+	}
+
+	return false
+}

@@ -1,0 +1,35 @@
+package recall
+
+import (
+	"context"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/advisory/local"
+	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/report"
+)
+
+// Patience is how long a command waits for a list of recalls before it uses the one that it has.
+const Patience = 3 * time.Second
+
+// Database returns the path of the configured hub's copy of OSV on this machine, or "" if there is none. Unless --offline is set,
+// it first updates the copy, if the hub can be reached.
+func Database(ctx context.Context, a *app.App) (string, error) {
+	s, err := a.Settings()
+	if err != nil {
+		return "", err
+	}
+
+	r, err := Remote(a, s.Registry)
+	if err != nil {
+		return "", err
+	}
+
+	if !a.Offline {
+		if err := r.Update(ctx, Patience, local.Whole); err != nil {
+			a.IO.Debugf("mcpm: could not update the advisories: %s\n", report.Clean(err.Error()))
+		}
+	}
+
+	return r.Database(), ctx.Err()
+}
