@@ -92,28 +92,33 @@ var (
 	rootVariable   = lazyregexp.New(`"?\$\{?(?:workspaceFolder|workspaceRoot|\w*PROJECT_DIR|PWD)\}?"?/`)
 )
 
-// scripts returns the files that the command names.
+// scripts returns the files that the command runs.
 func (c command) scripts() (found []files.File) {
-	words := strings.FieldsFunc(rootVariable.ReplaceAllString(c.text, ""), func(r rune) bool { return strings.ContainsRune(" \t\n;&|()\"'`=", r) })
+	const mostCommands = 100
 
-	const mostWords = 100
+	commands := strings.FieldsFunc(rootVariable.ReplaceAllString(c.text, ""), func(r rune) bool { return strings.ContainsRune("\n;&|()`", r) })
 
-	for i, word := range words[:min(len(words), mostWords)] {
-		name := path.Join(c.dir, strings.ReplaceAll(word, `\`, "/"))
-		run := i > 0 && slices.Contains([]string{"node", "bun", "sh", "bash", "python", "python3", "source"}, words[i-1])
+	for _, line := range commands[:min(len(commands), mostCommands)] {
+		words := strings.FieldsFunc(line, func(r rune) bool { return strings.ContainsRune(" \t\r\"'", r) })
 
-		f, ok := c.in.Find(name)
-		if !ok && run {
-			f, ok = c.in.Find(name + ".js")
+		i := slices.IndexFunc(words, func(w string) bool { return !beforeScript.MatchString(w) })
+		if i < 0 {
+			continue
 		}
 
-		if ok && (run || f.Language() != "") && len(found) < maxScripts {
-			found = append(found, f)
+		name := path.Join(c.dir, strings.ReplaceAll(words[i], `\`, "/"))
+
+		for _, ending := range []string{"", ".js", "/index.js"} {
+			if f, ok := c.in.Find(name + ending); ok && len(found) < maxScripts && (i > 0 || f.Language() != "") {
+				found = append(found, f)
+			}
 		}
 	}
 
 	return found
 }
+
+var beforeScript = lazyregexp.New(`^(?:(?:\S*/)?(?:node|bun|deno|tsx|ts-node|npx|uv|run|(?:ba|z)?sh|python[\d.]*|pwsh|powershell|source|\.|env|cross-env|nohup|exec|sudo)|-.*|\w+=.*)$`)
 
 // scriptRules are for JavaScript and Python that runs unasked, where less is normal than in other code.
 var scriptRules = pattern.Lazily(func() []pattern.Rule {

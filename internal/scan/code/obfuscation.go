@@ -90,7 +90,7 @@ var obfuscationRules = pattern.Lazily(func() []pattern.Rule {
 		{Finding: encoded, Words: executeWords + "|function(atob|function(buffer", Also: "atob(|Buffer.from|decode(|hex|a2b_|marshal|ecompress|Sync(|fromCharCode|unescape(|ecrypt(|ecipher|.reverse()|[::-1]|chr|bytes([", Accept: code,
 			Expr: executes + `(?:["'][\w, ]*["'],\s*)*(?:[\w$.]+\(\s*|["']{2}\.join\(\[?|__import__\(["']\w*|require\(["'][\w:]+["']\)|\)|["'][^"'\n]*["'](?:\.split\(["']{2}\))?)*[\w$.]*?` + decodes},
 		{Finding: encoded, Words: decodeWords, Expr: decodes, Accept: decodedThenRun},
-		{Finding: encoded, Words: "eval(|exec(", Accept: code, Expr: executes + `(?:b?["'](?:\\x[0-9a-fA-F]{2}|\\u00[0-9a-fA-F]{2}|\\[0-7]{3}){8}|Buffer\.from\(\s*["'][\w+/]{100}|\[(?:\d+,\s*){8}|["'][^"'\n]{150})`},
+		{Finding: encoded, Words: "eval(|exec(", Accept: code, Expr: executes + `(?:b?["'](?:\\x[0-9a-fA-F]{2}|\\u00[0-9a-fA-F]{2}|\\[0-7]{3}){8}|Buffer\.from\(\s*["'][\w+/]{100}|\[(?:\d+,\s*){8})`},
 		{Finding: tool, Words: "_0x", Expr: `\b_0x[0-9a-f]{4,6}\b`, Accept: func(m pattern.Match) bool { return bytes.Count(m.Around(300), []byte("_0x")) >= 8 }},
 		{Finding: tool, Words: "(p,a,c,k,e|__pyarmor__|pyarmor_runtime|+[]]|!![]+", Expr: `eval\(function\(p,a,c,k,e,[dr]\)|__pyarmor__\(|from \S*pyarmor_runtime\w* import|[\[\]()!+]{100}`},
 		{Finding: name, Words: "require(|import(|import__(|import_module(|getattr(|global[|globalthis[|window[|this[|process[|__dict__[|builtins__[", Also: "+|\\x|\\u00|.join|atob|Buffer.from|decode|fromCharCode|::-1|fromhex", Accept: isDisguised,

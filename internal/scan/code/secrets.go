@@ -121,6 +121,10 @@ func credential(c bundle.Credential, m pattern.Match) (scan.Finding, bool) {
 	case "private-key": // code that reads keys has the first line, too
 		f.Rule, f.Message = "secrets/private-key", "The file contains a private key."
 		return f, keyBody.MatchString(string(m.Text[m.End:min(len(m.Text), m.End+pattern.Reach)]))
+	case "npm-token": // _auth is also the end of names in code
+		if identifier.MatchString(strings.TrimLeft(c.Value, "_")) && !strings.ContainsAny(c.Value, "0123456789") {
+			return f, false
+		}
 	case "google-key", "google-secret": // Google issues them for programs that are given away
 		f.Severity = hub.Medium
 	}
