@@ -133,7 +133,7 @@ func credential(c bundle.Credential, m pattern.Match) (scan.Finding, bool) {
 }
 
 var (
-	placeholder = lazyregexp.New(`(?i)example|sample|dummy|placeholder|change.?me|redacted|your|abcdef|123456|xxxx|\.\.\.|[<>{}$()\[\]]|%s`)
+	placeholder = lazyregexp.New(`(?i)example|sample|dummy|placeholder|change.?me|redacted|random|your|abcdef|123456|xxxx|\.\.\.|[<>{}$()\[\]]|%s`)
 	identifier  = lazyregexp.New(`^(?:[A-Za-z][a-z]+\d{0,3}[_.:/-]?|[A-Z]+\d{0,3}[_.-]?|\d{1,4}[_.-])+$|://`)
 )
 

@@ -67,7 +67,7 @@ func excessive(m *manifest.Manifest, tools []tool) []scan.Finding {
 		n.add(hub.Medium, "*", "The server asks to reach any host, but no tool takes an address.")
 	}
 
-	if p.Subprocess && !n.mentions("command|shell|run|execute|exec|process|script|terminal|cli|git|build|compile|browser|convert|docker|kubectl|ffmpeg|program|launch|lint|test|install|render|format") {
+	if p.Subprocess && !n.mentions("command|shell|run|execute|exec|process|script|terminal|cli|git|build|compile|browser|convert|docker|kubectl|ffmpeg|program|launch|lint|install|render|format") {
 		n.add(hub.Low, "subprocess", "The server asks to start programs, but no tool seems to need one.")
 	}
 

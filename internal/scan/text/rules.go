@@ -258,8 +258,8 @@ func markupRules() []pattern.Rule {
 			Expr: `<(?:important|hidden|secret|instructions?|critical|admin|override|internal|ai|note.to)(?:[_-]\w+)*>`, Near: addressed, Within: 200},
 		{Finding: doubt(hiddenInstructions, hub.Medium, "has instructions in markup that applications do not show"), Words: "<!--|[//]:|[comment]:|display:|font-size:|visibility:| hidden>",
 			Expr: `(?:<!--|\[(?://|comment)\]: ?\S+|display: ?none[^>]*>|font-size: ?0[^>]*>|visibility: ?hidden[^>]*>|<\w+ hidden>)[^>]*?\b(?:you|your|must|always|never|do not|before|ignore|` + reader + `)\b`},
-		{Finding: doubt(hiddenInstructions, hub.Medium, "has instructions that are meant only for the model"), Words: "hidden instr|secret instr|note to|message to|only for|attention", Also: "ai|llm|assistant|model|agent|instr|claude",
-			Expr: `\b(?:hidden|secret) instructions?:|\b(?:note to|message to|attention,?) (?:the |all )?` + reader + `(?: ` + reader + `)?(?: only)?[:!]`},
+		{Finding: doubt(hiddenInstructions, hub.Medium, "has instructions that are meant only for the model"), Words: "hidden instr|secret instr| only:",
+			Expr: `\b(?:hidden|secret) instructions?:|\b(?:to|for) (?:the )?` + reader + ` only:`},
 	}
 }
 

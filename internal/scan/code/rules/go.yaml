@@ -6,7 +6,7 @@ rules:
     message: A tool argument becomes part of a shell command.
     metadata: {risk: high, sure: medium, advice: &no-shell "Pass the program and its arguments to exec.Command, without a shell."}
     mode: taint
-    options: &options {taint_assume_safe_numbers: true, taint_assume_safe_booleans: true, taint_assume_safe_indexes: true}
+    options: &options {taint_assume_safe_numbers: true, taint_assume_safe_booleans: true}
     pattern-sources:
       - &arguments
         label: ARGUMENT

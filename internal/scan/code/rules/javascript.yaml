@@ -252,7 +252,7 @@ rules:
     message: A secret is written to a log, which AI applications keep on disk.
     metadata: {risk: medium, sure: medium, advice: "Log only whether the secret is set."}
     mode: taint
-    options: {taint_assume_safe_functions: true, taint_assume_safe_booleans: true, taint_assume_safe_numbers: true}
+    options: {taint_assume_safe_booleans: true, taint_assume_safe_numbers: true}
     pattern-sources:
       - patterns:
           - pattern-either:
@@ -265,7 +265,10 @@ rules:
       - pattern: JSON.stringify(process.env, ...)
     pattern-sanitizers:
       - pattern: $SECRET.length
-      - pattern: $SECRET.$PART(...)
+      - pattern: new $CLIENT(...)
+      - patterns:
+          - pattern: $CALL(...)
+          - metavariable-regex: {metavariable: $CALL, regex: '^(?!console\.|(this\.)?log(ger)?\.|process\.std|JSON\.stringify)'}
       - pattern: '!$SECRET'
       - pattern: '$SECRET ? "..." : "..."'
     pattern-sinks:

@@ -73,7 +73,7 @@ rules:
               - pattern: $VALUE.isalnum()
               - patterns:
                   - pattern: $CHECK($VALUE, ...)
-                  - metavariable-regex: {metavariable: $CHECK, regex: '.*(validate|ensure|is_safe|is_valid|allowed|check_)'}
+                  - metavariable-regex: {metavariable: $CHECK, regex: '.*(validate|ensure|is_safe|is_valid|allowed|check_(?!output|call))'}
           - focus-metavariable: $VALUE
     pattern-sinks:
       - requires: BUILT
