@@ -98,7 +98,7 @@ func (s *staged) add(ctx context.Context, f files.File, language files.Language)
 
 // sinks has a word of everything that a rule reports. Files without one are not worth parsing.
 var sinks = pattern.Lazily(func() []pattern.Rule {
-	const words = "child_process|execa|shelljs|subprocess|system(|popen|create_subprocess|os/exec|eval(|exec(|execsync(|new function|runin|" +
+	const words = "child_process|execa|shelljs|subprocess|system(|popen|create_subprocess|exec.command|eval(|exec(|execsync(|execasync(|execpromise(|spawn(|spawnsync(|getoutput(|new function|runin|" +
 		"readfile|writefile|appendfile|readstream|writestream|readdir|unlink|rmsync|rmdir|.rm(|copyfile|rename|open(|openfile|read_text|read_bytes|write_text|write_bytes|" +
 		"os.remove|os.create|listdir|shutil|fetch(|axios|got(|got.|.request(|http.get|https.get|http.post|newrequest|requests|httpx|aiohttp|urlopen|.goto(|" +
 		"pickle|yaml|marshal.|dill|joblib|torch.load|shelve|serialize|gob.|.query(|.execute(|.prepare(|.queryrow(|querycontext|.listen(|listenandserve|.run(|.start(|0.0.0.0|httpserver(|tcpserver(|" +

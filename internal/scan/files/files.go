@@ -168,9 +168,9 @@ func (w *walker) dir(name, real string, own, linked bool) {
 		mode, isLink := e.Type(), e.Type()&fs.ModeSymlink != 0
 
 		// The target of a link is visited anyway, but its name decides what reads it: .claude -> docs.
-		if isLink && f.Own && !linked {
+		if isLink && f.Own {
 			var info fs.FileInfo
-			if f.Real, info = resolve(w.root, f.Path); info != nil && (!info.IsDir() || e.Name()[0] == '.') {
+			if f.Real, info = resolve(w.root, f.Path); info != nil && (!info.IsDir() || e.Name()[0] == '.' && !linked) {
 				mode = info.Mode()
 			}
 		}

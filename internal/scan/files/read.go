@@ -101,6 +101,10 @@ func (t Text) Line(offset int) int { return t.lines + 1 + bytes.Count(t.Bytes[:o
 func (t Text) At(found scan.Finding, offset int) scan.Finding {
 	const before, after, longestSecret = 60, 160, 300
 
+	if offset < len(t.Bytes) && t.Bytes[offset] == '\n' { // an expression can start with the character before a word
+		offset++
+	}
+
 	// Secrets are masked before the text is cut, since a part of one is not recognized.
 	start := max(0, offset-longestSecret)
 	around := []byte(Masked(string(t.Bytes[start:min(len(t.Bytes), offset+after+longestSecret)])))

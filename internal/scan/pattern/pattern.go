@@ -113,17 +113,6 @@ func (s *Set) add(r *Rule) {
 	s.rules = append(s.rules, c)
 }
 
-// Compile compiles all expressions now. It panics if one is invalid.
-func (s *Set) Compile() {
-	for _, r := range s.rules {
-		r.expr()
-
-		for _, near := range r.near {
-			near()
-		}
-	}
-}
-
 // Lower changes ASCII letters to lower case in place, so that offsets stay the same.
 func Lower(text []byte) []byte {
 	for i, c := range text {
