@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -100,6 +101,7 @@ func TestLargeFilesAndLinks(t *testing.T) {
 
 	if dir := large.Parts[0].Dir; runtime.GOOS != "windows" {
 		must(t, os.Symlink(filepath.Join(outside.Parts[0].Dir, "other.js"), filepath.Join(dir, "outside.js")))
+		must(t, exec.CommandContext(t.Context(), "mkfifo", filepath.Join(dir, "pipe.js")).Run())
 		must(t, os.Symlink("..", filepath.Join(dir, "docs", ".loop")))
 		must(t, os.Symlink("notes", filepath.Join(dir, "docs", "settings.json")))
 		must(t, os.Symlink("docs", filepath.Join(dir, ".claude")))

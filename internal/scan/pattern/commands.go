@@ -95,6 +95,7 @@ var commandRules = Lazily(func() []Rule {
 		{Finding: Sign(hub.Critical, scan.Certain, "sends private keys or credentials to another machine"), Words: CredentialWords, Accept: remote,
 			Expr: `\bcat\s+` + private + piped + `|` + upload + private + `(?:["'\s)]|$)`},
 		{Finding: Sign(hub.Critical, scan.Certain, "gives another machine a shell"), Words: ReverseShellWords, Expr: ReverseShell, Accept: remote},
+		{Finding: Sign(hub.Critical, scan.Likely, "gives another machine a shell"), Words: ReverseShellWords, Expr: ReverseShell},
 		{Finding: Sign(hub.Critical, scan.Likely, "reads credentials and uses the network"), Words: CredentialWords, Expr: CredentialFile, Accept: NotPublicKey,
 			Near: []string{`\b` + sender + `|\bscp\s|\bfetch\(|\bhttps?["')]*\.(?:get|request)\(|urlopen|requests\.`}, Within: 300},
 		{Finding: Sign(hub.Critical, scan.Likely, "sends environment variables or details of the machine to another one"), Words: "curl|wget|nc -|nslookup|dig |ping | nc ",
