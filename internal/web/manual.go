@@ -1,16 +1,13 @@
 package web
 
 import (
-	"context"
 	"net/http"
 	"path"
-	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/docs"
 	"github.com/mcphub/mcphub/internal/hosts"
 	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/web/markdown"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
@@ -256,30 +253,4 @@ func (s *site) start(w http.ResponseWriter, r *http.Request) error {
 	v.Section, v.Ways = "docs", s.mcpmWays(r.Context())
 
 	return s.show(w, r, http.StatusOK, startPage(v))
-}
-
-// incidents returns the newest versions that were quarantined, or withdrawn with a reason. Authors who unpublish a version within
-// minutes usually give none. The feed lists all withdrawals.
-func (s *site) incidents(ctx context.Context, limit int) ([]registry.Withdrawal, error) {
-	all, err := s.directory.Withdrawals(ctx, feedSize)
-	all = slices.DeleteFunc(all, func(w registry.Withdrawal) bool { return w.State != hub.Quarantined && w.Reason == "" })
-
-	return all[:min(limit, len(all))], err
-}
-
-type securityView struct {
-	*ui.Frame
-	Withdrawals []registry.Withdrawal
-}
-
-func (s *site) security(w http.ResponseWriter, r *http.Request) error {
-	v := &securityView{Frame: s.frame(r, "Security", "How this hub checks servers, and which versions were withdrawn recently.", "/security")}
-	v.Section, v.Feed = "security", "/feeds/security.atom"
-
-	var err error
-	if v.Withdrawals, err = s.incidents(r.Context(), 30); err != nil {
-		return err
-	}
-
-	return s.show(w, r, http.StatusOK, securityPage(v))
 }

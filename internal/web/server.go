@@ -41,6 +41,7 @@ type serverView struct {
 	Quality   hub.Quality
 	Installs  chart
 	Build     *hub.Build // nil unless a trusted publisher uploaded the version
+	Scan      *scanView  // nil on a hub without scans
 	Downloads int64
 	Playable  bool   // its tools can be tried here
 	Declined  string // why they cannot, "" when nobody can try tools on this hub
@@ -175,6 +176,10 @@ func (s *site) server(w http.ResponseWriter, r *http.Request) error {
 		if s.Playground != nil {
 			v.Declined = declined(v.Manifest, v.Version)
 			v.Playable = v.Declined == ""
+		}
+	case "security":
+		if v.Scan, err = s.scanView(r.Context(), visitorOf(r), v.Server, v.Version); err != nil {
+			return err
 		}
 	case "dependencies":
 		if v.Links, err = s.links(r, v); err != nil {
