@@ -112,6 +112,7 @@ func decodedThenRun(m pattern.Match) bool {
 	const soon = 600
 
 	after := m.Text[m.End:min(len(m.Text), m.End+soon)]
+
 	if !slices.ContainsFunc([]string{"eval", "exec", "Function(", "Context(", "Script(", "_compile(", "system(", "popen(", "subprocess."}, func(w string) bool { return bytes.Contains(after, []byte(w)) }) {
 		return false
 	}

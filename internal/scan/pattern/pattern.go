@@ -151,6 +151,17 @@ func (s *Set) Each(text []byte, visit func(Match) (more bool)) {
 	}
 }
 
+// Work returns at most how many bytes the expressions read in a text.
+func (s *Set) Work(text []byte) (n int) {
+	for _, spans := range s.candidates(text) {
+		for _, sp := range spans {
+			n += sp.end - sp.start
+		}
+	}
+
+	return n
+}
+
 // candidates returns the parts of the text around the words of each rule. They do not overlap.
 func (s *Set) candidates(text []byte) (byRule [][]span) {
 	for i := 0; i+2 < len(text); i++ {
@@ -203,6 +214,7 @@ func (r compiled) each(text []byte, spans []span, visit func(Match) bool) {
 	for _, s := range spans {
 		for start := s.start; start == s.start || start+2*Reach < s.end; start += piece - 2*Reach {
 			part := text[start:min(s.end, start+piece)]
+
 			if len(r.also) > 0 && !slices.ContainsFunc(r.also, func(w []byte) bool { return bytes.Contains(part, w) }) {
 				continue
 			}

@@ -30,6 +30,10 @@ func run(ctx context.Context, t *scan.Target) ([]scan.Finding, error) {
 	all := slices.Concat(lists...)
 	own := names(t, all)
 
+	if tooMuch(t, all) {
+		return nil, scan.Skip("the server has too much text to check; shorten its descriptions and schemas")
+	}
+
 	for _, list := range lists {
 		found.Add(checkNames(list)...)
 	}
@@ -62,6 +66,27 @@ func run(ctx context.Context, t *scan.Target) ([]scan.Finding, error) {
 	}
 
 	return found.List, nil
+}
+
+// tooMuch reports whether the rules would take seconds. The hub runs them during a request.
+func tooMuch(t *scan.Target, all []hub.Capability) bool {
+	const small, mostWork = 64 << 10, 8 << 20
+
+	size := len(t.Instructions)
+	for _, c := range all {
+		size += len(c.Name) + len(c.Title) + len(c.Description) + len(c.URI) + len(c.Schema)
+	}
+
+	if size < small {
+		return false
+	}
+
+	work := rules().Work(flatten([]string{t.Instructions}))
+	for _, c := range all {
+		work += rules().Work(flatten([]string{c.Name, c.Title, c.Description, c.URI, string(c.Schema)}))
+	}
+
+	return work > mostWork
 }
 
 // capabilities returns the list of each way to start the server, and a list of those that only the running server has.

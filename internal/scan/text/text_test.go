@@ -1,0 +1,56 @@
+package text_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/mcphub/mcphub/internal/catalogs"
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/manifest"
+	"github.com/mcphub/mcphub/internal/scan"
+	"github.com/mcphub/mcphub/internal/scan/text"
+)
+
+func starter(t testing.TB) (all []*scan.Target) {
+	entries, err := catalogs.Starter()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for _, e := range entries {
+		m, _, err := manifest.Parse(e.Version.Manifest)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		all = append(all, &scan.Target{Name: hub.Name(m.Name), Manifest: m, Capabilities: manifest.CapabilitiesOf(m)})
+	}
+
+	return all
+}
+
+func TestStarterCatalog(t *testing.T) {
+	for _, target := range starter(t) {
+		r := text.Checks(text.Options{})[0].Result(t.Context(), target)
+		if r.Status == scan.Failed || r.Status == scan.NotRun || slices.ContainsFunc(r.Findings, func(f scan.Finding) bool { return f.Severity.Rank() >= hub.High.Rank() }) {
+			t.Errorf("%s: %+v", target.Name, r)
+		}
+	}
+}
+
+func BenchmarkStarterServer(b *testing.B) {
+	all, check := starter(b), text.Checks(text.Options{})[0]
+
+	for i := 0; b.Loop(); i++ {
+		check.Result(b.Context(), all[i%len(all)])
+	}
+}
+
+func TestTooMuchText(t *testing.T) {
+	words := strings.Repeat("when not user tell show send http://a_b read .ssh your all tokens other chat ignore ", 12000)
+
+	if r := text.Checks(text.Options{})[0].Result(t.Context(), &scan.Target{Instructions: words}); r.Status != scan.NotRun {
+		t.Errorf("%+v", r)
+	}
+}
