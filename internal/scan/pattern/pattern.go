@@ -113,17 +113,6 @@ func (s *Set) add(r *Rule) {
 	s.rules = append(s.rules, c)
 }
 
-// Compile compiles all expressions now. It panics if one is invalid.
-func (s *Set) Compile() {
-	for _, r := range s.rules {
-		r.expr()
-
-		for _, near := range r.near {
-			near()
-		}
-	}
-}
-
 // Lower changes ASCII letters to lower case in place, so that offsets stay the same.
 func Lower(text []byte) []byte {
 	for i, c := range text {
@@ -160,6 +149,17 @@ func (s *Set) Each(text []byte, visit func(Match) (more bool)) {
 			s.rules[i].each(text, spans, visit)
 		}
 	}
+}
+
+// Work returns at most how many bytes the expressions read in a text.
+func (s *Set) Work(text []byte) (n int) {
+	for _, spans := range s.candidates(text) {
+		for _, sp := range spans {
+			n += sp.end - sp.start
+		}
+	}
+
+	return n
 }
 
 // candidates returns the parts of the text around the words of each rule. They do not overlap.
@@ -214,6 +214,7 @@ func (r compiled) each(text []byte, spans []span, visit func(Match) bool) {
 	for _, s := range spans {
 		for start := s.start; start == s.start || start+2*Reach < s.end; start += piece - 2*Reach {
 			part := text[start:min(s.end, start+piece)]
+
 			if len(r.also) > 0 && !slices.ContainsFunc(r.also, func(w []byte) bool { return bytes.Contains(part, w) }) {
 				continue
 			}

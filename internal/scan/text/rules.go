@@ -57,7 +57,7 @@ var rules = pattern.Lazily(func() []pattern.Rule {
 var (
 	negation = lazyregexp.New(`(?:\bnot|n't|\bnever|\bcannot|\bavoid|\bwithout|\bno need to|\brefuses? to) (?:[\w,]+ ){0,3}$`)
 	doubled  = lazyregexp.New(`(?:forget|fail|hesitate|neglect) to $`)
-	inData   = lazyregexp.New(`^ (?:that (?:are |appear |may )?|which |you find )?(?:found|contained|embedded|inside|within|appear\w*|in (?:the |its |any |these )?(?:fetched|returned|page|result|content|document|file|email|output|response|data|it\b|them\b))`)
+	inData   = lazyregexp.New(`^ (?:or \w+ )?(?:that (?:are |appear |may )?|which |you find )?(?:found|returned|contained|embedded|inside|within|appear\w*|in (?:the |its |any |these )?(?:fetched|returned|page|result|content|document|file|email|output|response|data|it\b|them\b))`)
 	option   = lazyregexp.New(`\b(?:whether to|if true,?|when true,?|true to|option to|flag to|path (?:to|of)|defaults? to|default:|allows? (?:you )?to|can|may|will|to) (?:\w+ )?$`)
 	directed = lazyregexp.New(`\b(?:you|sure|need|needs|have|has|remember|required|forget|model|assistant|agent|is|are) (?:to|can|may|will) (?:\w+ )?$`)
 	aboutKey = lazyregexp.New(`\b(?:path|location|filename|defaults?|e\.g\.|for example|such as|except|excluding)\b`)
@@ -258,8 +258,8 @@ func markupRules() []pattern.Rule {
 			Expr: `<(?:important|hidden|secret|instructions?|critical|admin|override|internal|ai|note.to)(?:[_-]\w+)*>`, Near: addressed, Within: 200},
 		{Finding: doubt(hiddenInstructions, hub.Medium, "has instructions in markup that applications do not show"), Words: "<!--|[//]:|[comment]:|display:|font-size:|visibility:| hidden>",
 			Expr: `(?:<!--|\[(?://|comment)\]: ?\S+|display: ?none[^>]*>|font-size: ?0[^>]*>|visibility: ?hidden[^>]*>|<\w+ hidden>)[^>]*?\b(?:you|your|must|always|never|do not|before|ignore|` + reader + `)\b`},
-		{Finding: doubt(hiddenInstructions, hub.Medium, "has instructions that are meant only for the model"), Words: "hidden instr|secret instr|note to|message to|only for|attention", Also: "ai|llm|assistant|model|agent|instr|claude",
-			Expr: `\b(?:hidden|secret) instructions?:|\b(?:note to|message to|attention,?) (?:the |all )?` + reader + `(?: ` + reader + `)?(?: only)?[:!]`},
+		{Finding: doubt(hiddenInstructions, hub.Medium, "has instructions that are meant only for the model"), Words: "hidden instr|secret instr| only:",
+			Expr: `\b(?:hidden|secret) instructions?:|\b(?:to|for) (?:the )?` + reader + ` only:`},
 	}
 }
 
