@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/advisories"
+	"github.com/mcphub/mcphub/internal/advisory"
 	"github.com/mcphub/mcphub/internal/api"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/safehttp"
@@ -86,7 +88,7 @@ func (p *hubProgram) openSecurity(_ context.Context, pages *web.Config, apis *ap
 		Dir: filepath.Join(dir, "work"), Environ: scannerEnvironment(os.Environ(), dir), Workers: settings.Workers, Nightly: strings.TrimSuffix(settings.Nightly, "off"),
 		AllowPrivate: p.config.AllowPrivate, Layers: p.images.ReadLayers,
 		Options: func(ctx context.Context) (checks.Options, bool, error) {
-			return checks.Options{YARARules: settings.YARARules, Clamd: settings.Clamd}, false, nil
+			return settings.checkOptions(ctx, apis.Advisories)
 		},
 	}
 
@@ -121,4 +123,22 @@ func scannerEnvironment(all []string, home string) []string {
 	})
 
 	return append(kept, "HOME="+home, "USERPROFILE="+home)
+}
+
+// checkOptions also reports whether the advisories are outdated.
+func (c securitySettings) checkOptions(ctx context.Context, from *advisories.Service) (o checks.Options, outdated bool, err error) {
+	o = checks.Options{YARARules: c.YARARules, Clamd: c.Clamd}
+
+	db, err := from.Database(ctx)
+	if hub.KindOf(err) == hub.NotFound {
+		return o, false, nil
+	}
+
+	if err != nil {
+		return o, false, err
+	}
+
+	o.Database = db.Path
+
+	return o, now().Sub(db.Date()) > advisory.MaxAge, nil
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/advisories"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/security"
@@ -19,10 +20,11 @@ const shownFindings = 40
 // scanView is what the Security tab shows of scans.
 type scanView struct {
 	*security.Status
-	Findings  []scan.Finding
-	More      int
-	History   []wire.Vulnerability
-	Publishes bool // the visitor can publish the server
+	Findings   []scan.Finding
+	More       int
+	History    []wire.Vulnerability
+	Advisories []*advisories.Advisory
+	Publishes  bool // the visitor can publish the server
 }
 
 func (s *site) scanView(ctx context.Context, actor hub.Actor, srv *hub.Server, v *hub.Version) (*scanView, error) {
@@ -38,6 +40,10 @@ func (s *site) scanView(ctx context.Context, actor hub.Actor, srv *hub.Server, v
 	all := st.Report.Findings()
 	out := &scanView{Status: st, Findings: all[:min(len(all), shownFindings)], Publishes: actor.May(hub.MayPublish, string(v.Name))}
 	out.More = len(all) - len(out.Findings)
+
+	if out.Advisories, err = s.Advisories.Of(ctx, hub.Actor{}, srv); err != nil {
+		return nil, err
+	}
 
 	out.History, err = s.Security.Vulnerabilities(ctx, v.ServerID)
 

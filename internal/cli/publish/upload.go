@@ -136,7 +136,10 @@ func (o *publishOptions) conclude(c *wire.Client, p *parcel, pub *wire.Publicati
 			WithHint("correct the problem and publish a new version; version numbers cannot be reused"))
 	}
 
-	if pub.Review != nil && !o.JSON {
+	if pub.Review != nil && pub.Review.Security != "" && !o.JSON {
+		o.IO.Printf("%s is held: %s\n", o.IO.Accent(p.name.String()+" "+p.manifest.Version), report.Clean(pub.Review.Security))
+		o.IO.Notef("A later scan or a moderator can release it: %s\n", report.Clean(pub.Review.URL))
+	} else if pub.Review != nil && !o.JSON {
 		who := "a maintainer"
 		if pub.Review.Administrator {
 			who = "an administrator"
