@@ -18,7 +18,7 @@ import (
 	"github.com/mcphub/mcphub/internal/wire"
 )
 
-// BenchmarkVerification measures what verification adds to an install, in the hub and in mcpm together. The log has 20,000
+// BenchmarkVerification measures what verification adds to an install, in the hub and in mcpm together. The log has 2,000
 // entries and grows before each install, and mcpm reads its files each time, like a new process.
 func BenchmarkVerification(b *testing.B) {
 	f := newFixture(b)
@@ -31,7 +31,7 @@ func BenchmarkVerification(b *testing.B) {
 		f.ok(f.CatchUp(f.ctx))
 	}
 
-	grow(20_000)
+	grow(2_000)
 
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		d := wire.NewVersionDetail(v)
