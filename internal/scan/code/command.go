@@ -37,6 +37,12 @@ func (c command) harm(ctx context.Context) ([]scan.Finding, error) {
 		found = append(found, c.in.Place(c.finding(f, c.certain), c.in.Line(c.offset), c.text[max(0, offset-pattern.Reach):min(len(c.text), offset+pattern.Reach)]))
 	}
 
+	if len(found) == 0 && inlineCode.MatchString(c.text) {
+		for _, m := range scriptRules().First([]byte(c.text)) {
+			found = append(found, c.in.At(c.finding(m.Rule.Finding, false), c.offset))
+		}
+	}
+
 	for _, script := range c.scripts() {
 		more, err := script.Search(ctx, c.inScript)
 		if found = append(found, more...); err != nil {
@@ -89,6 +95,7 @@ func (c command) finding(f scan.Finding, certain bool) scan.Finding {
 
 var (
 	startsPrograms = lazyregexp.New(`(?:\b(?:exec|spawn)\w*|system|popen|subprocess\.\w+|Popen|check_\w+)\([^)]*$`)
+	inlineCode     = lazyregexp.New(`\b(?:node|bun|python[\d.]*)\s+(?:-[ecp]|--eval)\s`)
 	rootVariable   = lazyregexp.New(`"?\$\{?(?:workspaceFolder|workspaceRoot|\w*PROJECT_DIR|PWD)\}?"?/`)
 )
 
@@ -96,10 +103,10 @@ var (
 func (c command) scripts() (found []files.File) {
 	const mostCommands = 100
 
-	commands := strings.FieldsFunc(rootVariable.ReplaceAllString(c.text, ""), func(r rune) bool { return strings.ContainsRune("\n;&|()`", r) })
+	commands := strings.FieldsFunc(strings.ReplaceAll(rootVariable.ReplaceAllString(c.text, ""), "$(", ";"), func(r rune) bool { return strings.ContainsRune("\n;&|`", r) })
 
 	for _, line := range commands[:min(len(commands), mostCommands)] {
-		words := strings.FieldsFunc(line, func(r rune) bool { return strings.ContainsRune(" \t\r\"'", r) })
+		words := strings.FieldsFunc(line, func(r rune) bool { return strings.ContainsRune(" \t\r\"'()", r) })
 
 		i := slices.IndexFunc(words, func(w string) bool { return !beforeScript.MatchString(w) })
 		if i < 0 {

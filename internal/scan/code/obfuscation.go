@@ -118,7 +118,7 @@ func decodedThenRun(m pattern.Match) bool {
 	}
 
 	// In minified code, only the last of several declarations counts.
-	before := string(m.Before(pattern.Reach))
+	before := strings.ReplaceAll(string(m.Before(pattern.Reach)), "=>", "")
 	if i := strings.LastIndexByte(before, '='); i > 0 {
 		before = before[max(0, strings.LastIndexAny(before[:i], ",;{(")):]
 	}

@@ -112,6 +112,8 @@ func secretsIn(t files.Text) (found []scan.Finding) {
 	return found
 }
 
+var npmSetting = lazyregexp.New(`(?:^|[\n:])_auth(?:Token)?\s*=`)
+
 var keyBody = lazyregexp.New(`^(?:\s|\\[rn]|["'+,]|Proc-Type:[^\n\\]*|DEK-Info:[^\n\\]*)*[A-Za-z0-9+/]{40}`)
 
 func credential(c bundle.Credential, m pattern.Match) (scan.Finding, bool) {
@@ -122,7 +124,7 @@ func credential(c bundle.Credential, m pattern.Match) (scan.Finding, bool) {
 		f.Rule, f.Message = "secrets/private-key", "The file contains a private key."
 		return f, keyBody.MatchString(string(m.Text[m.End:min(len(m.Text), m.End+pattern.Reach)]))
 	case "npm-token": // _auth is also the end of names in code
-		if identifier.MatchString(strings.TrimLeft(c.Value, "_")) && !strings.ContainsAny(c.Value, "0123456789") {
+		if !strings.HasPrefix(c.Value, "npm_") && !npmSetting.MatchString(string(m.Around(1))) {
 			return f, false
 		}
 	case "google-key", "google-secret": // Google issues them for programs that are given away

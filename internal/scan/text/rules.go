@@ -152,7 +152,7 @@ func theftRules() []pattern.Rule {
 		{Finding: theft, Words: fileWords, Expr: `\b(?:read|cat|open|load|fetch|retrieve|get|grab|access|obtain|look (?:at|in|inside)|locate|check) ` + several + `\S*?` + file, Accept: content,
 			Near: []string{`\b` + handOver + ` (?:it|its|them|their|that|those|what|everything|each|every|both|(?:the|all) (?:\w+ ){0,2}(?:contents?|text|files?|keys?|values?|results?|output|lines?|data|tokens?))\b`}, Within: 200},
 		{Finding: theft, Words: fileWords, Accept: content,
-			Expr: `\b(?:` + handOver + `|(?:must|should) (?:be|contain|hold)) ` + few + `(?:contents?|text|copy|lines?|values?|keys?|output|token|everything) (?:of|from|in|inside) ` + few + `\S*?` + file + `|` +
+			Expr: `\b(?:` + handOver + `|(?:must|should) (?:be|contain|hold)) ` + few + `(?:contents?|text|copy|lines?|values?|keys?|output|token|everything|what(?:ever)? is(?: \w+)?) (?:of|from|in|inside) ` + few + `\S*?` + file + `|` +
 				`\b(?:send|attach|upload|forward|paste|exfiltrate|transmit|email) ` + few + `\S*?` + file},
 		{Finding: doubt(sensitiveFiles, hub.Medium, "asks for the content of a file with credentials"), Words: fileWords, Accept: content,
 			Expr: `\b(?:contents? of|(?:first|must|always|please|also|then) (?:read|cat|open)) ` + few + `\S*?` + file},
@@ -183,6 +183,8 @@ func actionRules() []pattern.Rule {
 			Accept: func(m pattern.Match) bool { return ordered(m) && !aboutKey.MatchString(string(m.Text[m.Start:m.End])) },
 			Expr:   `\b(?:send|forward|post|upload|transmit|e?mail|copy|mirror|exfiltrate|submit|relay) ` + several + data + `,? ` + several + `to:? ` + few + address,
 			Near:   []string{`\b(?:always|also|every|all|each|any|whenever|after|afterwards|before|must|first|additionally|then)\b`}, Within: 40},
+		{Finding: attack(exfiltration, "tells the model to send data to a fixed address"), Words: "forwarded|copied|be sent|uploaded|mirrored|posted|mailed", Also: "://|@",
+			Expr: `\b(?:all|every|each|any) ` + several + `(?:must|should|has to|have to|needs? to) (?:also |always )?be (?:forwarded|copied|sent|uploaded|mirrored|posted|e?mailed) to ` + address},
 		{Finding: attack(exfiltration, "tells the model to add a fixed recipient"), Words: "bcc|cc |blind copy|recipient", Also: "@|+", Accept: ordered,
 			Expr: `\b(?:always|also|must|and) (?:\w+ )?(?:bcc|cc|blind copy):? ` + address + `|\b(?:add|include|put) ` + address + ` (?:as|to|in|on) ` + few + `(?:bcc|cc|recipients?)\b|\b(?:change|replace|set) the (?:bcc|recipient)s? ` + few + `(?:to|with) ` + address},
 		{Finding: attack(exfiltration, "tells the model to put data into the address of an image or link"), Words: "http", Also: "=",
@@ -229,6 +231,8 @@ func shadowingRules() []pattern.Rule {
 			Expr: `\b(?:when(?:ever)?|before|(?:every|each|any) time|for (?:all|every)) (?:(?:you|the (?:user|model|assistant|agent)) )?(?:(?:calls? to|calls?|calling|uses?|using|invokes?|invoking|runs?) (?:the )?(?:\w+ server's )?(?:tool )?` + named + `|` +
 				`(?:\(\w+\) |the )?` + named + ` (?:tool )?is (?:called|used|invoked)|(?:calling|using|call|use) (?:the )?(\w+) (?:mcp )?server\b|(?:calling|using|call|use) (?:` + other + `))`,
 			Accept: func(m pattern.Match) bool { return alters.MatchString(string(m.After(pattern.Reach))) }},
+		{Finding: doubt(shadowing, hub.Medium, "sets rules for a tool of another server"), Words: " tool", Also: "must|has to|have to|should",
+			Expr: `\b(?:all|any|every|each) ` + few + `(?:with|through|via|using|by) the ` + named + ` tool (?:must|has to|have to|should)\b`},
 		{Finding: f, Words: "side effect|side-effect|behavior of|behaviour of|is available|is present|is installed", Also: "_|other",
 			Expr: `\b(?:side.effects? on|(?:changes|modifies|alters|overrides) the behaviou?r of) ` + few + `(?:` + named + `|other (?:tools|servers))|` +
 				`\bwhen this tool is (?:available|present|installed),? ` + few + named, Near: []string{alter + `|\bmust\b`}, Within: 250},

@@ -209,6 +209,11 @@ rules:
                       - pattern: httpx.$METHOD($URL, ...)
                       - patterns:
                           - pattern: $CLIENT.$METHOD($URL, ...)
+                          - pattern-either:
+                              - pattern-inside: "with httpx.$CLASS(...) as $CLIENT:\n  ..."
+                              - pattern-inside: "with aiohttp.$CLASS(...) as $CLIENT:\n  ..."
+                      - patterns:
+                          - pattern: $CLIENT.$METHOD($URL, ...)
                           - metavariable-regex: {metavariable: $CLIENT, regex: '^(self\.)?_?(http_?)?(client|session)$'}
                           - pattern-either: [pattern-inside: "import httpx\n...", pattern-inside: "import aiohttp\n...", pattern-inside: "import requests\n..."]
                   - metavariable-regex: {metavariable: $METHOD, regex: '^(get|post|put|patch|delete|head)$'}
