@@ -36,6 +36,8 @@ type stubHub struct {
 	origin   map[hub.Name]string // catalogs of imported servers
 	ready    string              // response of /readyz if the hub is not ready
 
+	files map[string][]byte // by path, see serveRecalls
+
 	downloading func() // runs during the download of a bundle
 }
 
@@ -102,7 +104,9 @@ func newStubHub(t *testing.T) *stubHub {
 			return
 		}
 
-		mux.ServeHTTP(w, r)
+		if !h.serveFile(w, r) {
+			mux.ServeHTTP(w, r)
+		}
 	}))
 	t.Cleanup(h.Close)
 

@@ -197,7 +197,6 @@ func addCommands(root *cobra.Command, a *app.App) {
 		update,
 		rollback.NewRollback(a),
 		reportcmd.NewReport(a),
-		scancmd.New(a),
 		list.NewList(a),
 		list.NewOutdated(a),
 		auditcmd.New(a),
