@@ -6,6 +6,7 @@ import (
 	"crypto/ed25519"
 	"encoding/json"
 	"net/http"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -103,7 +104,12 @@ func TestAuditFix(t *testing.T) {
 	w.says(0, "found 2 known vulnerabilities", "install --no-hosts")
 
 	w.hub.add(t, clock(t, "2.0.0", `["now"]`), nil)
-	w.hub.files = nil // the stub has no log, so it must not look like a hub that signs
+	w.hub.files = nil
+
+	if err := os.RemoveAll(w.path("home", ".mcpm", "trust")); err != nil { // the stub has no log, which a hub that signs must have
+		t.Fatal(err)
+	}
+
 	w.says(1, "Fixed 1 of 2", "audit --fix --yes --no-hosts")
 	w.says(0, "No known vulnerabilities", "audit --fix --force --yes --no-hosts")
 }

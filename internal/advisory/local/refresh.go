@@ -124,6 +124,12 @@ func (r *Remote) accept(s *State, list *advisory.RecallList, keys string, before
 		return nil
 	}
 
+	// Behind a proxy that drops conditions, the same list arrives again. Writing it would make gateways reload.
+	if list.Serial == s.List.Serial && keys == s.Keys && intact(r.path(recallsFile)) {
+		s.Refused = ""
+		return nil
+	}
+
 	var b bytes.Buffer
 
 	w := advisory.NewWriter(&b)
