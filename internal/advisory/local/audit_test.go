@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"path/filepath"
+	"runtime/debug"
 	"strings"
 	"testing"
 	"time"
@@ -41,6 +42,8 @@ func BenchmarkAudit(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
+
+	defer debug.SetGCPercent(debug.SetGCPercent(800)) // like the command
 
 	for b.Loop() {
 		lock, err := ReadLockfile(file)

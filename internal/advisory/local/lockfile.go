@@ -2,7 +2,6 @@ package local
 
 import (
 	"bytes"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -83,15 +82,18 @@ type Package struct {
 
 	key string // in its document
 	raw []byte
+
+	reached bool
+	parent  *Package // the nearest one that needs it
 }
 
 // tree is a package, or a bundle, with all its dependencies.
 type tree struct {
 	packages []Package
 	name     string
-	needs    []string          // of a bundle
-	parents  map[string]string // the key of the nearest package that needs each; nil until it is needed
-	byKey    map[string]*Package
+	needs    []string            // of a bundle
+	byKey    map[string]*Package // nil until a path is needed
+	queue    []*Package
 }
 
 // ecosystems has the ecosystem for each type of artifact.
@@ -165,13 +167,15 @@ func (t *tree) pathTo(p *Package) []string {
 		return []string{t.name, p.Name}
 	}
 
-	if t.parents == nil {
-		t.link()
+	if t.byKey == nil {
+		t.start()
 	}
 
+	t.reach(p)
+
 	names := []string{p.Name}
-	for at := t.parents[p.key]; at != ""; at = t.parents[at] {
-		names = append(names, t.byKey[at].Name)
+	for at := p.parent; at != nil; at = at.parent {
+		names = append(names, at.Name)
 	}
 
 	slices.Reverse(names)
@@ -179,45 +183,52 @@ func (t *tree) pathTo(p *Package) []string {
 	return names
 }
 
-// link finds the parents, breadth first.
-func (t *tree) link() {
-	t.parents, t.byKey = make(map[string]string, len(t.packages)), make(map[string]*Package, len(t.packages))
+// start begins the search for parents at the packages that the server needs itself.
+func (t *tree) start() {
+	t.byKey = make(map[string]*Package, len(t.packages))
 	for i := range t.packages {
 		t.byKey[t.packages[i].key] = &t.packages[i]
 	}
 
-	var queue []*Package
-
-	// need adds what Node.js loads by a name: the nearest package in the parent directories.
-	need := func(from, name string) {
-		for dir := from; ; dir = path.Dir(dir) {
-			key := nodeModules + name
-			top := dir == "" || dir == "." || dir == "/"
-
-			if !top {
-				key = dir + "/" + key
-			}
-
-			if p := t.byKey[key]; p != nil || top {
-				if _, seen := t.parents[key]; p != nil && !seen {
-					t.parents[key], queue = from, append(queue, p)
-				}
-
-				return
-			}
-		}
-	}
-
 	if t.needs == nil {
-		need("", t.name)
+		t.need(nil, []byte(t.name))
 	}
 
 	for _, name := range t.needs {
-		need("", name)
+		t.need(nil, []byte(name))
+	}
+}
+
+// need queues what Node.js loads by a name: the nearest package in the parent directories.
+func (t *tree) need(from *Package, name []byte) {
+	var buffer [200]byte
+
+	dir := ""
+	if from != nil {
+		dir = from.key + "/"
 	}
 
-	for ; len(queue) > 0; queue = queue[1:] {
-		p := queue[0]
+	for {
+		if p := t.byKey[string(append(append(append(buffer[:0], dir...), nodeModules...), name...))]; p != nil {
+			if !p.reached {
+				p.reached, p.parent, t.queue = true, from, append(t.queue, p)
+			}
+
+			return
+		}
+
+		if dir == "" {
+			return
+		}
+
+		dir = dir[:max(strings.LastIndex(dir, nodeModules), 0)]
+	}
+}
+
+// reach continues the search, breadth first, until it finds a package.
+func (t *tree) reach(wanted *Package) {
+	for ; len(t.queue) > 0 && !wanted.reached; t.queue = t.queue[1:] {
+		p := t.queue[0]
 		if len(p.key) > 1000 { // no real tree is that deep, and each level is searched
 			continue
 		}
@@ -232,7 +243,7 @@ func (t *tree) link() {
 
 			s.object(func(name []byte) {
 				s.value()
-				need(p.key, string(name))
+				t.need(p, name)
 			})
 		})
 	}

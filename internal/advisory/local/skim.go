@@ -63,7 +63,10 @@ func (s *skimmer) value() []byte {
 
 		switch {
 		case c == ' ':
-			at++
+			for at++; at < len(data) && data[at] == ' '; {
+				at++
+			}
+
 			continue
 		case c == '"':
 			s.at = at

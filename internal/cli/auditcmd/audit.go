@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
@@ -87,6 +88,8 @@ func (o *options) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
+	defer debug.SetGCPercent(debug.SetGCPercent(800)) // collecting would take a quarter of the time
 
 	auditor, err := recall.Auditor(o.App)
 	if err != nil {
