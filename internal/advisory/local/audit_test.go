@@ -92,3 +92,13 @@ func FuzzTree(f *testing.F) {
 		}
 	})
 }
+
+func TestPaths(t *testing.T) {
+	tree, _ := treeOf(&install.Artifact{Type: "npm", Identifier: "a", Tree: &install.Tree{Document: []byte(`{"packages": {
+		"node_modules/a": {"dependencies": {"@s/b": "*"}}, "node_modules/a/node_modules/@s/b": {"dependencies": {"c": "*"}},
+		"node_modules/c": {"name": "real", "peerDependencies": {"a": "*"}}}}`)}})
+
+	if got := strings.Join(tree.pathTo(&tree.packages[2]), " > "); got != "a > @s/b > real" {
+		t.Error(got)
+	}
+}
