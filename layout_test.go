@@ -51,45 +51,58 @@ var mayImport = map[string][]string{
 	"internal/backend/weaviate":   {"hub", "cluster"},
 	"internal/backend/localvec":   {"hub", "vec"},
 	"internal/backend/memcache":   {"hub"},
-	"internal/wire":               {"hub", "manifest", "digest"},
-	"internal/install":            {"hub", "manifest", "digest", "hosts", "bundle"},
+	"internal/wire":               {"hub", "manifest", "digest", "scan"},
+	"internal/install":            {"hub", "manifest", "digest", "hosts", "bundle", "trust"},
 	"internal/secret":             {"hub", "install"},
 	"internal/catalogs":           {"hub", "manifest", "digest", "wire", "safehttp"},
 	"internal/gateway":            {"hub", "sandbox"},
 	"internal/packages":           {"hub", "manifest", "digest", "safehttp", "catalogs", "bundle", "resolve", "install", "sandbox"},
 	"internal/values":             {"hub", "manifest", "install", "secret"},
-	"internal/versions":           {"hub", "manifest", "digest", "resolve", "install", "wire"},
-	"internal/guard":              {"hub", "install"},
+	"internal/versions":           {"hub", "manifest", "digest", "resolve", "install", "wire", "trust", "verify"},
+	"internal/guard":              {"hub", "install", "scan"},
 	"internal/migrate":            {"hub", "manifest", "hosts", "bundle"},
 	"internal/snippet":            {"hub", "manifest", "hosts", "migrate"},
 	// services of a user's machine
-	"internal/launcher":  {"hub", "manifest", "install", "packages", "values", "gateway", "sandbox"},
-	"internal/installer": {"hub", "manifest", "digest", "install", "packages", "versions", "launcher"},
-	"internal/trial":     {"hub", "manifest", "resolve", "install", "packages", "values", "launcher", "gateway", "snippet", "migrate", "bundle"},
-	"internal/project":   {"hub", "manifest", "install", "packages", "bundle"},
+	"internal/launcher":          {"hub", "manifest", "install", "packages", "values", "gateway", "sandbox", "advisory/local"},
+	"internal/installer":         {"hub", "manifest", "digest", "install", "packages", "versions", "launcher"},
+	"internal/trial":             {"hub", "manifest", "resolve", "install", "packages", "values", "launcher", "gateway", "snippet", "migrate", "bundle"},
+	"internal/project":           {"hub", "manifest", "install", "packages", "bundle"},
+	"internal/advisory":          {"hub", "packages", "resolve"},
+	"internal/advisory/local":    {"hub", "advisory", "install", "trust", "wire"},
+	"internal/scan":              {"hub", "bundle", "manifest"},
+	"internal/scan/behavior":     {"hub", "gateway", "install", "launcher", "manifest", "packages", "sandbox", "scan", "scan/prepare", "values"},
+	"internal/scan/checks":       {"hub", "install", "manifest", "packages", "safehttp", "scan", "scan/behavior", "scan/dependencies", "scan/prepare"},
+	"internal/scan/dependencies": {"hub", "advisory", "scan"},
+	"internal/scan/imported":     {"hub", "advisory", "scan"},
+	"internal/scan/prepare":      {"hub", "gateway", "install", "manifest", "packages", "project", "sandbox", "scan"},
+	"internal/trust":             {"hub", "digest"},
+	"internal/verify":            {"hub", "digest", "install", "trust", "wire"},
 	// services of a hub
-	"internal/registry":   {"hub", "manifest", "resolve", "digest", "catalogs", "bundle"},
+	"internal/registry":   {"hub", "manifest", "resolve", "digest", "catalogs", "bundle", "scan"},
 	"internal/search":     {"hub", "analysis", "manifest", "vec", "limiter"},
 	"internal/playground": {"hub", "manifest", "bundle", "gateway", "sandbox"},
 	"internal/email":      {"hub"},
 	"internal/oauth":      {"hub", "auth", "safehttp"},
 	"internal/sso":        {"hub", "auth", "safehttp"},
 	"internal/trusted":    {"hub", "auth", "registry"},
+	"internal/advisories": {"hub", "advisory", "digest", "registry", "trust", "wire"},
+	"internal/notary":     {"hub", "bundle", "digest", "install", "manifest", "packages", "project", "registry", "safehttp", "sandbox", "trust", "wire"},
+	"internal/security":   {"hub", "manifest", "notary", "registry", "scan", "scan/checks", "scan/imported", "scan/prepare", "wire"},
 	// interfaces to the outside
-	"internal/api": {"hub", "download", "auth", "oauth", "trusted", "registry", "search", "wire", "manifest", "digest", "hosts"},
+	"internal/api": {"hub", "download", "auth", "oauth", "trusted", "registry", "search", "wire", "manifest", "digest", "hosts", "advisories", "notary", "scan", "scan/imported", "security", "trust"},
 	"internal/oci": {"hub", "auth", "registry"},
-	"internal/web": {"hub", "auth", "oauth", "sso", "trusted", "wire", "registry", "search", "playground", "hosts", "manifest", "bundle", "docs", "limiter"},
-	"internal/cli": {"hub", "download", "manifest", "resolve", "digest", "hosts", "wire", "install", "secret", "safehttp", "packages", "values", "versions", "launcher", "installer", "trial", "project", "snippet", "bundle", "gateway", "guard", "migrate"},
+	"internal/web": {"hub", "auth", "oauth", "sso", "trusted", "wire", "registry", "search", "playground", "hosts", "manifest", "bundle", "docs", "limiter", "advisories", "notary", "scan", "security", "trust"},
+	"internal/cli": {"hub", "download", "manifest", "resolve", "digest", "hosts", "wire", "install", "secret", "safehttp", "packages", "values", "versions", "launcher", "installer", "trial", "project", "snippet", "bundle", "gateway", "guard", "migrate", "advisory", "advisory/local", "scan", "scan/checks", "scan/prepare", "trust", "verify"},
 	// wiring
 	"cmd/mcphub": {"hub", "email", "oauth", "sso", "trusted", "download", "manifest", "resolve", "digest", "hosts", "wire", "catalogs", "safehttp", "bundle", "gateway", "auth", "registry", "search", "playground", "sandbox", "embed", "api", "oci", "web", "limiter",
-		"backend/sqlstore", "backend/blobstore", "backend/bleveindex", "backend/opensearch", "backend/localvec", "backend/weaviate", "backend/memcache"},
+		"backend/sqlstore", "backend/blobstore", "backend/bleveindex", "backend/opensearch", "backend/localvec", "backend/weaviate", "backend/memcache", "advisories", "advisory", "notary", "scan", "scan/checks", "scan/prepare", "security", "trial", "trust"},
 	"cmd/mcpm":       {"cli", "sandbox"},
 	"tools/catalog":  {"hub", "manifest", "install", "launcher", "gateway", "values", "cli", "sandbox"}, // refreshes the starter catalog
 	"tools/dist":     {"download"},                                                                      // builds releases
 	"docs":           {},                                                                                // the manual, embedded
 	"docs/reference": {"cli", "manifest", "docs"},                                                       // makes parts of it
 	"bench": {"hub", "manifest", "wire", "registry", "digest", "search", "embed", "limiter", "packages", "catalogs", "install", "sandbox", // measures; nothing imports it
-		"backend/sqlstore", "backend/bleveindex", "backend/localvec", "backend/opensearch", "backend/weaviate"},
+		"backend/sqlstore", "backend/bleveindex", "backend/localvec", "backend/opensearch", "backend/weaviate", "scan", "scan/checks", "scan/prepare"},
 	"e2e": {"hub", "wire", "packages", "sso"}, // drives the built programs
 }
 
@@ -97,8 +110,13 @@ var mayImport = map[string][]string{
 // use instead of mocks.
 var testsMayImport = []string{"conform", "hub", "manifest", "digest", "bundle", "backend/sqlstore", "backend/blobstore", "backend/bleveindex", "backend/localvec", "backend/memcache", "wire", "catalogs", "safehttp", "hosts", "embed", "search", "sandbox"}
 
-// testsOfOne are further imports for the tests of a package. Clients of OAuth need both its endpoints and its pages.
-var testsOfOne = map[string][]string{"internal/oauth": {"api", "web", "registry", "sso"}}
+// testsOfOne are further imports for the tests of a package, which need both of its sides.
+var testsOfOne = map[string][]string{
+	"internal/scan/prepare":  {"scan/checks", "scan/dependencies"},
+	"internal/notary":        {"verify"},
+	"internal/scan/behavior": {"scan/checks"},
+	"internal/oauth":         {"api", "web", "registry", "sso"},
+}
 
 // everyPackageMayImport are small packages without dependencies on others, which complement the standard library.
 var everyPackageMayImport = []string{"topk", "lazyregexp", "input", "report", "certs"}

@@ -36,6 +36,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/scancmd"
 	"github.com/mcphub/mcphub/internal/cli/searchcmd"
 	"github.com/mcphub/mcphub/internal/cli/stats"
+	"github.com/mcphub/mcphub/internal/cli/trustcmd"
 	"github.com/mcphub/mcphub/internal/cli/updatecheck"
 	"github.com/mcphub/mcphub/internal/cli/upgrade"
 	"github.com/mcphub/mcphub/internal/hub"
@@ -231,6 +232,7 @@ func addCommands(root *cobra.Command, a *app.App) {
 		newLogin(a),
 		newLogout(a),
 		newWhoami(a),
+		trustcmd.New(a),
 		doctor.NewDoctor(a),
 		upgrade.New(a, update),
 		newVersion(a),

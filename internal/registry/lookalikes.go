@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/scan/lookalike"
 )
 
 // A server is popular if it is among the maxPopular most installed ones, and has at least popularInstalls.
@@ -66,10 +67,10 @@ func (s *Service) resembled(ctx context.Context, name hub.Name) (hub.Name, error
 	}
 
 	// A word that a popular server uses is no typo of another one.
-	known := slices.ContainsFunc(popular, func(p hub.Name) bool { return bare(p.Base()) == bare(name.Base()) })
+	known := slices.ContainsFunc(popular, func(p hub.Name) bool { return lookalike.Bare(p.Base()) == lookalike.Bare(name.Base()) })
 
 	for _, other := range popular {
-		if strings.EqualFold(name.Scope(), other.Scope()) || !imitates(name, other) && (known || !misspells(name.Base(), other.Base())) {
+		if strings.EqualFold(name.Scope(), other.Scope()) || !lookalike.Imitates(name, other) && (known || !lookalike.Misspells(name.Base(), other.Base())) {
 			continue
 		}
 
@@ -104,63 +105,3 @@ func (s *Service) sameOwner(ctx context.Context, a, b hub.Name) (bool, error) {
 
 	return owners[0] == owners[1], nil
 }
-
-// imitates reports whether a name in another namespace looks like a popular one: its namespace or its whole name reads the
-// same, or both parts are close.
-func imitates(name, popular hub.Name) bool {
-	if skeleton(name.Scope()) == skeleton(popular.Scope()) || skeleton(string(name)) == skeleton(string(popular)) {
-		return true
-	}
-
-	return near(brand(name.Scope()), brand(popular.Scope())) && near(name.Base(), popular.Base())
-}
-
-// misspells reports whether the part after the slash is a typo of a popular one. The same word is none, since many publish a
-// server named postgres, and neither is another ending such as a plural or a number.
-func misspells(base, popular string) bool {
-	const shortest = 8 // shorter words are often one letter apart
-
-	a, b := bare(base), bare(popular)
-	if stem := func(s string) string { return strings.TrimRight(s, "s0123456789") }; stem(a) == stem(b) {
-		return false
-	}
-
-	return skeleton(a) == skeleton(b) || len(b) >= shortest && oneEdit(a, b)
-}
-
-func near(a, b string) bool {
-	const shortest = 4
-
-	a, b = skeleton(a), skeleton(b)
-
-	return a == b || len(b) >= shortest && oneEdit(a, b)
-}
-
-func oneEdit(a, b string) bool {
-	return max(len(a)-len(b), len(b)-len(a)) <= 1 && hub.EditDistance(a, b) == 1
-}
-
-// brand returns the part of a namespace that people recognize: "acme" for io.github.acme and com.acme.
-func brand(namespace string) string {
-	namespace = strings.ToLower(namespace)
-	if login, ok := strings.CutPrefix(namespace, "io.github."); ok {
-		return login
-	}
-
-	if _, rest, ok := strings.Cut(namespace, "."); ok {
-		return rest
-	}
-
-	return namespace
-}
-
-var (
-	separators  = strings.NewReplacer("-", "", "_", "", ".", "", "/", "")
-	confusables = strings.NewReplacer("0", "o", "1", "l", "i", "l", "5", "s", "rn", "m", "vv", "w")
-)
-
-// bare returns a word in lower case without separators.
-func bare(s string) string { return separators.Replace(strings.ToLower(s)) }
-
-// skeleton is the same for words that look alike. Names only have ASCII characters.
-func skeleton(s string) string { return confusables.Replace(bare(s)) }

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	leaseTime   = 3 * scanTime // also for the rebuild
+	leaseTime   = 5 * scanTime // also for the rebuild
 	maxAttempts = 5
 	freshTime   = time.Hour // within which only maintainers can ask for another scan
 	cursorName  = "security"

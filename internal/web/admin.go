@@ -18,7 +18,7 @@ const shownRows = 200
 var adminTabs = []choice{
 	{Label: "People", URL: "/admin"}, {Label: "Invitations", URL: "/admin/invitations"}, {Label: "Namespaces", URL: "/admin/namespaces"},
 	{Label: "Settings", URL: "/admin/settings"}, {Label: "Jobs", URL: "/admin/jobs"}, {Label: "Audit log", URL: "/admin/audit"},
-	{Label: "Moderators", URL: "/admin/moderators"}, {Label: "Featured", URL: "/account/featured"},
+	{Label: "Policy", URL: "/admin/policy"}, {Label: "Moderators", URL: "/admin/moderators"}, {Label: "Featured", URL: "/account/featured"},
 }
 
 func (s *site) adminRoutes(mux router) {

@@ -153,6 +153,7 @@ func (s *site) inOrganization(page func(*consoleRequest, *organizationView) temp
 
 		o := &organizationView{Organization: org, Manages: c.may(hub.MayManage, org.Name), Tabs: []choice{
 			{Label: "People", URL: "/orgs/" + org.Name}, {Label: "Settings", URL: "/orgs/" + org.Name + "/settings"},
+			{Label: "Policy", URL: "/orgs/" + org.Name + "/policy"},
 		}}
 		if c.may(hub.MayAudit, org.Name) {
 			o.Tabs = append(o.Tabs, choice{Label: "Audit log", URL: auditPath(org.Name)})
