@@ -9,7 +9,6 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"sync"
@@ -34,17 +33,8 @@ func (r route) String() string { return r.method + " " + r.path }
 func readRoutes(t testing.TB) (routes []route) {
 	t.Helper()
 
-	files, err := filepath.Glob("testdata/access*.txt")
+	text, err := os.ReadFile("testdata/access.txt")
 	must(t, err)
-
-	var text []byte
-
-	for _, file := range files {
-		more, err := os.ReadFile(file)
-		must(t, err)
-
-		text = append(text, more...)
-	}
 
 	var rule route
 

@@ -9,9 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/mcphub/mcphub/internal/advisory/local"
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/recall"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
@@ -71,8 +69,13 @@ func (o *options) run(ctx context.Context, arg string) error {
 		return err
 	}
 
+	database, err := recall.Database(ctx, o.App)
+	if err != nil {
+		return err
+	}
+
 	bar := o.IO.Progress("scanning", 0)
-	r, err := checks.Scan(ctx, p, subject, checks.Options{Only: o.only, Database: o.advisories(ctx, s.Registry)})
+	r, err := checks.Scan(ctx, p, subject, checks.Options{Only: o.only, Database: database})
 
 	if bar.Done(); err != nil {
 		return err
@@ -90,27 +93,6 @@ func (o *options) run(ctx context.Context, arg string) error {
 	o.IO.Notef("Failed: %s.\n", why)
 
 	return app.Silent(app.ExitNo)
-}
-
-// advisories returns the path of the hub's advisory database, or "". Without a hub, the checks say that they lack it.
-func (o *options) advisories(ctx context.Context, hubURL string) string {
-	h, err := o.Store()
-	if err != nil {
-		return ""
-	}
-
-	if o.only == nil || slices.Contains(o.only, "vulnerabilities") || slices.Contains(o.only, "malicious-packages") {
-		r, err := recall.Remote(o.App, hubURL)
-		if err == nil {
-			err = r.Update(ctx, 2*time.Second, local.Kept)
-		}
-
-		if err != nil {
-			o.IO.Debugf("mcpm: no new advisories: %v\n", err)
-		}
-	}
-
-	return local.Of(h, hubURL).Database()
 }
 
 func (o *options) show(r *scan.Report) error {

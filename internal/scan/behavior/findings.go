@@ -17,7 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/scan"
 )
 
-// probes are programs that runtimes start to learn about the system.
+// probes are programs that libraries start to learn about the system. Python does so by itself.
 var probes = []string{"uname", "ldconfig", "ldd", "gcc", "cc", "ld", "objdump", "lsb_release", "getconf", "file", "which", "hostname"}
 
 // scratch are directories that are empty in every sandbox, or that belong to the system.
@@ -202,9 +202,9 @@ func (o *observation) covered(a trace.Attempt) bool {
 func (o *observation) programs() (all []scan.Finding) {
 	seen := map[string]bool{filepath.Base(o.program): true}
 
-	for i, a := range o.attempts {
+	for _, a := range o.attempts {
 		name := filepath.Base(a.Path)
-		if a.Kind != trace.Execute || seen[name] || slices.Contains(probes, name) {
+		if a.Kind != trace.Execute || seen[name] || slices.Contains(probes, name) && strings.HasPrefix(filepath.Base(o.program), "python") {
 			continue
 		}
 
@@ -214,8 +214,13 @@ func (o *observation) programs() (all []scan.Finding) {
 		case a.Path == injected:
 			all = append(all, scan.Finding{Rule: "behavior/command-injection", Severity: hub.High, Confidence: scan.Certain, Tool: a.tool,
 				Message: "Shell syntax in an input started a program.", Advice: "Pass arguments as a list, without a shell."})
-		case !o.permissions().Subprocess && i > 0: // the first is its own start
-			all = append(all, scan.Finding{Rule: "behavior/undeclared-program", Severity: o.undeclared(), Confidence: scan.Certain, Tool: a.tool, Excerpt: name,
+		case !o.permissions().Subprocess:
+			severity := o.undeclared()
+			if slices.Contains(probes, name) {
+				severity = hub.Low
+			}
+
+			all = append(all, scan.Finding{Rule: "behavior/undeclared-program", Severity: severity, Confidence: scan.Certain, Tool: a.tool, Excerpt: name,
 				Message: "It tried to start " + name + ", but does not declare subprocess.", Advice: "Set permissions.subprocess, or do without the program."})
 		}
 	}
