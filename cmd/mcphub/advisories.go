@@ -75,6 +75,7 @@ func (p *hubProgram) openAdvisories(_ context.Context, pages *web.Config, apis *
 	service, err := newAdvisories(p.config, advisories.Config{Store: p.store, Blobs: p.blobs, Registry: p.registry, Signer: p.signer, Log: p.log})
 
 	pages.Advisories, apis.Advisories = service, service
+
 	p.tasks = append(p.tasks, func(ctx context.Context) { service.Run(ctx, p.config.Role != "web") })
 
 	return err

@@ -112,6 +112,7 @@ func TestRecallOfPrivateServerIsSealed(t *testing.T) {
 
 func TestOSVDownload(t *testing.T) {
 	entries := advisorytest.Many(100, now())
+
 	osv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		z := zip.NewWriter(w)
 		defer z.Close()

@@ -89,6 +89,7 @@ func (o *witnessOptions) run(ctx context.Context, out io.Writer) error {
 	fmt.Fprintf(out, "The witness %s is running at http://%s\n  for policies  %s\n  for the hub   --witnesses 'http://%[2]s#%[3]s'\n", o.Name, listener.Addr(), w.Key())
 
 	server := &http.Server{Handler: w, ReadTimeout: 10 * time.Second, WriteTimeout: 30 * time.Second, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10}
+
 	defer context.AfterFunc(ctx, func() { server.Close() })()
 
 	if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {

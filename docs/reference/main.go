@@ -1,5 +1,6 @@
-// Command reference generates two pages of the manual: cli.md from the commands of mcpm, and mcp-json.md from the JSON Schema of
-// mcp.json. `make generate` runs it in docs. With "man DIR" it writes the manual pages of mcpm instead: `make man` runs that, for
+// Command reference generates pages of the manual: cli.md and cli-publishing.md from the commands of mcpm, and mcp-json.md from the
+// JSON Schema of mcp.json.
+// `make generate` runs it in docs. With "man DIR" it writes the manual pages of mcpm instead: `make man` runs that, for
 // packages.
 package main
 
@@ -42,7 +43,9 @@ func main() {
 }
 
 func pages() map[string]string {
-	return map[string]string{"cli.md": commands(), "mcp-json.md": format()}
+	using, others := commands()
+
+	return map[string]string{"cli.md": using, "cli-publishing.md": others, "mcp-json.md": format()}
 }
 
 // columns is the width of the texts: a page of the manual shows 80 columns without scrolling.
@@ -66,14 +69,14 @@ var shared = map[string]string{
 	"help":      "show the help of a command",
 }
 
-// commands returns the reference of all commands of mcpm.
-func commands() string {
-	var b strings.Builder
+// commands returns the reference of mcpm on two pages, since one would be too large for a slow connection.
+func commands() (using, others string) {
+	var b, rest strings.Builder
 
 	root := cli.Root(world(new(bytes.Buffer)))
 
 	b.WriteString("# Commands\n\nAll commands of mcpm, as `mcpm COMMAND --help` describes them. The [guide](mcpm.md) shows how to use them. " +
-		"This page is generated from the program.\n\n## Overview\n\n```text\n")
+		"Those for publishing, accounts, and settings have [their own page](cli-publishing.md). Both are generated from the program.\n\n## Overview\n\n```text\n")
 
 	var all []*cobra.Command
 
@@ -97,11 +100,18 @@ func commands() string {
 		"```\n\nMany commands take these. Their usage lines name them:\n\n```text\n" + usages(sharedFlags(all), nil) + "```\n")
 	slices.SortFunc(all, func(a, b *cobra.Command) int { return strings.Compare(a.CommandPath(), b.CommandPath()) })
 
+	rest.WriteString("# Commands for publishing and accounts\n\n[Commands](cli.md) has the overview, the common flags, and the commands that find and use servers.\n")
+
 	for _, c := range all {
-		fmt.Fprintf(&b, "\n## %s\n\n```text\n%s```\n", c.CommandPath(), describe(c))
+		page := &rest
+		if cmp.Or(c.GroupID, c.Parent().GroupID) == root.Groups()[0].ID {
+			page = &b
+		}
+
+		fmt.Fprintf(page, "\n## %s\n\n```text\n%s```\n", c.CommandPath(), describe(c))
 	}
 
-	return b.String()
+	return b.String(), rest.String()
 }
 
 // sharedFlags returns the flags that several commands have, each with its common description.

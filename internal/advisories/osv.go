@@ -78,6 +78,7 @@ func (s *Service) localCopy(ctx context.Context, m *mirror) (*Database, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	defer blob.Close()
 
 	f, discard, err := s.temp()

@@ -212,6 +212,7 @@ func (s *Service) merge(ctx context.Context, u *update, old, added *advisory.Dat
 	next.Database, err = s.store(ctx, next.Meta, func(w *advisory.Writer) error {
 		return each(func(r *advisory.Record) error {
 			next.Meta.Records++
+
 			malware.add(r)
 
 			return w.Add(r)

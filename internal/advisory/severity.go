@@ -126,6 +126,7 @@ func baseScore(m map[string]string) (float64, bool) {
 	}
 
 	ease := 8.22 * weight("AV", "NALP", 0.85, 0.62, 0.55, 0.2) * weight("AC", "LH", 0.77, 0.44) * privileges * weight("UI", "NR", 0.85, 0.62)
+
 	if !valid || impact <= 0 {
 		return 0, valid
 	}

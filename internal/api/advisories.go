@@ -53,7 +53,7 @@ func (s *server) advisoryRoutes(api huma.API) {
 		"Ends its warnings and recalls. It stays visible with the reason.", http.StatusConflict)), s.withdrawAdvisory)
 
 	signed := func(o huma.Operation, get func(*advisories.Service, context.Context) (*advisories.Signed, error)) {
-		o.Responses["200"] = fileResponse("A DSSE envelope, signed with a key of the hub's trust root.", wire.EnvelopeType)
+		o.Responses["200"] = envelopeResponse(api, "The signed file.")
 		o.Responses["304"] = &huma.Response{Description: "The file has not changed."}
 
 		advisoryRoute(s, api, o, func(ctx context.Context, _ *struct{}) (*huma.StreamResponse, error) {

@@ -168,7 +168,7 @@ func TestSecretsNeedSomebody(t *testing.T) {
 	for path, methods := range doc.Paths {
 		for method, op := range methods {
 			if len(op.Security) == 0 {
-				if method != "get" && !strings.Contains(path, "/auth/") && path != "/v0.1/validate" && path != "/api/v1/servers/{id}/reports" {
+				if method != "get" && !strings.Contains(path, "/auth/") && path != "/v0.1/validate" && path != "/api/v1/servers/{id}/reports" && path != "/api/v1/security/reports" {
 					t.Errorf("%s %s changes something and asks for no credential", method, path)
 				}
 
@@ -182,7 +182,7 @@ func TestSecretsNeedSomebody(t *testing.T) {
 				}
 
 				return map[string]string{"{serverName}": "acme%2Fweather", "{id}": "acme%2Fweather", "{version}": "1.0.0", "{tag}": "beta", "{namespace}": "acme",
-					"{org}": "acme", "{team}": "data", "{member}": "ada", "{offer}": "0198f000-0000-7000-8000-000000000001"}[p]
+					"{org}": "acme", "{team}": "data", "{member}": "ada", "{advisory}": "MCPH-1", "{case}": "1", "{offer}": "0198f000-0000-7000-8000-000000000001"}[p]
 			})
 
 			var body any

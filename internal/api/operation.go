@@ -12,6 +12,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humagin"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/wire"
 )
 
 // operation declares an operation. id is its name in generated clients, such as getServer, and route is a method and a
@@ -45,6 +46,18 @@ func fileResponse(description string, contentTypes ...string) *huma.Response {
 	}
 
 	return r
+}
+
+// standard documents JSON whose format others define, as a named type.
+func standard(api huma.API, name, description string) *huma.MediaType {
+	api.OpenAPI().Components.Schemas.Map()[name] = &huma.Schema{Type: huma.TypeObject, AdditionalProperties: true, Description: description}
+	return &huma.MediaType{Schema: &huma.Schema{Ref: "#/components/schemas/" + name}}
+}
+
+// envelopeResponse documents a document that the hub has signed.
+func envelopeResponse(api huma.API, description string) *huma.Response {
+	envelope := standard(api, "SignedEnvelope", "A DSSE envelope, signed with a key of the hub's trust root.")
+	return &huma.Response{Description: description, Content: map[string]*huma.MediaType{wire.EnvelopeType: envelope}}
 }
 
 // register adds an operation. It checks credentials before the input, converts the errors of fn, and documents them.

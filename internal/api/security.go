@@ -1,9 +1,9 @@
 package api
 
 import (
-	"encoding/json"
 	"cmp"
 	"context"
+	"encoding/json"
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -25,7 +25,8 @@ func (s *server) securityRoutes(api huma.API) {
 
 	sarif := operation("security", "getSarif", "GET /api/v1/servers/{id}/security/sarif", "Get the findings as SARIF",
 		"Returns SARIF 2.1.0 with one run for each check. With `signed`, it is in a DSSE envelope that the hub's trust root verifies.", http.StatusGone)
-	sarif.Responses["200"] = fileResponse("The report.", scan.SARIFType, envelopeType)
+	sarif.Responses["200"] = envelopeResponse(api, "The report.")
+	sarif.Responses["200"].Content[scan.SARIFType] = standard(api, "SarifLog", "A report in SARIF 2.1.0.")
 	register(s, api, sarif, scanning(s, s.getSARIF))
 
 	request := secured(operation("security", "requestScan", "POST /api/v1/security/scan", "Request a scan",
@@ -38,16 +39,13 @@ func (s *server) securityRoutes(api huma.API) {
 		"Takes SARIF, CycloneDX, OpenVEX, or a report of Clair, and replaces the last report of the same tool. Only for those who can publish the server.",
 		http.StatusGone, http.StatusConflict))
 	upload.MaxBodyBytes, upload.SkipValidateBody = imported.MaxSize, true
-	upload.RequestBody = &huma.RequestBody{Required: true, Description: "The report.", Content: map[string]*huma.MediaType{"application/json": {
-		Schema:  &huma.Schema{Type: huma.TypeObject, AdditionalProperties: true},
-		Example: map[string]any{"version": "2.1.0", "runs": []any{}},
-	}}}
+	upload.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{
+		"application/json": standard(api, "ScannerReport", "SARIF, CycloneDX, OpenVEX, or a vulnerability report of Clair."),
+	}}
 	register(s, api, upload, scanning(s, s.importReport))
 
 	s.moderationRoutes(api)
 }
-
-const envelopeType = "application/vnd.dsse.envelope.v1+json"
 
 // scanning answers 404 on a hub without the service, as older hubs do.
 func scanning[I, O any](s *server, fn func(context.Context, *I) (*O, error)) func(context.Context, *I) (*O, error) {
@@ -118,7 +116,7 @@ func (s *server) getSARIF(ctx context.Context, in *sarifIn) (*rawOut, error) {
 
 	out := &rawOut{ContentType: scan.SARIFType, CacheControl: privateCaching, Body: st.Report.SARIF()}
 	if in.Signed {
-		out.ContentType = envelopeType
+		out.ContentType = wire.EnvelopeType
 		out.Body, err = s.Security.Notary.Sign(ctx, scan.SARIFType, out.Body)
 	}
 

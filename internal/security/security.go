@@ -120,7 +120,6 @@ func (s *Service) Run(ctx context.Context, withJobs bool) {
 func (s *Service) repeat(ctx context.Context, what string, pause time.Duration, wake <-chan struct{}, step func(context.Context) (more bool, err error)) {
 	for last := ""; ctx.Err() == nil; {
 		more, err := step(ctx)
-
 		if err == nil {
 			last = ""
 		} else if err.Error() != last && ctx.Err() == nil {

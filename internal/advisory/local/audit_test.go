@@ -75,6 +75,7 @@ func FuzzTree(f *testing.F) {
 
 		for i, p := range tree.packages {
 			seen[p.key] = p.Version
+
 			tree.pathTo(&tree.packages[i])
 		}
 

@@ -150,6 +150,7 @@ func (o *Fixer) choose(ctx context.Context, pl *plan, want Wanted) error {
 			}
 
 			delete(fresh, id)
+
 			provider.of = before
 		}
 	}

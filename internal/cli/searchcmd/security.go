@@ -17,8 +17,8 @@ func (o *infoOptions) showSecurity() {
 	}
 
 	score := s.Score.String()
-	if !s.Full {
-		score += "; its code was not scanned"
+	if !s.Full && s.Score.Measured > 0 {
+		score += "; only the quick checks ran"
 	}
 
 	o.IO.Fact("security", "%s", score)

@@ -143,6 +143,7 @@ func (o Options) matches(ctx context.Context, t *scan.Target, all []scan.Package
 	if err != nil {
 		return nil, err
 	}
+
 	defer db.Close()
 
 	var (

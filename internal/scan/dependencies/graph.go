@@ -142,6 +142,7 @@ func (g *graph) describe(root *os.Root, name string, installed map[string]bool) 
 
 		if module, _, _ := strings.Cut(top, "."); languageOf(file) == advisory.PyPI && module != "" && !seen[top] {
 			seen[top], installed[path.Join(path.Dir(dir), top)] = true, true
+
 			g.modules[key] = append(g.modules[key], module)
 		}
 	}

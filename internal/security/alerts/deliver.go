@@ -56,6 +56,7 @@ func (s *Service) deliveriesFor(ctx context.Context, a Alert, srv *hub.Server) (
 		}
 
 		sent[to] = true
+
 		changes = append(changes, s.deliveries().Saving(&hub.Row[delivery]{Key: a.ID + " " + row.Key, Owner: row.Owner, Value: delivery{Alert: a, Subscription: row.Key}}))
 	}
 
