@@ -108,6 +108,7 @@ func TestBanAndAppeal(t *testing.T) {
 	old, v := g.upload("1.0.0"), g.upload("1.1.0")
 	appeal := "POST /api/v1/moderation/cases/" + v.ID + "/appeals"
 
+	g.ask("anonymous", "GET /servers/@acme/tool/abuse?version=1.0.0", "", http.StatusOK, `value="1.0.0"`)
 	g.ask("anonymous", "POST /servers/@acme/tool/abuse", "category=malware&message=Look.", http.StatusSeeOther)
 	g.ask("anonymous", "POST /servers/@acme/tool/abuse", "category=dull&message=Look.", http.StatusUnprocessableEntity, "Unknown category")
 	g.decide("maintainer", v, "approve", http.StatusNotFound) // it is their own server

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -29,6 +30,7 @@ type securitySettings struct {
 	Nightly       string   `koanf:"scan-nightly"`
 	Workers       int      `koanf:"scan-workers"`
 	YARARules     string   `koanf:"scan-yara-rules"`
+	Contact       string   `koanf:"security-contact"`
 	Clamd         string   `koanf:"scan-clamd"`
 }
 
@@ -40,6 +42,7 @@ func addSecurityFlags(f *pflag.FlagSet) {
 	f.String("scan-nightly", "03:00", "local time at which all servers are scanned again, or off")
 	f.Int("scan-workers", 1, "number of scans at once in the background")
 	f.String("scan-yara-rules", "", "directory with further YARA rules")
+	f.String("security-contact", "", "mailto: or https URL for reports of vulnerabilities in this hub, for security.txt")
 	f.String("scan-clamd", "", "address of clamd, as HOST:PORT or the path of its socket")
 }
 
@@ -56,6 +59,10 @@ func (c securitySettings) policy() (p security.Policy, err error) {
 
 	if c.Workers < 1 || c.Workers > 256 {
 		return p, hub.Errorf(hub.Invalid, "scan-workers: %d is not between 1 and 256", c.Workers)
+	}
+
+	if u, err := url.Parse(c.Contact); c.Contact != "" && (err != nil || u.Scheme != "mailto" && u.Scheme != "https") {
+		return p, hub.Errorf(hub.Invalid, "security-contact: %q is not a mailto: or https URL", c.Contact)
 	}
 
 	if c.Hold != "" {
@@ -106,7 +113,7 @@ func (p *hubProgram) openSecurity(_ context.Context, pages *web.Config, apis *ap
 	}
 
 	p.security = security.New(c)
-	pages.Security, apis.Security = p.security, p.security
+	pages.Security, pages.SecurityContact, apis.Security = p.security, settings.Contact, p.security
 	p.tasks = append(p.tasks, func(ctx context.Context) { p.security.Run(ctx, p.config.Role != "web") })
 
 	return nil

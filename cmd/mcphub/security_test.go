@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -252,6 +253,27 @@ func TestRealScanner(t *testing.T) {
 	if left, _ := os.ReadDir(g.security.Dir); len(left) > 0 {
 		t.Errorf("files of the scan are left: %v", left)
 	}
+}
+
+func TestSecurityText(t *testing.T) {
+	g := &guarded{company: newCompany(t, "--security-contact=mailto:security@example.com")}
+	g.ask("anonymous", "GET /.well-known/security.txt", "", http.StatusOK, "Contact: mailto:security@example.com\nExpires: 2")
+}
+
+// TestAdvisoryEditor uses the forms, and finds the advisory on the Security tab and in the alerts.
+func TestAdvisoryEditor(t *testing.T) {
+	const editor = "/manage/@acme/open/advisories"
+
+	g := newGuarded(t)
+	g.ask("maintainer", "POST "+editor+"/create", "summary=&affected=*&severity=high", http.StatusUnprocessableEntity)
+	g.ask("maintainer", "POST "+editor+"/create", "summary=Queries+leak&affected=*&severity=high", http.StatusSeeOther)
+	g.ask("anonymous", "GET /servers/@acme/open/security", "", http.StatusOK, "!Queries leak")
+
+	id := regexp.MustCompile(`MCPH-[\w-]+`).FindString(g.ask("maintainer", "GET "+editor, "", http.StatusOK, "Queries leak"))
+	g.ask("maintainer", "POST "+editor+"/"+id+"/publish", "", http.StatusSeeOther)
+	g.settle()
+	g.ask("anonymous", "GET /servers/@acme/open/security", "", http.StatusOK, "Queries leak", id)
+	g.ask("anonymous", "GET /security", "", http.StatusOK, "New advisory")
 }
 
 func TestScannerEnvironment(t *testing.T) {

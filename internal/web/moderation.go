@@ -140,7 +140,7 @@ func actionLabel(a moderation.Action) string {
 // summary says in a line why a case exists.
 func summary(c *moderation.Case) string {
 	if n := len(c.Reports); n > 0 && c.Trouble == "" {
-		return hub.Plural(n+c.More, "report") + ", last of " + c.Reports[n-1].Category
+		return hub.Plural(n+c.More, "report") + ", " + c.Reports[n-1].Category + ": " + c.Reports[n-1].Message
 	}
 
 	if d := c.Decision(); d != nil && c.Trouble == "" {

@@ -50,6 +50,20 @@ func (s *site) scanView(ctx context.Context, actor hub.Actor, srv *hub.Server, v
 	return out, err
 }
 
+// extent says in a sentence what was scanned.
+func (s *scanView) extent() string {
+	if !s.Full {
+		return "Only the quick checks have run, which read the manifest and none of the code."
+	}
+
+	text := "Scanned on " + s.Report.ScannedAt.UTC().Format("Jan 2, 2006 at 15:04 UTC")
+	if s.Count > 0 {
+		text += ", with " + hub.Plural(s.Count, "package")
+	}
+
+	return text + "."
+}
+
 // scoreColor returns green, amber, or red.
 func scoreColor(points int) string {
 	switch {

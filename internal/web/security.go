@@ -3,6 +3,7 @@ package web
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -22,11 +23,13 @@ import (
 
 // SecurityConfig configures scans and moderation.
 type SecurityConfig struct {
-	Security *security.Service // nil for none
+	Security        *security.Service // nil for none
+	SecurityContact string            // URL; "" for no security.txt
 }
 
 func (s *site) centerRoutes(mux router) {
 	mux.HandleFunc("GET /security", s.kept(s.center))
+	mux.HandleFunc("GET /.well-known/security.txt", s.page(s.securityText))
 
 	if s.Security == nil {
 		return
@@ -47,6 +50,16 @@ func (s *site) centerRoutes(mux router) {
 	}})
 
 	s.moderationRoutes(mux)
+}
+
+// securityText answers as RFC 9116 says. It is as current as the setting, so it always expires in a month.
+func (s *site) securityText(w http.ResponseWriter, r *http.Request) error {
+	if s.SecurityContact == "" {
+		return s.nothing(w, r)
+	}
+
+	return s.write(w, "text/plain; charset=utf-8", fmt.Appendf(nil, "Contact: %s\nExpires: %s\nPolicy: %s/security#report\n",
+		s.SecurityContact, s.Now().UTC().AddDate(0, 1, 0).Format(time.DateOnly)+"T00:00:00Z", s.BaseURL))
 }
 
 type centerView struct {
