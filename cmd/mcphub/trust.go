@@ -41,7 +41,7 @@ func addTrustFlags(f *pflag.FlagSet) {
 	f.Bool("rebuild", false, "build bundles from their source in a sandbox, and compare the files")
 	f.String("provenance-npm", model.RegistryURLNPM, "npm registry for attestations and rebuilds")
 	f.String("provenance-pypi", model.RegistryURLPyPI, "Python package index for attestations")
-	f.String("provenance-go-proxy", rebuild.DefaultGoProxy, "Go module proxy for rebuilds")
+	f.String("provenance-go-proxy", "", "Go module proxies for rebuilds, as in GOPROXY (default none)")
 	f.String("provenance-github-token", "", "token for GitHub's attestations, for a higher rate limit; better in MCPHUB_PROVENANCE_GITHUB_TOKEN")
 }
 

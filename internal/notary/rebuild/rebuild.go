@@ -42,7 +42,8 @@ type Builder struct {
 	Command []string // that calls Step; the program's path is absolute
 	Time    time.Duration
 
-	NPM, GoProxy string // URLs
+	NPM          string // URL
+	GoProxy      string // URLs, as in GOPROXY; "" if Go modules cannot be downloaded
 	AllowPrivate bool   // repositories may be on this machine, or have the address of a private network
 
 	once sync.Once
@@ -152,14 +153,10 @@ func (b *Builder) build(ctx context.Context, j job, host string) (*outcome, erro
 
 	network := []string{host}
 
-	for _, address := range []string{b.NPM, b.GoProxy} {
+	for _, address := range append(strings.Split(b.GoProxy, ","), b.NPM) {
 		if u, err := url.Parse(address); err == nil && u.Host != "" {
 			network = append(network, ruleOf(u))
 		}
-	}
-
-	if b.GoProxy == DefaultGoProxy { // it redirects large modules
-		network = append(network, "storage.googleapis.com:443", "sum.golang.org:443")
 	}
 
 	fetched, err := b.run(ctx, j, network)
@@ -176,9 +173,6 @@ func (b *Builder) build(ctx context.Context, j job, host string) (*outcome, erro
 
 	return built, err
 }
-
-// DefaultGoProxy is the public proxy of Go modules.
-const DefaultGoProxy = "https://proxy.golang.org"
 
 func (b *Builder) published(ctx context.Context, v *hub.Version) (map[string]string, error) {
 	r, err := b.Blobs.Open(ctx, v.Bundle.Digest, 0, -1)

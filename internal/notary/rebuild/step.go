@@ -2,6 +2,7 @@ package rebuild
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -149,7 +150,7 @@ func (j *job) downloadModules(ctx context.Context, result *outcome) (err error) 
 		}
 	}
 
-	env := []string{"GOPROXY=" + j.GoProxy, "GOTOOLCHAIN=" + toolchain}
+	env := []string{"GOPROXY=" + cmp.Or(j.GoProxy, "off"), "GOTOOLCHAIN=" + toolchain}
 	if _, err := run(ctx, j.project(), env, "go", "mod", "download"); err != nil {
 		return err
 	}
