@@ -78,6 +78,10 @@ func describeSchemas(doc *huma.OpenAPI) {
 	schemas := registry.Map()
 
 	for name, schema := range schemas {
+		if registry.TypeFromRef(schemaPrefix+name) == nil { // see standard
+			continue
+		}
+
 		schema.AdditionalProperties = nil // clients must accept the properties that later releases add
 
 		for _, field := range reflect.VisibleFields(registry.TypeFromRef(schemaPrefix + name)) {

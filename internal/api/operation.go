@@ -51,7 +51,7 @@ func fileResponse(description string, contentTypes ...string) *huma.Response {
 // standard documents JSON whose format others define, as a named type.
 func standard(api huma.API, name, description string) *huma.MediaType {
 	api.OpenAPI().Components.Schemas.Map()[name] = &huma.Schema{Type: huma.TypeObject, AdditionalProperties: true, Description: description}
-	return &huma.MediaType{Schema: &huma.Schema{Ref: "#/components/schemas/" + name}}
+	return &huma.MediaType{Schema: &huma.Schema{Ref: schemaPrefix + name}}
 }
 
 // envelopeResponse documents a document that the hub has signed.
