@@ -90,7 +90,7 @@ func (p *hubProgram) openSecurity(_ context.Context, pages *web.Config, apis *ap
 	c := security.Config{
 		Store: p.store, Registry: p.registry, Notary: apis.Notary, Log: p.log, Now: now, BaseURL: base, Policy: policy,
 		Moderation: &moderation.Service{Store: p.store, Registry: p.registry, Notifier: p.auth, Now: now, BaseURL: base},
-		Alerts: &alerts.Service{Store: p.store, Notifier: p.auth, ViewerOf: p.auth.ViewerOf, Now: now, BaseURL: base,
+		Alerts: &alerts.Service{Store: p.store, Notifier: p.auth, ViewerOf: p.auth.ViewerOf, Changed: p.registry.Changed, Now: now, BaseURL: base,
 			HTTP: safehttp.NewClient(safehttp.Options{AllowPrivate: p.config.AllowPrivate, UserAgent: "mcphub/" + programVersion()})},
 		Dir: filepath.Join(dir, "work"), Environ: scannerEnvironment(os.Environ(), dir), Workers: settings.Workers, Nightly: strings.TrimSuffix(settings.Nightly, "off"),
 		AllowPrivate: p.config.AllowPrivate, Layers: p.images.ReadLayers,

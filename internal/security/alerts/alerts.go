@@ -28,6 +28,7 @@ type Service struct {
 	HTTP     *http.Client // for addresses that users chose
 	Now      func() time.Time
 	BaseURL  string
+	Changed  func() // invalidates cached pages
 }
 
 // Kinds of alerts.
@@ -69,7 +70,7 @@ func (s *Service) Note(ctx context.Context, ev hub.Event) error {
 	row := &hub.Row[Alert]{Key: a.ID, Value: *a, ExpiresAt: s.Now().AddDate(0, 0, KeptDays)}
 
 	err = s.Store.WriteRecords(ctx, hub.Event{}, append(changes, s.alerts().Saving(row))...)
-	if hub.KindOf(err) == hub.Exists {
+	if s.Changed(); hub.KindOf(err) == hub.Exists {
 		return nil
 	}
 
