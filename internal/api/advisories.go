@@ -69,7 +69,7 @@ func (s *server) advisoryRoutes(api huma.API) {
 
 	database := op("downloadAdvisoryDatabase", "GET /api/v1/mcpm/advisories/{digest}", "Download the advisory database",
 		"Returns the hub's copy of OSV in the format of mcpm. The list of recalls has its digest.")
-	database.Responses["200"] = fileResponse("The database.", "application/gzip")
+	database.Responses["200"] = fileResponse("The database, compressed with gzip.", "application/octet-stream")
 	advisoryRoute(s, api, database, s.advisoryDatabase)
 }
 
@@ -110,7 +110,7 @@ func (s *server) advisoryDatabase(ctx context.Context, in *advisoryDatabaseIn) (
 		defer file.Close()
 
 		c := humagin.Unwrap(ctx)
-		c.Header("Content-Type", "application/gzip")
+		c.Header("Content-Type", "application/octet-stream")
 		c.Header("Content-Length", strconv.FormatInt(size, 10))
 		c.Header("Cache-Control", "public, max-age=86400, immutable")
 
