@@ -8,6 +8,7 @@ import (
 	"errors"
 	"os"
 	"os/signal"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"syscall"
@@ -62,6 +63,10 @@ func Main(ctx context.Context, env *app.Env, args []string) int {
 
 	root := newRoot(a)
 	root.SetArgs(args)
+
+	if c, _, err := root.Find(args); err == nil && slices.Contains([]string{"install", "update", "migrate"}, c.Name()) {
+		defer debug.SetGCPercent(debug.SetGCPercent(400)) // saves a tenth of their time, for some more memory
+	}
 
 	started := false
 	markStart(root, &started)

@@ -28,7 +28,7 @@ func SRI512(data []byte) string {
 	return "sha512-" + base64.StdEncoding.EncodeToString(sum[:])
 }
 
-var digestRE = lazyregexp.New(`^sha256:[0-9a-f]{64}$`)
+var digestRE = lazyregexp.New(`^sha256:[0-9a-f]+$`).Bytes(len("sha256:")+64, len("sha256:")+64)
 
 // IsDigest reports whether s has the format of SHA256.
 func IsDigest(s string) bool { return digestRE.MatchString(s) }

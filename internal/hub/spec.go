@@ -28,7 +28,7 @@ func (s Spec) ID() Name {
 	return s.Name
 }
 
-var aliasRE = lazyregexp.New(`^[a-z0-9]([a-z0-9._-]{0,98}[a-z0-9])?$`)
+var aliasRE = lazyregexp.New(`^[a-z0-9]([a-z0-9._-]*[a-z0-9])?$`).Bytes(1, 100)
 
 // ParseSpec parses an entry of "dependencies": a server name and a range, an alias and "mcpm:NAME@RANGE", or an alias
 // and a package such as "npm:NAME@RANGE". It does

@@ -275,12 +275,7 @@ func (l *Lockfile) Bytes() ([]byte, error) {
 		top = map[string]json.RawMessage{}
 	}
 
-	raw, err := encode(servers)
-	if err != nil {
-		return nil, err
-	}
-
-	top["servers"] = raw
+	top["servers"] = object(servers)
 
 	keys := slices.Sorted(maps.Keys(top))
 	for i, key := range keys {
@@ -323,7 +318,23 @@ func (e *Locked) encode() (json.RawMessage, error) {
 		}
 	}
 
-	return encode(all)
+	return object(all), nil
+}
+
+// object joins members, sorted by name. Package json would read each value again.
+func object(members map[string]json.RawMessage) json.RawMessage {
+	out := []byte{'{'}
+
+	for i, name := range slices.Sorted(maps.Keys(members)) {
+		if i > 0 {
+			out = append(out, ',')
+		}
+
+		key, _ := encode(name) // any text can be encoded
+		out = append(append(append(out, key...), ':'), members[name]...)
+	}
+
+	return append(out, '}')
 }
 
 func (e *Locked) sortArtifacts() {

@@ -48,3 +48,18 @@ func (r *Regexp) ReplaceAllString(s, with string) string {
 func (r *Regexp) ReplaceAllStringFunc(s string, with func(string) string) string {
 	return r.compiled().ReplaceAllStringFunc(s, with)
 }
+
+// Sized is an expression for texts of a limited length. A count in an expression, such as {64}, takes as long to compile as that
+// many copies.
+type Sized struct {
+	re          *Regexp
+	least, most int
+}
+
+// Bytes limits the expression to texts with least to most bytes.
+func (r *Regexp) Bytes(least, most int) Sized { return Sized{r, least, most} }
+
+// MatchString reports whether a text has an allowed length and matches.
+func (s Sized) MatchString(text string) bool {
+	return len(text) >= s.least && len(text) <= s.most && s.re.MatchString(text)
+}

@@ -85,3 +85,12 @@ func TestRegexp(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 }
+
+func TestSized(t *testing.T) {
+	re := New(`^a+$`).Bytes(2, 3)
+	for text, want := range map[string]bool{"a": false, "aa": true, "aaa": true, "aaaa": false, "ab": false} {
+		if re.MatchString(text) != want {
+			t.Errorf("%q: want %v", text, want)
+		}
+	}
+}

@@ -12,7 +12,7 @@ import (
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
-var entryRE = lazyregexp.New(`^[a-zA-Z0-9][a-zA-Z0-9._-]{0,63}$`)
+var entryRE = lazyregexp.New(`^[a-zA-Z0-9][a-zA-Z0-9._-]*$`).Bytes(1, 64)
 
 // Entry returns the server entry that starts by default, and its key. Entries are ordered by preferred transport, then
 // stdio, streamable-http and sse, then the name "default", then the fewest requirements (a file in the bundle, an npm

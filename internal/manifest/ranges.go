@@ -13,7 +13,7 @@ import (
 const MaxRange = 256
 
 var (
-	tagRE     = lazyregexp.New(`^[a-z][a-z0-9._-]{0,63}$`)
+	tagRE     = lazyregexp.New(`^[a-z][a-z0-9._-]*$`).Bytes(1, 64)
 	versionRE = lazyregexp.New(`^[vx][0-9.]`)
 )
 

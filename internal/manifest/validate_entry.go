@@ -16,7 +16,7 @@ import (
 var (
 	envRE    = lazyregexp.New(`^[A-Za-z_][A-Za-z0-9_]*$`)
 	headerRE = lazyregexp.New("^[!#$%&'*+.^_`|~0-9A-Za-z-]+$")
-	toolRE   = lazyregexp.New(`^[A-Za-z0-9_./-]{1,128}$`)
+	toolRE   = lazyregexp.New(`^[A-Za-z0-9_./-]+$`).Bytes(1, 128)
 	shells   = []string{"sh", "bash", "zsh", "dash", "fish", "cmd", "cmd.exe", "powershell", "pwsh"}
 )
 

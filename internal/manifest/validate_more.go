@@ -12,7 +12,7 @@ import (
 )
 
 var (
-	variableNameRE = lazyregexp.New(`^[A-Za-z_][A-Za-z0-9_.-]{0,127}$`)
+	variableNameRE = lazyregexp.New(`^[A-Za-z_][A-Za-z0-9_.-]*$`).Bytes(1, 128)
 	memoryRE       = lazyregexp.New(`^[1-9][0-9]*(\.[0-9]+)?(Ki|Mi|Gi|K|M|G|k|m|g)?$`)
 	mcpVersionRE   = lazyregexp.New(`^\d{4}-\d{2}-\d{2}$`)
 )

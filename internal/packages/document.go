@@ -6,6 +6,8 @@ package packages
 import (
 	"bytes"
 	"crypto/sha256"
+	"crypto/sha512"
+	"encoding/base64"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -105,14 +107,21 @@ func ParseDocument(raw []byte) (*Document, error) {
 var parsed sync.Map
 
 var (
-	npmName     = lazyregexp.New(`^(@[a-z0-9~][a-z0-9._~-]*/)?[a-zA-Z0-9~_][a-zA-Z0-9._~-]*$`)
-	pypiName    = lazyregexp.New(`^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$`)
-	extrasRE    = lazyregexp.New(`^(\[[A-Za-z0-9._, -]+\])?$`)
-	versionRE   = lazyregexp.New(`^[0-9A-Za-z][0-9A-Za-z.+!_-]*$`)
-	pythonRE    = lazyregexp.New(`^([0-9]+(\.[0-9]+){0,2})?$`)
-	registryRE  = lazyregexp.New(`^(https?://[A-Za-z0-9._~:/@%\[\]-]+)?$`)
-	integrityRE = lazyregexp.New(`^sha512-[A-Za-z0-9+/]{86}==$`)
+	npmName    = lazyregexp.New(`^(@[a-z0-9~][a-z0-9._~-]*/)?[a-zA-Z0-9~_][a-zA-Z0-9._~-]*$`)
+	pypiName   = lazyregexp.New(`^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$`)
+	extrasRE   = lazyregexp.New(`^(\[[A-Za-z0-9._, -]+\])?$`)
+	versionRE  = lazyregexp.New(`^[0-9A-Za-z][0-9A-Za-z.+!_-]*$`)
+	pythonRE   = lazyregexp.New(`^([0-9]+(\.[0-9]+){0,2})?$`)
+	registryRE = lazyregexp.New(`^(https?://[A-Za-z0-9._~:/@%\[\]-]+)?$`)
 )
+
+// isIntegrity reports whether s is a SHA-512 digest in the form of Subresource Integrity.
+func isIntegrity(s string) bool {
+	sum, ok := strings.CutPrefix(s, "sha512-")
+	raw, err := base64.StdEncoding.DecodeString(sum)
+
+	return ok && err == nil && len(sum) == 88 && len(raw) == sha512.Size
+}
 
 func (d *Document) check() error {
 	switch {
@@ -122,7 +131,7 @@ func (d *Document) check() error {
 		return hub.Errorf(hub.Invalid, "%.80q is not a valid package version", d.Version)
 	case !pythonRE.MatchString(d.Python):
 		return hub.Errorf(hub.Invalid, "%.40q is not a valid Python version", d.Python)
-	case !markerRE.MatchString(d.SupportedPython) || len(d.Needs) > MaxPackages || d.Bundle != "" && !integrityRE.MatchString(d.Bundle),
+	case !markerRE.MatchString(d.SupportedPython) || len(d.Needs) > MaxPackages || d.Bundle != "" && !isIntegrity(d.Bundle),
 		d.OfBundle() && report.Clean(d.Name) != d.Name:
 		return hub.Errorf(hub.Invalid, "the locked dependencies of %.80q are invalid", d.Name)
 	case !extrasRE.MatchString(d.Extras) || !registryRE.MatchString(d.Registry):

@@ -133,7 +133,7 @@ func (d *Document) checkNPM() error {
 		case p.Link || p.Resolved != "" || p.Integrity == "" && !p.InBundle:
 			return hub.Errorf(hub.Invalid, "cannot lock %s: it needs %s, which has no digest from a registry", d.Name, name).
 				WithHint("use another version of %s", d.Name)
-		case p.Integrity != "" && !integrityRE.MatchString(p.Integrity):
+		case p.Integrity != "" && !isIntegrity(p.Integrity):
 			return hub.Errorf(hub.Invalid, "cannot lock %s: it needs %s %s, which only has the weak digest %.30q", d.Name, name, p.Version, p.Integrity).
 				WithHint("use another version of %s", d.Name)
 		}

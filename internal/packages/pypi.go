@@ -16,10 +16,13 @@ type pypiPackage struct {
 	Hashes  []string `json:"hashes"`           // "sha256:..."
 }
 
-var (
-	pypiHashRE = lazyregexp.New(`^sha256:[0-9a-f]{64}$`)
-	markerRE   = lazyregexp.New(`^[A-Za-z0-9_.,'"()<>=!~ +*-]*$`)
-)
+var markerRE = lazyregexp.New(`^[A-Za-z0-9_.,'"()<>=!~ +*-]*$`)
+
+// isPyPIHash reports whether h is "sha256:" and a digest. A lock has thousands, too many for a regular expression.
+func isPyPIHash(h string) bool {
+	sum, ok := strings.CutPrefix(h, "sha256:")
+	return ok && len(sum) == 64 && strings.Trim(sum, "0123456789abcdef") == ""
+}
 
 // checkPyPI rejects values that would add anything other than a package, a version and digests to a list of
 // requirements.
@@ -38,7 +41,7 @@ func (d *Document) checkPyPI() error {
 
 		name, _, _ := strings.Cut(key, " ")
 
-		bad := slices.ContainsFunc(p.Hashes, func(h string) bool { return !pypiHashRE.MatchString(h) })
+		bad := slices.ContainsFunc(p.Hashes, func(h string) bool { return !isPyPIHash(h) })
 		if !pypiName.MatchString(name) || !versionRE.MatchString(p.Version) || !markerRE.MatchString(p.Marker) || bad || len(p.Hashes) == 0 {
 			return hub.Errorf(hub.Invalid, "the locked package %.80q %.40q has no valid digests", name, p.Version)
 		}

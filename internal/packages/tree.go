@@ -52,14 +52,19 @@ func (pm *Manager) fetchTree(ctx context.Context, h install.Home, art *install.A
 
 // recordFiles adds the digest of a tree that is here already, from another project, to the lockfile entry of this one.
 func recordFiles(art *install.Artifact, trees contentstore.Store, id, note string) error {
-	platform := TreeNoteOf(note).Platform
-	if art.Tree.Files[platform] != "" {
+	n := TreeNoteOf(note)
+	if art.Tree.Files[n.Platform] != "" {
+		return nil
+	}
+
+	if n.Digest != "" {
+		setFiles(art, n.Platform, n.Digest)
 		return nil
 	}
 
 	digest, err := trees.Digest(id)
 	if err == nil {
-		setFiles(art, platform, digest)
+		setFiles(art, n.Platform, digest)
 	}
 
 	return err
@@ -75,7 +80,7 @@ func setFiles(art *install.Artifact, platform, digest string) {
 
 // fill completes the tree of a package.
 func (pm *Manager) fill(ctx context.Context, b *contentstore.Builder, id string, art *install.Artifact, doc *Document) (TreeNote, string, error) {
-	note := TreeNote{art.Type, art.Identifier, art.Version, install.Platform, ""}
+	note := TreeNote{Type: art.Type, Name: art.Identifier, Version: art.Version, Platform: install.Platform}
 
 	if err := pm.unpack(ctx, b, &note, doc); err != nil {
 		return note, "", err
@@ -83,8 +88,9 @@ func (pm *Manager) fill(ctx context.Context, b *contentstore.Builder, id string,
 
 	// The digest in the lockfile is that of the machine that created it. Others may use other files of the same packages,
 	// for example on another Linux distribution. All of them were compared with the lockfile.
-	if want := art.Tree.Files[note.Platform]; want != "" && want != b.Digest() {
-		note.Platform += "-" + variant(b.Digest())
+	note.Digest = b.Digest()
+	if want := art.Tree.Files[note.Platform]; want != "" && want != note.Digest {
+		note.Platform += "-" + variant(note.Digest)
 	}
 
 	about, err := json.Marshal(note)
@@ -159,6 +165,7 @@ type TreeNote struct {
 	Version  string `json:"version"`
 	Platform string `json:"platform"`
 	Python   string `json:"python,omitempty"` // the interpreter for which it was installed
+	Digest   string `json:"digest,omitempty"` // of its files, so that another project need not read their list; missing in older notes
 }
 
 // usable reports whether a tree can still start, according to its note.

@@ -19,7 +19,7 @@ const RootType = "application/vnd.mcphub.root.v1+json"
 // MaxRoots is how many versions of its trust root a hub can have.
 const MaxRoots = 1000
 
-var originRE = lazyregexp.New(`^mcphub/[0-9a-f]{32}$`)
+var originRE = lazyregexp.New(`^mcphub/[0-9a-f]+$`).Bytes(len("mcphub/")+32, len("mcphub/")+32)
 
 // ErrUnknownKey is the cause of errors about a signature whose key is not in the trust root. A newer root may have it.
 var ErrUnknownKey = errors.New("unknown key")

@@ -108,6 +108,14 @@ func newTransport() *http.Transport {
 // Base returns the hub's address without a slash at the end.
 func (c *Client) Base() string { return c.base.String() }
 
+// Anonymous returns a client that uses the same connections, but sends no token and does not repeat requests.
+func (c *Client) Anonymous() *Client {
+	out := &Client{base: c.base, opts: c.opts, http: c.http}
+	out.opts.Token, out.opts.Attempts = nil, 1
+
+	return out
+}
+
 // checkRedirect follows redirects of reads only, and never takes a token to another host or from https
 // to http.
 func checkRedirect(req *http.Request, via []*http.Request) error {

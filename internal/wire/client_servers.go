@@ -51,6 +51,15 @@ func (c *Client) Server(ctx context.Context, name string) (*ServerDetail, error)
 	return out, c.do(ctx, call{method: http.MethodGet, path: []string{"servers", name}}, out)
 }
 
+// Origin returns the catalog or registry that a server was imported from, or "".
+func (c *Client) Origin(ctx context.Context, name string) (string, error) {
+	var out struct{ Origin string }
+
+	err := c.do(ctx, call{method: http.MethodGet, path: []string{"servers", name}}, &out)
+
+	return out.Origin, err
+}
+
 // Versions returns all versions of a server, newest publication first. NotFound when there is no server.
 func (c *Client) Versions(ctx context.Context, name string) (*VersionList, error) {
 	out := &VersionList{}

@@ -80,6 +80,10 @@ func (w *Warner) update(ctx context.Context) {
 			continue
 		}
 
+		if c, err := w.app.ClientAt(url); err == nil {
+			r.Client = c.Anonymous() // its connection is still open
+		}
+
 		if err := r.Update(ctx, recall.Patience, local.Extract); err != nil {
 			w.app.IO.Debugf("mcpm: could not update the advisories: %s\n", report.Clean(err.Error()))
 		}

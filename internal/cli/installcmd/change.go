@@ -23,7 +23,7 @@ func showChange(ctx context.Context, a *app.App, st step) {
 	if st.old == nil {
 		showLines(a, handed)
 		fmt.Fprintf(a.IO.Err, "    the old version is not on this machine, so the changes are unknown\n")
-		showNew(ctx, a, st)
+		showNew(a, st, originOf(ctx, a, st))
 
 		return
 	}

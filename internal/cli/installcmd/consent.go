@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/versions"
+	"golang.org/x/sync/errgroup"
 )
 
 // consent shows the permissions of new servers and the changes of updates, and asks the user to confirm.
@@ -44,9 +45,11 @@ func (o *apply) consent(ctx context.Context, a *app.App, pl *plan) error {
 		return o.decide(ctx, a, pl, asking, false)
 	}
 
-	for _, st := range asking {
+	origins := originsOf(ctx, a, asking)
+
+	for i, st := range asking {
 		if st.previous == nil {
-			showNew(ctx, a, st)
+			showNew(a, st, origins[i])
 		} else {
 			showChange(ctx, a, st)
 		}
@@ -224,11 +227,11 @@ func (st step) handedOver() []permissions.Difference {
 }
 
 // showNew prints what users should know before they install a server for the first time.
-func showNew(ctx context.Context, a *app.App, st step) {
+func showNew(a *app.App, st step, origin string) {
 	d := st.new.Detail
 	confined, _ := a.Launcher().SandboxedByDefault() // errors in the settings were already reported
 
-	source := permissions.SourceOf(st.new.Registry, versions.Publisher(d), originOf(ctx, a, st))
+	source := permissions.SourceOf(st.new.Registry, versions.Publisher(d), origin)
 	if kind, _ := st.Name.Package(); kind != "" {
 		source = unlistedSource[kind]
 	}
@@ -298,6 +301,30 @@ var unlistedSource = map[string]string{
 	hub.MCPBPackage: "an archive, not from a hub", hub.GitPackage: "from a Git repository, not from a hub", hub.RemotePackage: "a remote server, not from a hub",
 }
 
+// originsOf asks for the origins of all new servers at the same time.
+func originsOf(ctx context.Context, a *app.App, steps []step) []string {
+	origins := make([]string, len(steps))
+
+	var group errgroup.Group
+
+	group.SetLimit(fetchAtOnce)
+
+	for i, st := range steps {
+		if st.previous != nil {
+			continue
+		}
+
+		group.Go(func() error {
+			origins[i] = originOf(ctx, a, st)
+			return nil
+		})
+	}
+
+	_ = group.Wait() // has no errors
+
+	return origins
+}
+
 // originOf returns the catalog or registry that the hub imported a server from, "" if it cannot be asked.
 func originOf(ctx context.Context, a *app.App, st step) string {
 	if !st.new.Detail.Mirrored || st.new.Shelf != nil {
@@ -309,12 +336,9 @@ func originOf(ctx context.Context, a *app.App, st step) string {
 		return ""
 	}
 
-	s, err := c.Server(ctx, st.new.Detail.Name)
-	if err != nil {
-		return ""
-	}
+	origin, _ := c.Origin(ctx, st.new.Detail.Name) // see above
 
-	return s.Origin
+	return origin
 }
 
 func showDetails(a *app.App, st step) {

@@ -1,11 +1,11 @@
 package installcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"path/filepath"
-	"runtime/debug"
 	"strings"
 	"time"
 
@@ -80,7 +80,12 @@ func (o *apply) execute(ctx context.Context, a *app.App, pl *plan) error {
 		return err
 	}
 
-	if _, err := log.Note(pl.owner, a.Now(), o.why(pl)); err != nil {
+	var writes errgroup.Group // each waits for the disk
+
+	writes.Go(func() error { return h.Remember(pl.owner) })
+
+	_, err = log.Note(pl.owner, a.Now(), o.why(pl))
+	if err = cmp.Or(err, writes.Wait()); err != nil {
 		return err
 	}
 
@@ -88,10 +93,6 @@ func (o *apply) execute(ctx context.Context, a *app.App, pl *plan) error {
 		if _, err := workspaces.Link(a, pt.Project, pt.local); err != nil {
 			return err
 		}
-	}
-
-	if err := h.Remember(pl.owner); err != nil {
-		return err
 	}
 
 	return pl.keepSetups(ctx, a, h)
@@ -136,8 +137,6 @@ const fetchAtOnce = 16
 
 // fetch downloads what the steps need. The first error stops the others.
 func fetch(ctx context.Context, a *app.App, pl *plan) error {
-	defer debug.SetGCPercent(debug.SetGCPercent(400)) // saves a tenth of the time, for some more memory
-
 	in := a.Installer() // shared, so that servers with the same packages share their downloads
 
 	group, ctx := errgroup.WithContext(ctx)

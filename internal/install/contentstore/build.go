@@ -25,6 +25,7 @@ type Builder struct {
 	x       index
 	made    map[string]bool // directories
 	parts   []part
+	digest  string  // of x, or "" after a change
 	adopted []*Pack // the tree has their directories, not links to their files
 }
 
@@ -213,6 +214,8 @@ func (b *Builder) add(of *part, files ...file) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
+	b.digest = ""
+
 	if of != nil {
 		b.parts = append(b.parts, *of)
 		for i := range files {
@@ -309,9 +312,12 @@ func (b *Builder) Digest() string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	b.x.keepLast()
+	if b.digest == "" {
+		b.x.keepLast()
+		b.digest = b.x.digest()
+	}
 
-	return b.x.digest()
+	return b.digest
 }
 
 // Finish completes the tree under an ID and returns its digest, like Store.Add.
@@ -320,19 +326,13 @@ func (b *Builder) Finish(id, note string) (digest string, err error) {
 		return "", errors.Join(hub.Errorf(hub.Invalid, "the note of a tree is one line"), b.Discard())
 	}
 
-	b.x.note = note
-	b.x.keepLast()
+	digest, b.x.note = b.Digest(), note
 
 	if err := b.move(id); err != nil {
 		return "", errors.Join(err, b.Discard())
 	}
 
-	sum := make(chan string, 1)
-	go func() { sum <- b.x.digest() }() // while the list is written
-
-	err = b.s.list(id, &b.x, b.parts)
-
-	return <-sum, err
+	return digest, b.s.list(id, &b.x, b.parts)
 }
 
 // move puts the tree at its place. Other trees that link to its files wait.

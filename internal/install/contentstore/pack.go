@@ -38,7 +38,6 @@ var ErrGone = errors.New("the files of a package were removed")
 // Packer stores the files of an archive while they are read. It is safe for concurrent use.
 type Packer struct {
 	dir     string
-	hash    crypto.Hash
 	hashing sync.WaitGroup
 
 	mu   sync.Mutex
@@ -50,10 +49,9 @@ type Packer struct {
 // each other.
 var unpacking = make(chan struct{}, runtime.GOMAXPROCS(0))
 
-// Unpack stores the files that fill adds, and remembers them by ID, such as the hex digest of the archive. They have
-// SHA-512 digests, so that a tree has the digest that older lockfiles name.
+// Unpack stores the files that fill adds, and remembers them by ID, such as the hex digest of the archive.
 func (s Store) Unpack(id string, fill func(*Packer) error) (*Pack, error) {
-	p, err := s.inTurn(id, crypto.SHA512, fill)
+	p, err := s.UnpackNew(id, fill)
 	if err != nil {
 		return nil, err
 	}
@@ -62,26 +60,18 @@ func (s Store) Unpack(id string, fill func(*Packer) error) (*Pack, error) {
 }
 
 // UnpackNew is like Unpack, but only this process knows the archive, until a tree is complete that contains it, or Keep is
-// called. So its directory can become a part of the tree. Its files have SHA-256 digests, which take a third of the time.
+// called. So its directory can become a part of the tree.
 func (s Store) UnpackNew(id string, fill func(*Packer) error) (*Pack, error) {
-	return s.inTurn(id, crypto.SHA256, fill)
+	unpacking <- struct{}{}
+
+	defer func() { <-unpacking }()
+
+	return s.UnpackArriving(id, fill)
 }
 
 // UnpackArriving is like UnpackNew for an archive that is still being downloaded. It mostly waits, so it keeps no other
 // archive from being unpacked.
 func (s Store) UnpackArriving(id string, fill func(*Packer) error) (*Pack, error) {
-	return s.unpack(id, crypto.SHA256, fill)
-}
-
-func (s Store) inTurn(id string, hash crypto.Hash, fill func(*Packer) error) (*Pack, error) {
-	unpacking <- struct{}{}
-
-	defer func() { <-unpacking }()
-
-	return s.unpack(id, hash, fill)
-}
-
-func (s Store) unpack(id string, hash crypto.Hash, fill func(*Packer) error) (*Pack, error) {
 	dir := s.path("tmp", "pack-"+rand.Text())
 
 	err := os.Mkdir(dir, 0o755) //nolint:gosec // the parent directory keeps other users out
@@ -93,7 +83,7 @@ func (s Store) unpack(id string, hash crypto.Hash, fill func(*Packer) error) (*P
 		return nil, err
 	}
 
-	to := &Packer{dir: dir, hash: hash, made: map[string]bool{}}
+	to := &Packer{dir: dir, made: map[string]bool{}}
 
 	err = fill(to)
 	if to.Wait(); err != nil {
@@ -107,8 +97,20 @@ func (s Store) unpack(id string, hash crypto.Hash, fill func(*Packer) error) (*P
 
 // File stores a file of the archive. The path is relative and has slashes. A bytes.Buffer needs no copy.
 func (p *Packer) File(at string, exec bool, r io.Reader) error {
-	_, err := p.add(at, func(to string) (file, error) { return write(to, exec, r, p.hash) })
+	_, err := p.Sum(at, exec, r)
 	return err
+}
+
+// Sum is like File, and returns the SHA-256 of the file in hex.
+func (p *Packer) Sum(at string, exec bool, r io.Reader) (sum string, err error) {
+	_, err = p.add(at, func(to string) (file, error) {
+		f, err := write(to, exec, r, crypto.SHA256)
+		sum = f.sum
+
+		return f, err
+	})
+
+	return sum, err
 }
 
 // Borrow is like File, but may hash a bytes.Buffer on another processor. It must stay unchanged until Wait returns.
@@ -126,7 +128,7 @@ func (p *Packer) Borrow(at string, exec bool, r io.Reader) error {
 	}
 
 	p.hashing.Go(func() {
-		sum := hexSum(p.hash, b.Bytes())
+		sum := hexSum(crypto.SHA256, b.Bytes())
 
 		p.mu.Lock()
 		defer p.mu.Unlock()

@@ -36,7 +36,7 @@ func pack(t *testing.T, s contentstore.Store, id string, files map[string]string
 	return done
 }
 
-// TestBuild: a tree from archives has the same digest and files as one from a directory.
+// TestBuild: a tree from archives has all their files, and the same digest in every store.
 func TestBuild(t *testing.T) {
 	s := contentstore.Store{Dir: t.TempDir()}
 
@@ -45,8 +45,20 @@ func TestBuild(t *testing.T) {
 		files[name] = text
 	}
 
-	want, err := add(t, contentstore.Store{Dir: t.TempDir()}, "x", files)
+	other := contentstore.Store{Dir: t.TempDir()}
+
+	first, err := other.NewBuilder()
 	must(t, err)
+	must(t, first.Place("", pack(t, other, "one", files)))
+
+	early := first.Digest()
+
+	must(t, first.Link(".bin/cli", "../a/bin/cli"))
+
+	want, err := first.Finish("x", "")
+	if must(t, err); want == early {
+		t.Error("a link did not change the digest")
+	}
 
 	pack(t, s, "one", files)
 
@@ -68,6 +80,10 @@ func TestBuild(t *testing.T) {
 
 		if len(tree.Added) > 0 {
 			t.Errorf("files that are not listed: %q", tree.Added)
+		}
+
+		if text, err := os.ReadFile(filepath.Join(tree.Dir, "long.txt")); err != nil || string(text) != files["long.txt"] {
+			t.Errorf("long.txt has %d bytes: %v", len(text), err)
 		}
 	}
 }

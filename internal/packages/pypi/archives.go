@@ -9,7 +9,7 @@ import (
 )
 
 // packed is the start of the IDs of unpacked wheels in the store. Count it up if package wheel unpacks them differently.
-const packed = "wheel1-"
+const packed = "wheel2-"
 
 // start begins to download a wheel and to unpack it into the store.
 func (e *Engine) start(ctx context.Context, f *file) {

@@ -95,7 +95,11 @@ func (g *grid) lock(version string) (*Lock, error) {
 				key += " " + r.version.String()
 			}
 
-			hashes := slices.Clone(r.hashes)
+			hashes := make([]string, len(r.sums))
+			for i, sum := range r.sums {
+				hashes[i] = "sha256:" + sum
+			}
+
 			slices.Sort(hashes)
 
 			raw, err := plain(locked{slices.Compact(hashes), g.marker(name, r), r.version.String()})

@@ -31,7 +31,7 @@ type release struct {
 	place   int // in the releases of the project
 	wheels  []*file
 	source  *file    // nil if there is none
-	hashes  []string // of all files, "sha256:..."
+	sums    []string // SHA-256 of all files
 	yanked  bool     // all files were withdrawn
 
 	parse sync.Once
@@ -131,7 +131,7 @@ func readJSON(base *url.URL, raw []byte) ([]*file, error) {
 		case "hashes":
 			s.object(func(name string) {
 				if sum := s.string(); name == "sha256" {
-					f.sha256 = strings.ToLower(sum)
+					f.sha256 = lowerHex(sum)
 				}
 			})
 		case "upload-time":
@@ -167,6 +167,21 @@ func readJSON(base *url.URL, raw []byte) ([]*file, error) {
 	}
 
 	return files, err
+}
+
+// lowerHex is like strings.ToLower for hexadecimal digits. Digits and small letters have the same bit set, which is faster
+// to test than their ranges.
+func lowerHex(sum string) string {
+	all := byte(0xff)
+	for i := range len(sum) {
+		all &= sum[i]
+	}
+
+	if all&0x20 != 0 {
+		return sum
+	}
+
+	return strings.ToLower(sum)
 }
 
 // resolve returns the absolute form of a URL. Most are absolute, which needs no parsing.
@@ -259,7 +274,7 @@ func collect(name string, files []*file) *project {
 		}
 
 		r.yanked = r.yanked && f.yanked
-		r.hashes = append(r.hashes, "sha256:"+f.sha256)
+		r.sums = append(r.sums, f.sha256)
 
 		if isWheel {
 			r.wheels = append(r.wheels, f)
@@ -294,12 +309,12 @@ func btoi(b bool) int {
 // versionIn returns the version in the name of a wheel or source distribution, or "" for other files.
 func versionIn(name, file string) (version string, isWheel bool) {
 	if stem, ok := strings.CutSuffix(file, ".whl"); ok {
-		parts := strings.SplitN(stem, "-", 3)
-		if len(parts) < 3 {
+		_, rest, _ := strings.Cut(stem, "-")
+		if version, _, ok = strings.Cut(rest, "-"); !ok {
 			return "", false
 		}
 
-		return strings.ReplaceAll(parts[1], "_", "-"), true
+		return strings.ReplaceAll(version, "_", "-"), true
 	}
 
 	for _, end := range []string{".tar.gz", ".zip", ".tar.bz2", ".tgz"} {

@@ -17,7 +17,7 @@ func show(p *project) string {
 	var out []string
 
 	for _, r := range p.releases {
-		text := fmt.Sprintf("%s:%d/%d", r.version, len(r.wheels), len(r.hashes))
+		text := fmt.Sprintf("%s:%d/%d", r.version, len(r.wheels), len(r.sums))
 		if r.yanked {
 			text = "!" + text
 		}

@@ -11,6 +11,8 @@ type scanner struct {
 	text string
 	at   int
 	bad  bool
+
+	last struct{ quoted, text string } // string with escape sequences; neighboring files mostly need the same Python
 }
 
 // next returns the next character that is no space, or 0 at the end.
@@ -93,12 +95,13 @@ func (s *scanner) escaped() string {
 		case '"':
 			s.at++
 
-			var out string
-			if json.Unmarshal([]byte(s.text[start:s.at]), &out) != nil {
-				s.fail()
+			if quoted := s.text[start:s.at]; quoted != s.last.quoted {
+				if s.last.quoted = quoted; json.Unmarshal([]byte(quoted), &s.last.text) != nil {
+					s.fail()
+				}
 			}
 
-			return out
+			return s.last.text
 		}
 	}
 

@@ -18,7 +18,7 @@ type target struct {
 	builds  bool // releases without a fitting wheel can be built
 
 	mu     sync.Mutex
-	chosen sync.Map        // the best wheel by release, some of which have hundreds
+	chosen sync.Map        // the verdict for each release, some of which have hundreds of wheels
 	ranges map[string]bool // supported versions of Python, and whether this one is in them
 }
 
@@ -65,10 +65,26 @@ func (r *release) tagsOf() []wheel.Name {
 // wheel returns the best wheel of a release for the target, or its source distribution if that can be built, or why there
 // is none. Only exactly requested releases may be withdrawn ones.
 func (t *target) wheel(p *project, r *release, pinned bool) (*file, error) {
-	if f, ok := t.chosen.Load(r); ok && !pinned {
-		return f.(*file), nil
+	if pinned {
+		return t.choose(p, r, true)
 	}
 
+	known, ok := t.chosen.Load(r)
+	if !ok {
+		f, err := t.choose(p, r, false)
+		known, _ = t.chosen.LoadOrStore(r, verdict{f, err})
+	}
+
+	return known.(verdict).file, known.(verdict).err
+}
+
+// verdict is the file of a release for a target, or why there is none.
+type verdict struct {
+	file *file
+	err  error
+}
+
+func (t *target) choose(p *project, r *release, pinned bool) (*file, error) {
 	names := make([]wheel.Name, len(r.wheels))
 	old, yanked, late := "", false, false
 
@@ -86,10 +102,6 @@ func (t *target) wheel(p *project, r *release, pinned bool) (*file, error) {
 	}
 
 	if best := t.tags.Best(names); best >= 0 {
-		if !pinned {
-			t.chosen.Store(r, r.wheels[best])
-		}
-
 		return r.wheels[best], nil
 	}
 

@@ -21,18 +21,18 @@ type Name struct {
 
 // ParseName parses the file name of a wheel.
 func ParseName(file string) (Name, error) {
-	wrong := hub.Errorf(hub.Invalid, "%.200q is not the file name of a wheel", file)
+	wrong := func() error { return hub.Errorf(hub.Invalid, "%.200q is not the file name of a wheel", file) }
 
 	stem, ok := strings.CutSuffix(file, ".whl")
 	parts := strings.Split(stem, "-")
 
 	if !ok || len(parts) != 5 && len(parts) != 6 || !pep508.IsName(parts[0]) {
-		return Name{}, wrong
+		return Name{}, wrong()
 	}
 
 	v, err := pep508.ParseVersion(strings.ReplaceAll(parts[1], "_", "-")) // hyphens are escaped
 	if err != nil {
-		return Name{}, wrong
+		return Name{}, wrong()
 	}
 
 	n := Name{Project: pep508.Normalize(parts[0]), Version: v}
@@ -44,7 +44,7 @@ func ParseName(file string) (Name, error) {
 		}
 
 		if n.Build, err = strconv.ParseUint(digits, 10, 64); err != nil {
-			return Name{}, wrong
+			return Name{}, wrong()
 		}
 	}
 

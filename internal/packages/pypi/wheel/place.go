@@ -16,9 +16,8 @@ var notes = []string{"INSTALLER", "REQUESTED", "direct_url.json", "uv_cache.json
 
 // Place adds the files of an unpacked wheel to a tree, where Python can import them.
 //
-// Lockfiles have the digest of the whole tree, so its files must never change: they are those that "uv pip install
-// --target" wrote for the first releases of mcpm, without programs and notes about the installation. With programs, a
-// package that has programs but no entry points keeps them in the directory bin.
+// The files are those that "uv pip install --target" writes, without programs and notes about the installation. With
+// programs, a package that has programs but no entry points keeps them in the directory bin.
 func Place(p *contentstore.Pack, b *contentstore.Builder, programs bool) error {
 	paths := p.Paths()
 
@@ -131,7 +130,7 @@ func (l layout) place(at string) string {
 // writeRecord stores the list of installed files, and a second one for wheels with programs. Whether it is a program makes
 // no sense, but is a part of the digest in lockfiles.
 func (l layout) writeRecord(entries []Entry, exec bool, to Files) error {
-	if err := to.File(l.info+"/RECORD", exec, bytes.NewReader(formatRecord(l.record(entries)))); err != nil {
+	if _, err := to.Sum(l.info+"/RECORD", exec, bytes.NewReader(formatRecord(l.record(entries)))); err != nil {
 		return err
 	}
 
@@ -140,7 +139,9 @@ func (l layout) writeRecord(entries []Entry, exec bool, to Files) error {
 		return nil
 	}
 
-	return to.File(l.info+withPrograms, exec, bytes.NewReader(formatRecord(l.record(entries))))
+	_, err := to.Sum(l.info+withPrograms, exec, bytes.NewReader(formatRecord(l.record(entries))))
+
+	return err
 }
 
 // record returns the list of installed files.

@@ -166,8 +166,9 @@ func (t Tags) Rank(n Name) (int, bool) {
 
 	for _, python := range n.Pythons {
 		for _, abi := range n.ABIs {
-			pair, paired := t.pairs[python+"-"+abi]
-			pure, free := t.pure[python+"-"+abi]
+			tag := append(append(append(make([]byte, 0, 32), python...), '-'), abi...) // stays on the stack
+			pair, paired := t.pairs[string(tag)]
+			pure, free := t.pure[string(tag)]
 
 			if !paired && !free {
 				continue

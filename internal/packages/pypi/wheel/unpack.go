@@ -3,9 +3,9 @@ package wheel
 import (
 	"archive/zip"
 	"bytes"
-	"crypto/sha256"
 	"crypto/sha512"
 	"encoding/base64"
+	"encoding/hex"
 	"errors"
 	"hash"
 	"hash/crc32"
@@ -24,7 +24,8 @@ import (
 
 // Files receives the files of a wheel, such as a contentstore.Packer.
 type Files interface {
-	File(path string, exec bool, r io.Reader) error
+	// Sum stores a file and returns its SHA-256 in hex.
+	Sum(path string, exec bool, r io.Reader) (string, error)
 }
 
 // Limits of a wheel. The largest ones on PyPI, with libraries for graphics cards, have about 4 GiB.
@@ -212,12 +213,10 @@ func hashesOf(entries []Entry) map[string]string {
 func unpack(archive io.ReaderAt, f *zip.File, exec bool, want string, to Files) error {
 	algorithm, sum, _ := strings.Cut(want, "=")
 
-	var h hash.Hash
+	var h hash.Hash // nil for SHA-256, which the store computes anyway
 
 	switch algorithm {
-	case "":
-	case "sha256":
-		h = sha256.New()
+	case "", "sha256":
 	case "sha384":
 		h = sha512.New384()
 	case "sha512":
@@ -226,11 +225,17 @@ func unpack(archive io.ReaderAt, f *zip.File, exec bool, want string, to Files) 
 		return hub.Errorf(hub.Invalid, "%.200s in the wheel has a digest of the type %.20q, which is not secure", f.Name, algorithm)
 	}
 
-	if err := pass(archive, f, exec, h, to); err != nil || h == nil {
+	stored, err := pass(archive, f, exec, h, to)
+	if err != nil || algorithm == "" {
 		return err
 	}
 
-	if got := base64.RawURLEncoding.EncodeToString(h.Sum(nil)); got != strings.TrimRight(sum, "=") {
+	raw, _ := hex.DecodeString(stored) // an invalid one differs below
+	if h != nil {
+		raw = h.Sum(nil)
+	}
+
+	if got := base64.RawURLEncoding.EncodeToString(raw); got != strings.TrimRight(sum, "=") {
 		return hub.Errorf(hub.Integrity, "%.200s in the wheel has the digest %s, but its list of files has %.80s", f.Name, got, sum)
 	}
 
@@ -238,7 +243,7 @@ func unpack(archive io.ReaderAt, f *zip.File, exec bool, want string, to Files) 
 }
 
 // pass decompresses a file and passes it on, at once if it fits into memory. It adds the content to h, which may be nil.
-func pass(archive io.ReaderAt, f *zip.File, exec bool, h hash.Hash, to Files) error {
+func pass(archive io.ReaderAt, f *zip.File, exec bool, h hash.Hash, to Files) (sum string, err error) {
 	space := spaces.Get().(*space)
 	defer spaces.Put(space)
 
@@ -247,20 +252,20 @@ func pass(archive io.ReaderAt, f *zip.File, exec bool, h hash.Hash, to Files) er
 			h.Write(text)
 		}
 
-		return to.File(f.Name, exec, bytes.NewBuffer(text))
+		return to.Sum(f.Name, exec, bytes.NewBuffer(text))
 	}
 
 	body, err := f.Open()
 	if err != nil {
-		return hub.Errorf(hub.Malformed, "cannot read %.200s in the wheel: %v", f.Name, err)
+		return "", hub.Errorf(hub.Malformed, "cannot read %.200s in the wheel: %v", f.Name, err)
 	}
 	defer body.Close()
 
 	if h == nil {
-		return to.File(f.Name, exec, body)
+		return to.Sum(f.Name, exec, body)
 	}
 
-	return to.File(f.Name, exec, io.TeeReader(body, h))
+	return to.Sum(f.Name, exec, io.TeeReader(body, h))
 }
 
 // space is memory that is used again.
