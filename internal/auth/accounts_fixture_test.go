@@ -2,6 +2,10 @@ package auth_test
 
 import (
 	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
 	"regexp"
 	"slices"
 	"sync"
@@ -108,7 +112,7 @@ func (m *mailed) addPasskey(s *auth.Session, name string) *softKey {
 
 	k := &softKey{virtualwebauthn.RelyingParty{ID: "hub.example.com", Origin: mailedHubURL},
 		virtualwebauthn.NewAuthenticatorWithOptions(virtualwebauthn.AuthenticatorOptions{UserHandle: []byte(s.Account.ID)}),
-		virtualwebauthn.NewCredential(virtualwebauthn.KeyTypeEC2)}
+		newCredential(m.t)}
 
 	c, err := m.auth.BeginPasskey(m.t.Context(), m.actor(s.Access))
 	must(m.t, err)
@@ -118,6 +122,26 @@ func (m *mailed) addPasskey(s *auth.Session, name string) *softKey {
 	must(m.t, err)
 
 	return k
+}
+
+// newCredential avoids the keys with a coordinate that begins with a zero byte, one in 128. The virtual authenticator drops that
+// byte, which COSE forbids.
+func newCredential(t *testing.T) virtualwebauthn.Credential {
+	for {
+		key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+		must(t, err)
+		point, err := key.PublicKey.Bytes()
+		must(t, err)
+
+		if x, y := point[1:33], point[33:]; x[0] == 0 || y[0] == 0 {
+			continue
+		}
+
+		encoded, err := x509.MarshalPKCS8PrivateKey(key)
+		must(t, err)
+
+		return virtualwebauthn.NewCredentialWithImportedKey(virtualwebauthn.KeyTypeEC2, encoded)
+	}
 }
 
 func (k softKey) answer(t *testing.T, c *auth.Challenge) auth.Proof {
