@@ -2,7 +2,6 @@ package images
 
 import (
 	"context"
-	"io"
 	"maps"
 	"os"
 	"path"
@@ -13,7 +12,6 @@ import (
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/empty"
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
-	"github.com/google/go-containerregistry/pkg/v1/tarball"
 	"github.com/google/go-containerregistry/pkg/v1/types"
 	"github.com/mcphub/mcphub/internal/bundle"
 	"github.com/mcphub/mcphub/internal/hub"
@@ -270,12 +268,7 @@ func (r Recipe) image(base v1.Image, arch string, files []bundle.File, entry []s
 		layerType = types.OCILayer
 	}
 
-	layer, err := tarball.LayerFromOpener(func() (io.ReadCloser, error) {
-		in, out := io.Pipe()
-		go func() { out.CloseWithError(bundle.WriteTar(out, r.Root, strings.TrimPrefix(Home, "/")+"/", files)) }()
-
-		return in, nil
-	}, tarball.WithMediaType(layerType))
+	layer, err := newLayer(r.Root, files, layerType)
 	if err != nil {
 		return nil, err
 	}
