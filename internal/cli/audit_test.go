@@ -113,3 +113,17 @@ func TestAuditFix(t *testing.T) {
 	w.says(1, "Fixed 1 of 2", "audit --fix --yes --no-hosts")
 	w.says(0, "No known vulnerabilities", "audit --fix --force --yes --no-hosts")
 }
+
+// TestMalwareIsNotTried: an installation neither starts known malware nor asks for its secrets.
+func TestMalwareIsNotTried(t *testing.T) {
+	w := newWorld(t)
+	w.vars["npm_config_registry"] = npmtest.Start(t, npmtest.Program)
+
+	w.hub.add(t, clock(t, "1.0.0", `["now"]`), nil)
+	w.must("install", "@acme/clock", "--yes", "--no-hosts", "--no-start")
+	w.serveRecalls(1, []*advisory.Entry{advisorytest.Entry("MAL-2026-1", "npm", "tool", "", epoch)})
+	w.says(0, "No known vulnerabilities", "audit")
+
+	w.says(8, "it contains the malicious package", "install npm:tool@1.0.0 --yes --no-hosts")
+	w.says(0, "was recalled and will not start", "install npm:tool@1.0.0 --yes --no-hosts --no-start")
+}

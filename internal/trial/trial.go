@@ -164,6 +164,10 @@ func next(old *manifest.Manifest, version string) *manifest.Manifest {
 
 // start starts a server, and adds what it shows to the manifest.
 func (t *Trial) start(ctx context.Context, name hub.Name, m *manifest.Manifest, e *install.Locked) error {
+	if recalls := t.Launcher.Recalls(&launcher.Installed{Name: name, Locked: e}); len(recalls) > 0 {
+		return nil // the installation refuses it, and explains why
+	}
+
 	defer t.Report.Progress("starting "+name.String()+" in the sandbox", 0).Done()
 
 	ctx, cancel := context.WithTimeout(ctx, launcher.StartTime)

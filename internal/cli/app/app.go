@@ -39,6 +39,7 @@ type App struct {
 	Quiet    bool
 	Verbose  int
 	OnHub    func(registry string) // called before a request to a hub; may be nil
+	Advised  sync.Map              // has the URLs of hubs whose advisories this command has updated
 
 	Settings func() (*install.Settings, error)
 	Store    func() (install.Home, error)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/mcphub/mcphub/internal/advisory/local"
 	"github.com/mcphub/mcphub/internal/cli/app"
@@ -15,9 +14,6 @@ import (
 
 // warning are the commands that end with a warning about vulnerable servers.
 var warning = []string{"install", "update", "outdated"}
-
-// updateTime limits how long such a command waits for advisories.
-const updateTime = 15 * time.Second
 
 // Warner warns of vulnerabilities after another command. It only asks hubs that the command used anyway.
 type Warner struct {
@@ -63,32 +59,19 @@ func (w *Warner) End(ctx context.Context) {
 }
 
 func (w *Warner) update(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, updateTime)
-	defer cancel()
-
 	w.mu.Lock()
 	used := slices.Clone(w.used)
 	w.mu.Unlock()
 
 	for _, url := range used {
-		if _, err := w.app.TrustRoot(ctx, url, false); err != nil { // a hub that signs nothing has no list
+		recall.Update(ctx, w.app, url)
+
+		h, err := w.app.Store()
+		if _, asked := w.app.Advised.Load(url); err != nil || !asked {
 			continue
 		}
 
-		r, err := recall.Remote(w.app, url)
-		if err != nil {
-			continue
-		}
-
-		if c, err := w.app.ClientAt(url); err == nil {
-			r.Client = c.Anonymous() // its connection is still open
-		}
-
-		if err := r.Update(ctx, recall.Patience, local.Extract); err != nil {
-			w.app.IO.Debugf("mcpm: could not update the advisories: %s\n", report.Clean(err.Error()))
-		}
-
-		if doubt := r.Doubt(w.app.Now()); doubt != "" {
+		if doubt := local.Of(h, url).Doubt(w.app.Now()); doubt != "" {
 			w.app.IO.Warnf("%s", doubt)
 		}
 	}

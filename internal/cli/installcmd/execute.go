@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/hostcmd"
 	"github.com/mcphub/mcphub/internal/cli/permissions"
+	"github.com/mcphub/mcphub/internal/cli/recall"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
@@ -135,16 +137,25 @@ func (o *apply) why(pl *plan) string {
 // fetchAtOnce is the number of servers that are downloaded at the same time.
 const fetchAtOnce = 16
 
-// fetch downloads what the steps need. The first error stops the others.
+// fetch downloads what the steps need, and the recalls of their hubs. The first error stops the others.
 func fetch(ctx context.Context, a *app.App, pl *plan) error {
+	var advisories sync.WaitGroup
+	defer advisories.Wait()
+
+	for _, st := range pl.steps {
+		if !st.Name.Unlisted() && st.new.Shelf == nil && st.new.Registry != "" {
+			advisories.Go(func() { recall.Update(ctx, a, st.new.Registry) })
+		}
+	}
+
 	in := a.Installer() // shared, so that servers with the same packages share their downloads
 
-	group, ctx := errgroup.WithContext(ctx)
+	group, downloading := errgroup.WithContext(ctx)
 	group.SetLimit(fetchAtOnce)
 
 	for _, st := range pl.steps {
 		group.Go(func() error {
-			return named(in.Add(ctx, st.Name, st.new, pl.next.Servers[st.ID()], st.previous), st)
+			return named(in.Add(downloading, st.Name, st.new, pl.next.Servers[st.ID()], st.previous), st)
 		})
 	}
 

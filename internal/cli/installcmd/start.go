@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/cli/recall"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -21,6 +22,16 @@ func (o *apply) setUp(ctx context.Context, a *app.App, pl *plan) error {
 		return nil
 	}
 
+	for _, st := range pl.steps { // before a server gets secrets
+		if !o.starts(st) {
+			continue
+		}
+
+		if err := recall.Refuse(a, st.ID(), pl.next.Servers[st.ID()]); err != nil {
+			return err
+		}
+	}
+
 	for _, st := range pl.steps {
 		if err := o.configure(ctx, a, pl, st); err != nil {
 			return err
@@ -33,7 +44,7 @@ func (o *apply) setUp(ctx context.Context, a *app.App, pl *plan) error {
 
 	for i := range pl.steps {
 		st := &pl.steps[i]
-		if o.noStart || st.previous != nil && st.previous.Version == st.Version {
+		if !o.starts(*st) {
 			continue
 		}
 
@@ -57,6 +68,10 @@ func (o *apply) setUp(ctx context.Context, a *app.App, pl *plan) error {
 	}
 
 	return nil
+}
+
+func (o *apply) starts(st step) bool {
+	return !o.noStart && (st.previous == nil || st.previous.Version != st.Version)
 }
 
 // judgeStart decides about a server that does not start. Scripts rely on installing servers from a hub before their
