@@ -93,6 +93,10 @@ func startProcess(s *Server, in, out, errw *os.File) (process, error) {
 		return startSandboxed(s, "", in, out, errw)
 	}
 
+	if s.Sandbox != nil && s.Sandbox.Root != "" { // the program is in the image
+		return startSandboxed(s, s.Command, in, out, errw)
+	}
+
 	path, err := lookPath(s)
 	if err != nil {
 		return nil, err

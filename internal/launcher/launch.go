@@ -46,6 +46,7 @@ type Options struct {
 	Contained bool // with Confined: use a container for node and Python
 	Fleeting  bool // with Confined: keep no files of the server, because it is not installed yet
 	Grants    sandboxpolicy.Grants
+	Image     *sandboxpolicy.Unpacked // with Confined: runs instead of the container
 
 	Values map[string]string // replace stored ones
 	InArgs []string          // further secrets that may be in arguments
@@ -229,6 +230,10 @@ func (ln *Launcher) confine(ctx context.Context, at sandboxpolicy.Machine, m *ma
 	at.Store = h.Dir
 	if !o.Fleeting {
 		at.Private = privateDir(h, at.Workspace, m.Name)
+	}
+
+	if o.Image != nil {
+		return at.ConfineUnpacked(m, s, o.Image)
 	}
 
 	if sandboxpolicy.IsContainer(s) {

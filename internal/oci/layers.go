@@ -14,8 +14,9 @@ import (
 	"github.com/mcphub/mcphub/internal/oci/layout"
 )
 
-// ReadLayers calls each for the layers of an image that a version in a namespace can use, from the bottom. It reports false
-// for an image of another registry. Scans need it, because the image is private until the version is published.
+// ReadLayers calls each for the configuration of an image that a version in a namespace can use, and then for its layers from the
+// bottom. It reports false for an image of another registry. Scans need it, because the image is private until the version is
+// published.
 func (s *Service) ReadLayers(ctx context.Context, image, namespace string, each func(io.Reader) error) (bool, error) {
 	named, err := reference.ParseNormalizedNamed(image)
 	if err != nil || !s.here(reference.Domain(named)) {
@@ -35,6 +36,9 @@ func (s *Service) ReadLayers(ctx context.Context, image, namespace string, each 
 	}
 
 	layers, err := s.layersOf(ctx, d, 2)
+	if err != nil {
+		return true, err
+	}
 
 	for _, layer := range layers {
 		r, err := s.Storage.Reader(ctx, layout.Blob(layer.Digest), 0)
@@ -48,7 +52,7 @@ func (s *Service) ReadLayers(ctx context.Context, image, namespace string, each 
 		}
 	}
 
-	return true, err
+	return true, nil
 }
 
 // layersOf follows an index to the image for this processor, or else to its first one for Linux.
@@ -58,9 +62,17 @@ func (s *Service) layersOf(ctx context.Context, d digest.Digest, depth int) ([]v
 		return nil, err
 	}
 
-	var m struct{ Layers, Manifests []v1.Descriptor }
-	if err := json.Unmarshal(text, &m); err != nil || len(m.Manifests) == 0 {
-		return m.Layers, err
+	var m struct {
+		Config            v1.Descriptor
+		Layers, Manifests []v1.Descriptor
+	}
+
+	if err := json.Unmarshal(text, &m); err != nil {
+		return nil, err
+	}
+
+	if len(m.Manifests) == 0 {
+		return append([]v1.Descriptor{m.Config}, m.Layers...), m.Config.Digest.Validate()
 	}
 
 	var chosen digest.Digest

@@ -28,12 +28,15 @@ type Spec struct {
 	// Container, if set, runs the process in a container with the files of its image instead of the system's.
 	Container *Container
 
+	// Root, if set, is a directory with an unpacked image, whose files replace the system's. Only on Linux, without a container.
+	Root string
+
 	Mounts     []Mount  // visible paths in addition to the system's programs and libraries
 	Hidden     []string // absolute paths that are hidden even inside a mount
 	Network    []string // allowed destinations as "host:port", see egress.ParseRule
 	Subprocess bool     // allows the process to start other programs
 	Listens    int      // port of 127.0.0.1 that is forwarded to the process; 0 for none
-	Inside     int      // port at which the process listens, if it differs from Listens; only in containers
+	Inside     int      // port at which the process listens, if it differs from Listens; only on Linux and in containers
 	Limits     Limits
 	Waive      []string // elements of Aspects that need not be enforced if the machine cannot do so
 
@@ -132,7 +135,7 @@ func (s *Spec) validate() error {
 		}
 	}
 
-	if s.Inside = cmp.Or(s.Inside, s.Listens); min(s.Listens, s.Inside) < 0 || max(s.Listens, s.Inside) > 65535 || s.Listens != s.Inside && s.Container == nil {
+	if s.Inside = cmp.Or(s.Inside, s.Listens); min(s.Listens, s.Inside) < 0 || max(s.Listens, s.Inside) > 65535 || s.Listens != s.Inside && s.Container == nil && runtime.GOOS != "linux" {
 		return fmt.Errorf("the port %d cannot be forwarded to %d in the sandbox", s.Listens, s.Inside)
 	}
 
@@ -229,6 +232,12 @@ func (s *Spec) validatePaths() error {
 		}
 
 		paths = map[string]string{"Dir": cmp.Or(s.Dir, "/")}
+	}
+
+	if s.Root != "" {
+		if paths["Root"] = s.Root; s.Container != nil || runtime.GOOS != "linux" {
+			return fmt.Errorf("unpacked images are %w", ErrUnsupported)
+		}
 	}
 
 	for name, path := range paths {

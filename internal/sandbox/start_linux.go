@@ -164,7 +164,7 @@ func Start(s *Spec, in, out, errs *os.File) (*Process, error) {
 	}
 
 	p, err := startWithNamespaces(&st, rules, in, out, errs)
-	if !errors.Is(err, ErrUnsupported) || bwrap.Find() == "" || st.Trace {
+	if !errors.Is(err, ErrUnsupported) || bwrap.Find() == "" || st.Trace || st.Root != "" {
 		return p, err
 	}
 

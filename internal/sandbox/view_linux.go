@@ -45,13 +45,14 @@ func buildView(st *setup) error {
 	}
 
 	steps := []func() error{
-		v.mountSystem,
-		func() error { return v.mountEtc(st) },
+		func() error { return v.mountSystem(st) },
+		func() error { return v.writeEtc(st) },
 		func() error { return v.mountScratch(st) },
 		func() error { return v.mountGrants(st) },
 		func() error { return v.hide(st.Hidden) },
 		v.mountProc,
 		v.mountDev,
+		func() error { return v.mountImage(st.Root) },
 		func() error { return unix.Sethostname([]byte("sandbox")) },
 		v.enter,
 	}
@@ -219,9 +220,20 @@ func (v *view) bindOrLink(path string) error {
 	return os.Symlink(to, newRoot+path)
 }
 
-func (v *view) mountSystem() error {
+// mountSystem mounts the programs, libraries, and settings of this machine, unless an image brings its own.
+func (v *view) mountSystem(st *setup) error {
+	if st.Root != "" {
+		return nil
+	}
+
 	for _, dir := range system {
 		if err := v.bindOrLink(dir); err != nil {
+			return err
+		}
+	}
+
+	for _, name := range etc {
+		if err := v.bindOrLink("/etc/" + name); err != nil {
 			return err
 		}
 	}
@@ -229,14 +241,8 @@ func (v *view) mountSystem() error {
 	return nil
 }
 
-// mountEtc mounts system settings, and creates those that would contain information about users or the network.
-func (v *view) mountEtc(st *setup) error {
-	for _, name := range etc {
-		if err := v.bindOrLink("/etc/" + name); err != nil {
-			return err
-		}
-	}
-
+// writeEtc creates the settings that would contain information about users or the network.
+func (v *view) writeEtc(st *setup) error {
 	if err := os.MkdirAll(newRoot+"/etc", 0o755); err != nil {
 		return err
 	}

@@ -7,22 +7,16 @@ import (
 	"errors"
 	"maps"
 	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/install"
-	"github.com/mcphub/mcphub/internal/launcher"
-	"github.com/mcphub/mcphub/internal/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/manifest"
-	"github.com/mcphub/mcphub/internal/packages"
-	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/sandbox"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/scan/prepare"
-	"github.com/mcphub/mcphub/internal/values"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
@@ -54,19 +48,9 @@ func Check(p *prepare.Preparer, s *prepare.Subject) scan.Check {
 
 // entries returns the ways to start a server that can be observed.
 func entries(t *scan.Target) (keys []string, err error) {
-	err = scan.NothingToCheck("it runs on another machine")
-
 	for _, key := range slices.Sorted(maps.Keys(t.Manifest.Servers)) {
 		spec := t.Manifest.Servers[key]
-		if spec.Command == "" && spec.Package == nil {
-			continue
-		}
-
-		if _, image, _ := packages.ImageIn(t.Manifest, spec); image {
-			err = scan.Skip("what a container does cannot be observed")
-		} else if spec.URL != "" || spec.Package != nil && spec.Package.Transport.URL != "" {
-			err = scan.Skip("only servers that use stdio are started")
-		} else {
+		if spec.Command != "" || spec.Package != nil {
 			keys = append(keys, key)
 		}
 	}
@@ -75,14 +59,14 @@ func entries(t *scan.Target) (keys []string, err error) {
 	case len(t.Manifest.Servers) == 0:
 		return nil, scan.Skip("it has no command that starts it")
 	case len(keys) == 0:
-		return nil, err
+		return nil, scan.NothingToCheck("it runs on another machine")
 	case len(keys) > maxEntries:
 		return nil, scan.Skip("it has %d ways to start; the limit is %d", len(keys), maxEntries)
 	case runtime.GOOS != "linux":
 		return nil, scan.Skip("servers can only be observed on Linux")
 	}
 
-	return keys, t.NeedFiles(scan.Bundle, scan.NPM, scan.PyPI, scan.MCPB)
+	return keys, t.NeedFiles(scan.Bundle, scan.NPM, scan.PyPI, scan.MCPB, scan.Image)
 }
 
 // observe runs one entry until all its tools were called.
@@ -100,16 +84,26 @@ func observe(ctx context.Context, p *prepare.Preparer, s *prepare.Subject, t *sc
 
 	o := &observation{world: w, target: t, declared: prepare.Only(t.Manifest, key)}
 
-	server, err := o.launch(ctx, p.Packages, s)
+	image, err := o.unpack(ctx, s, key, filepath.Join(dir, "image"))
+	if err != nil {
+		return nil, scan.Skip("its image could not be assembled: %v", err)
+	}
+
+	server, err := o.launch(ctx, p.Packages, s, image)
 	if err != nil {
 		return nil, scan.Skip("it could not be started: %v", err)
+	}
+
+	client, err := divert(server)
+	if err != nil {
+		return nil, err
 	}
 
 	run, cancel := context.WithTimeout(ctx, runTime)
 	defer cancel()
 
 	for start := 0; start < maxStarts && !o.finished && err == nil; start++ {
-		_, err = gateway.Explore(run, server, nil, "mcpm", p.Version, func(session *mcp.ClientSession, r *gateway.Report) { o.exercise(run, session, r) })
+		_, err = gateway.Explore(run, server, client, "mcpm", p.Version, func(session *mcp.ClientSession, r *gateway.Report) { o.exercise(run, session, r) })
 	}
 
 	switch found := o.findings(); {
@@ -122,83 +116,6 @@ func observe(ctx context.Context, p *prepare.Preparer, s *prepare.Subject, t *sc
 	default:
 		return found, nil
 	}
-}
-
-// launch returns the server in its sandbox, which reports to o.
-func (o *observation) launch(ctx context.Context, pm *packages.Manager, s *prepare.Subject) (*gateway.Server, error) {
-	m, err := pm.Ready(o.declared, s.Locked)
-	if err != nil {
-		return nil, err
-	}
-
-	o.declared = m
-
-	confined := *m
-	confined.Permissions = &manifest.Permissions{
-		Filesystem: []manifest.PathPermission{{Path: "${workspace}", Access: "write"}}, Subprocess: o.permissions().Subprocess,
-	}
-
-	machine, path := pm.Machine, pm.Getenv("PATH")
-	machine.UserHome, machine.Dir = o.home, o.workspace
-	machine.Environ = func() []string { return []string{"PATH=" + path, "LANG=C.UTF-8"} }
-	machine.Getenv = func(name string) string {
-		return map[string]string{"PATH": path, "USER": "dev", "TMPDIR": "/tmp"}[name]
-	}
-
-	ln := &launcher.Launcher{Machine: machine, OS: runtime.GOOS, Packages: pm, Values: &values.Store{Machine: machine, Report: report.Silent}, Report: report.Silent}
-	project := install.Project{Dir: o.workspace}
-	options := launcher.Options{Bundle: s.Bundle, Packed: s.Locked, Confined: true, Fleeting: true, Values: map[string]string{}}
-
-	_, inputs, err := ln.Inputs(project, &confined, "")
-	if err != nil {
-		return nil, err
-	}
-
-	for _, in := range inputs {
-		delete(o.env, in.Name) // the server is meant to get it
-
-		if in.Required && in.Default == "" {
-			options.Values[in.Name], options.InArgs = o.setting(in), append(options.InArgs, in.Name)
-		}
-	}
-
-	l, err := ln.Launch(ctx, project, o.target.Name, &confined, options)
-	if err != nil {
-		return nil, err
-	}
-
-	if l.Server == nil || l.Server.Sandbox == nil || l.Server.Sandbox.Container != nil || l.Server.Remote() {
-		return nil, errors.New("it needs values, a container, or a port")
-	}
-
-	sandboxpolicy.SetPath(l.Server, path) // so that programs are found, and their start is seen
-	o.attach(l.Server)
-
-	return l.Server, nil
-}
-
-// attach shows the decoys to a server, and records what it tries.
-func (o *observation) attach(s *gateway.Server) {
-	p := o.permissions()
-	for _, name := range slices.Concat(p.Environment, p.Secrets) {
-		delete(o.env, name)
-	}
-
-	for _, name := range slices.Sorted(maps.Keys(o.env)) {
-		if !slices.ContainsFunc(s.Env, func(kv string) bool { return strings.HasPrefix(kv, name+"=") }) {
-			s.Env = append(s.Env, name+"="+o.env[name])
-		}
-	}
-
-	spec := s.Sandbox
-	spec.Hidden = slices.DeleteFunc(spec.Hidden, func(path string) bool { return within(path, o.home) })
-
-	for _, path := range o.paths() {
-		spec.Mounts = append(spec.Mounts, sandbox.Mount{Path: path})
-	}
-
-	o.own, o.program = slices.Concat(s.Reads, s.Writes), s.Command
-	spec.Learn, spec.Denied = &sandbox.Learn{Quiet: o.own, Saw: o.saw, Passed: func(string, string) {}}, o.denied
 }
 
 func (o *observation) permissions() manifest.Permissions {

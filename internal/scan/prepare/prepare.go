@@ -31,7 +31,7 @@ type Preparer struct {
 	AllowPrivate bool // repositories may be in private networks
 	LocalFiles   bool // a manifest may name archives on this machine
 
-	// Layers has files with the layers of images that need no download, by the reference in the manifest.
+	// Layers has the files of images that need no download, by the reference in the manifest: the configuration, then the layers.
 	Layers map[string][]string
 
 	// Inventory lists the packages in a directory without a lock.
@@ -45,6 +45,8 @@ type Subject struct {
 	Bundle   string          // directory with the files of its bundle, or ""
 	Source   string          // directory with its repository, or "" to fetch it
 	Gaps     []scan.Gap
+
+	images map[string]*Image
 }
 
 // Describe returns the target that a manifest alone gives.
@@ -114,7 +116,7 @@ func (p *Preparer) addEntry(ctx context.Context, t *scan.Target, s *Subject, key
 
 	if ref, ok, err := packages.ImageIn(m, spec); ok || err != nil {
 		if err == nil {
-			err = p.addImage(ctx, t, ref, s.Locked)
+			err = p.addImage(ctx, t, ref, s)
 		}
 
 		return scan.Image, err

@@ -1,0 +1,154 @@
+package prepare
+
+import (
+	"archive/tar"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	v1 "github.com/google/go-containerregistry/pkg/v1"
+)
+
+// Image is a container image whose layers are unpacked.
+type Image struct {
+	Config v1.Config
+	layers []layer
+}
+
+// layer is a directory with the regular files of a layer, and a list of all that it has.
+type layer struct {
+	dir     string
+	entries []entry
+}
+
+type entry struct {
+	name, link string
+	kind       byte // as in a tar header
+}
+
+// Names of files that delete others.
+const (
+	whiteout = ".wh."
+	opaque   = ".wh..wh..opq"
+)
+
+// Assemble puts the layers on top of each other in an empty directory, as an engine would. Its files are hard links to those
+// of the layers. Symbolic links are followed as if the directory were the root.
+func (img *Image) Assemble(ctx context.Context, dir string) error {
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+
+	for _, l := range img.layers {
+		for _, e := range l.entries { // first, because they only delete what the layers below have
+			if err := errors.Join(ctx.Err(), e.delete(root)); err != nil {
+				return err
+			}
+		}
+
+		for _, e := range l.entries {
+			if err := errors.Join(ctx.Err(), e.add(root, l.dir)); err != nil {
+				return err
+			}
+		}
+	}
+
+	return nil
+}
+
+func (e entry) delete(root *os.Root) error {
+	gone, ok := strings.CutPrefix(path.Base(e.name), whiteout)
+	if !ok || gone == "" || gone == "." || gone == ".." {
+		return nil
+	}
+
+	dir, err := follow(root, path.Dir(e.name))
+	if err != nil {
+		return err
+	}
+
+	if path.Base(e.name) == opaque && dir != "." {
+		return errors.Join(root.RemoveAll(dir), root.MkdirAll(dir, 0o755))
+	}
+
+	return root.RemoveAll(path.Join(dir, gone))
+}
+
+func (e entry) add(root *os.Root, from string) error {
+	if e.name == "" || strings.HasPrefix(path.Base(e.name), whiteout) {
+		return nil
+	}
+
+	dir, err := follow(root, path.Dir(e.name))
+	if err != nil {
+		return err
+	}
+
+	name := path.Join(dir, path.Base(e.name))
+	if info, err := root.Lstat(name); err == nil && !info.Mode().IsRegular() && e.kind == tar.TypeDir {
+		return nil // also a link to one, such as /bin
+	}
+
+	if err := errors.Join(root.MkdirAll(dir, 0o755), root.RemoveAll(name)); err != nil {
+		return err
+	}
+
+	switch e.kind {
+	case tar.TypeDir:
+		return root.Mkdir(name, 0o755)
+	case tar.TypeSymlink:
+		return root.Symlink(e.link, name)
+	case tar.TypeReg, tar.TypeGNUSparse:
+		return os.Link(filepath.Join(from, e.name), filepath.Join(root.Name(), name))
+	case tar.TypeLink:
+		target, err := follow(root, inImage(e.link))
+		if err != nil {
+			return err
+		}
+
+		return root.Link(target, name)
+	}
+
+	return nil // devices and pipes
+}
+
+// maxSteps limits the names in a path, with those in its links.
+const maxSteps = 255
+
+// follow returns a path in an image without symbolic links. Its end need not exist.
+func follow(root *os.Root, name string) (string, error) {
+	done, rest := "/", name
+
+	for range maxSteps {
+		if rest == "" {
+			return cmp.Or(done[1:], "."), nil
+		}
+
+		var first string
+
+		first, rest, _ = strings.Cut(rest, "/")
+		next := path.Join(done, first)
+
+		target, err := os.Readlink(filepath.Join(root.Name(), next))
+		if err != nil || next == "/" {
+			done = next
+			continue
+		}
+
+		if rest = target + "/" + rest; path.IsAbs(target) {
+			done = "/"
+		}
+	}
+
+	return "", fmt.Errorf("the path %.200q is too deep, or has a loop of links", name)
+}
+
+// inImage returns a path relative to the top of an image, and within it.
+func inImage(name string) string { return strings.TrimPrefix(path.Clean("/"+name), "/") }
