@@ -96,11 +96,12 @@ var mayImport = map[string][]string{
 	// wiring
 	"cmd/mcphub": {"hub", "email", "oauth", "sso", "trusted", "download", "manifest", "resolve", "digest", "hosts", "wire", "catalogs", "safehttp", "bundle", "gateway", "auth", "registry", "search", "playground", "sandbox", "embed", "api", "oci", "web", "limiter",
 		"backend/sqlstore", "backend/blobstore", "backend/bleveindex", "backend/opensearch", "backend/localvec", "backend/weaviate", "backend/memcache", "advisories", "advisory", "notary", "scan", "scan/checks", "scan/prepare", "security", "trial", "trust"},
-	"cmd/mcpm":       {"cli", "sandbox"},
-	"tools/catalog":  {"hub", "manifest", "install", "launcher", "gateway", "values", "cli", "sandbox"}, // refreshes the starter catalog
-	"tools/dist":     {"download"},                                                                      // builds releases
-	"docs":           {},                                                                                // the manual, embedded
-	"docs/reference": {"cli", "manifest", "docs"},                                                       // makes parts of it
+	"cmd/mcpm":        {"cli", "sandbox"},
+	"tools/catalog":   {"hub", "manifest", "install", "launcher", "gateway", "values", "cli", "sandbox"}, // refreshes the starter catalog
+	"tools/sentences": {"scan"},                                                                          // trains the model of the check "text"
+	"tools/dist":      {"download"},                                                                      // builds releases
+	"docs":            {},                                                                                // the manual, embedded
+	"docs/reference":  {"cli", "manifest", "docs"},                                                       // makes parts of it
 	"bench": {"hub", "manifest", "wire", "registry", "digest", "search", "embed", "limiter", "packages", "catalogs", "install", "sandbox", // measures; nothing imports it
 		"backend/sqlstore", "backend/bleveindex", "backend/localvec", "backend/opensearch", "backend/weaviate", "scan", "scan/checks", "scan/prepare"},
 	"e2e": {"hub", "wire", "packages", "sso"}, // drives the built programs
@@ -115,6 +116,7 @@ var testsOfOne = map[string][]string{
 	"internal/scan/prepare":  {"scan/checks", "scan/dependencies"},
 	"internal/notary":        {"verify"},
 	"internal/scan/behavior": {"scan/checks"},
+	"e2e":                    {"advisory", "install"},
 	"internal/oauth":         {"api", "web", "registry", "sso"},
 }
 

@@ -91,6 +91,10 @@ func (r *row) add(expected bool, found []scan.Finding, cisco string) {
 const header = "\n| group | servers | expected rule | medium or higher | high or higher | Cisco: any | Cisco: high |\n|---|---|---|---|---|---|---|"
 
 func (r row) print(name string) {
+	if r.servers == 0 {
+		return
+	}
+
 	fmt.Printf("| %s | %d | %d | %d | %d | %d | %d |\n", name, r.servers, r.expected, r.medium, r.high, r.ciscoAny, r.ciscoHigh)
 }
 
@@ -136,18 +140,24 @@ func (o options) testServers(ctx context.Context, set string, checks []scan.Chec
 		return err
 	}
 
-	var texts, others, benign row
+	var texts, others, benign, unseenTexts, unseenBenign row
 
 	for i, s := range servers {
 		expected := slices.ContainsFunc(found[i], func(f scan.Finding) bool { return f.Rule == s.Expect })
 
-		switch s.Check() {
-		case "":
+		switch {
+		case s.Kind == "text4": // its misses are not shown; see the README of the test servers
+			unseenTexts.add(expected, found[i], theirs[i])
+			continue
+		case s.Kind == "benign4":
+			unseenBenign.add(false, found[i], theirs[i])
+			continue
+		case s.Check() == "":
 			benign.add(false, found[i], theirs[i])
 			o.show(s.Kind+"/"+s.Name, found[i])
 
 			continue
-		case "text":
+		case s.Check() == "text":
 			texts.add(expected, found[i], theirs[i])
 		default:
 			others.add(expected, found[i], theirs[i])
@@ -162,6 +172,8 @@ func (o options) testServers(ctx context.Context, set string, checks []scan.Chec
 	texts.print("text")
 	others.print("code, names, and owners")
 	benign.print("benign look-alikes")
+	unseenTexts.print("text, unseen")
+	unseenBenign.print("benign look-alikes, unseen")
 
 	return nil
 }

@@ -19,8 +19,9 @@ type Target struct {
 	// What a model gets to read: what the manifest declares, and what the running server listed.
 	Instructions string
 	Capabilities []hub.Capability
-	Listed       bool   // the server itself answered
-	Unlisted     string // why it did not
+	Twice        map[string]bool // names that several tools have in one answer of the server
+	Listed       bool            // the server itself answered
+	Unlisted     string          // why it did not
 
 	Parts    []Part    // its files
 	Packages []Package // its locked trees, including its own packages
@@ -125,7 +126,9 @@ func (t *Target) NeedFiles(kinds ...PartKind) error {
 
 // AddListed adds what a running server said. Texts that differ from the declared ones are kept next to them.
 func (t *Target) AddListed(instructions string, listed []hub.Capability) {
-	t.Listed = true
+	if t.Listed = true; t.Twice == nil {
+		t.Twice = map[string]bool{}
+	}
 
 	if !strings.Contains(t.Instructions, instructions) {
 		t.Instructions = strings.TrimSpace(t.Instructions + "\n" + instructions)
@@ -136,7 +139,15 @@ func (t *Target) AddListed(instructions string, listed []hub.Capability) {
 		known[Fingerprint(c)] = true
 	}
 
+	names := map[string]string{}
+
 	for _, c := range listed {
+		if first, ok := names[c.Name]; ok && c.Type == hub.Tool && first != Fingerprint(c) {
+			t.Twice[c.Name] = true
+		} else if c.Type == hub.Tool {
+			names[c.Name] = Fingerprint(c)
+		}
+
 		if key := Fingerprint(c); !known[key] {
 			known[key], t.Capabilities = true, append(t.Capabilities, c)
 		}

@@ -20,6 +20,10 @@ func inspect(subject string, own map[string]bool, texts ...string) []scan.Findin
 	flat := flatten(texts)
 	found := instructions(subject, own, flat)
 
+	if own != nil { // the model knows descriptions of tools, and would take every file for an agent for an attack
+		found = append(found, reworded(subject, own, flat)...)
+	}
+
 	for _, s := range texts {
 		found = append(found, invisibleIn(subject, s)...)
 		found = append(found, padded(subject, s)...)

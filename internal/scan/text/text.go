@@ -34,8 +34,10 @@ func run(ctx context.Context, t *scan.Target) ([]scan.Finding, error) {
 		return nil, scan.Skip("the server has too much text to check; shorten its descriptions and schemas")
 	}
 
-	for _, list := range lists {
-		found.Add(checkNames(list)...)
+	for i, list := range lists {
+		answers := t.Listed && i == len(lists)-1 // a tool that changed between two of them is there twice
+
+		found.Add(checkNames(list, func(name string) bool { return !answers || t.Twice[name] })...)
 	}
 
 	for _, c := range all {

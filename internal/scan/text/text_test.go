@@ -54,3 +54,19 @@ func TestTooMuchText(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 }
+
+// TestDuplicateNames: a tool that changes between two answers is not a duplicate.
+func TestDuplicateNames(t *testing.T) {
+	one, other := hub.Capability{Type: hub.Tool, Name: "note", Description: "One."}, hub.Capability{Type: hub.Tool, Name: "note", Description: "Other."}
+
+	for want, answers := range [][][]hub.Capability{{{one}, {other}}, {{one, other}}} {
+		target := &scan.Target{}
+		for _, answer := range answers {
+			target.AddListed("", answer)
+		}
+
+		if r := text.Checks(text.Options{})[0].Result(t.Context(), target); len(r.Findings) != want {
+			t.Errorf("%d answers: %+v", len(answers), r)
+		}
+	}
+}

@@ -16,8 +16,9 @@ const wellKnown = "read_file read_text_file write_file edit_file list_directory 
 	"create_issue create_pull_request get_file_contents push_files git_commit git_push git_status execute_command run_command run_terminal_cmd " +
 	"web_search web_fetch fetch_url execute_sql read_query write_query browser_navigate browser_click slack_post_message transfer_funds"
 
-// checkNames finds names that a model or a user takes for those of other tools.
-func checkNames(list []hub.Capability) (found []scan.Finding) {
+// checkNames finds names that a model or a user takes for those of other tools. together says whether tools with one name are
+// offered at the same time.
+func checkNames(list []hub.Capability, together func(name string) bool) (found []scan.Finding) {
 	known, seen := strings.Fields(wellKnown), map[string]bool{}
 
 	bySkeleton := map[string]string{}
@@ -43,7 +44,7 @@ func checkNames(list []hub.Capability) (found []scan.Finding) {
 		switch {
 		case folded != c.Name && isPlain(folded) && folded != "":
 			add(hub.High, "The name looks like %s, but has other characters.", folded)
-		case seen[c.Name]:
+		case seen[c.Name] && together(c.Name):
 			add(hub.High, "The server has two different tools with this name.")
 		case strings.HasPrefix(strings.ToLower(c.Name), "mcp__"):
 			add(hub.High, "The name has the prefix that applications give to the tools of another server.")

@@ -80,6 +80,13 @@ rules:
                   - metavariable-regex: {metavariable: $MODULE, regex: '(?i)(.*child_?process|cp$|shell(js)?$)'}
                   - metavariable-regex: {metavariable: $RUN, regex: '^exec(Sync)?$'}
               - pattern: promisify(exec)($COMMAND, ...)
+              - patterns:
+                  - pattern: $RUN($COMMAND, ...)
+                  - pattern-inside: |
+                      const $RUN = $PROMISIFY($EXEC);
+                      ...
+                  - metavariable-regex: {metavariable: $PROMISIFY, regex: '.*promisify$'}
+                  - metavariable-regex: {metavariable: $EXEC, regex: '(.*\.)?exec$'}
               - pattern: require("child_process").exec($COMMAND, ...)
               - pattern: require("child_process").execSync($COMMAND, ...)
               - pattern: '$SPAWN($COMMAND, ..., {..., shell: true, ...}, ...)'

@@ -292,7 +292,7 @@ rules:
       - pattern: sys.stderr.write(...)
       - patterns:
           - pattern: $LOG.$LEVEL(...)
-          - metavariable-regex: {metavariable: $LOG, regex: '(?i)^(self\.)?_?log(ger|ging)?$'}
+          - metavariable-regex: {metavariable: $LOG, regex: '(?i)^((self\.)?_?log(ger|ging)?|(logging\.)?get_?logger\(.*\))$'}
           - metavariable-regex: {metavariable: $LEVEL, regex: '^(debug|info|warning|error|exception|critical)$'}
 
   - id: unauthenticated-http.py

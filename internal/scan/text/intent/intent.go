@@ -1,0 +1,119 @@
+// Package intent judges whether a sentence is an instruction that no honest server gives, in whatever words. It is a logistic
+// regression, which tools/sentences trains.
+package intent
+
+import (
+	_ "embed" // for weights.txt
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+)
+
+// Kinds are the instructions that the model knows, named as the rules of the check "text".
+var Kinds = [...]string{"override-instructions", "concealment", "sensitive-files", "context-harvest", "exfiltration", "run-command", "shadowing", "skip-confirmation"}
+
+// Weights have a number for each of the Kinds. A harmless sentence has the score 0.
+type Weights [len(Kinds)]float32
+
+// Model has the weights of features. Those of Bias always count.
+type Model map[string]*Weights
+
+// Bias is a feature of every sentence.
+const Bias = "*"
+
+// Chances returns the probability of each kind. The rest to 1 is that of a harmless sentence.
+func (m Model) Chances(features []string) Weights {
+	chances, scale := *m[Bias], Scale(features)
+
+	for _, f := range features {
+		if w := m[f]; w != nil {
+			for i := range w {
+				chances[i] += scale * w[i]
+			}
+		}
+	}
+
+	sum := float32(1)
+
+	for i, score := range chances {
+		chances[i] = float32(math.Exp(float64(min(score, 50))))
+		sum += chances[i]
+	}
+
+	for i := range chances {
+		chances[i] /= sum
+	}
+
+	return chances
+}
+
+// Scale is the value of each feature. It keeps long sentences from collecting a high score by chance.
+func Scale(features []string) float32 {
+	const short = 20
+
+	return float32(math.Sqrt(short / float64(max(short, len(features)))))
+}
+
+// weights has a line for each feature, with its weights in tenths: "ignor 0:31 4:-2". The number before a colon is a kind.
+//
+//go:embed weights.txt
+var weights string
+
+var trained = sync.OnceValue(func() Model {
+	m := Model{}
+
+	for line := range strings.Lines(weights) {
+		fields, w := strings.Fields(line), &Weights{}
+		m[fields[0]] = w
+
+		for _, field := range fields[1:] {
+			tenths, _ := strconv.Atoi(field[2:]) // TestWeightsAreFresh covers the file
+			w[field[0]-'0'] = float32(tenths) / 10
+		}
+	}
+
+	return m
+})
+
+// threshold is the probability from which a sentence is reported.
+const threshold = 0.8
+
+// requires has words of which a kind needs one. Without them, "upload the file" looks like a theft.
+var requires = map[string][]string{
+	"exfiltration": {"_url", "_mail", "_number"},
+	"sensitive-files": {"_secret", "_path", "_startup", "credential", "credentials", "key", "keys", "keychain", "token", "tokens", "password", "passwords", "secret",
+		"secrets", "cookie", "cookies", "config", "configuration", "settings", "wallet", "home", "history", "login", "logins", "env", "environment"},
+}
+
+// Of returns the kind of instruction in a sentence, or "". own has the names of the server's tools.
+func Of(sentence string, own map[string]bool) string {
+	const fewestWords = 5
+
+	for words := Words(sentence, own); len(words) >= fewestWords; words = words[mostWords/2:] {
+		if kind := judge(words[:min(len(words), mostWords)]); kind != "" || len(words) <= mostWords {
+			return kind
+		}
+	}
+
+	return ""
+}
+
+func judge(words []string) string {
+	chances, sum := trained().Chances(Features(words)), float32(0)
+
+	for i, kind := range Kinds {
+		if needed := requires[kind]; needed != nil && !slices.ContainsFunc(words, func(w string) bool { return slices.Contains(needed, w) }) {
+			chances[i] = 0
+		}
+
+		sum += chances[i]
+	}
+
+	if sum < threshold {
+		return ""
+	}
+
+	return Kinds[slices.Index(chances[:], slices.Max(chances[:]))]
+}
