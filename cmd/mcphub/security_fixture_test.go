@@ -127,28 +127,35 @@ func (g *guarded) settle() {
 	must(g.t, g.security.Alerts.Deliver(g.t.Context()))
 }
 
+// night does a round of nightly scans a day later, and returns the number of servers.
+func (g *guarded) night() (scans int) {
+	g.ahead += 24 * time.Hour
+	g.security.Nightly = g.security.Now().Local().Add(-time.Minute).Format("15:04")
+
+	for more := true; more; scans++ {
+		var err error
+
+		more, err = g.security.ScanNightly(g.t.Context())
+		must(g.t, err)
+		g.settle()
+	}
+
+	if again, err := g.security.ScanNightly(g.t.Context()); again || err != nil {
+		g.t.Errorf("a second round begins in the same night: %v", err)
+	}
+
+	g.indexed()
+
+	return scans - 1
+}
+
 // upload publishes a version of @acme/tool with a bundle, and returns it after its checks.
 func (g *guarded) upload(version string, more ...string) *hub.Version {
 	g.t.Helper()
 
 	text := fmt.Sprintf(`{"name": "@acme/tool", "version": %q, "description": "Runs queries.", "servers": {"default": {"command": "node", "args": ["${bundle}/index.js"]}}}`, version)
 
-	var archive bytes.Buffer
-
-	z := gzip.NewWriter(&archive)
-	w := tar.NewWriter(z)
-
-	for files := append([]string{"index.js", "// " + version + "\n", "mcp.json", text}, more...); len(files) > 0; files = files[2:] {
-		must(g.t, w.WriteHeader(&tar.Header{Name: files[0], Mode: 0o644, Size: int64(len(files[1]))}))
-
-		_, err := w.Write([]byte(files[1]))
-		must(g.t, err)
-	}
-
-	must(g.t, w.Close())
-	must(g.t, z.Close())
-
-	v := g.publish(registry.Publish{Manifest: []byte(text), Bundle: &archive})
+	v := g.publish(registry.Publish{Manifest: []byte(text), Bundle: g.pack(append([]string{"index.js", "// " + version + "\n", "mcp.json", text}, more...)...)})
 	ctx, stop := context.WithCancel(g.t.Context())
 
 	var work sync.WaitGroup
@@ -164,6 +171,26 @@ func (g *guarded) upload(version string, more ...string) *hub.Version {
 	g.settle()
 
 	return v
+}
+
+// pack returns a compressed archive of names and their texts.
+func (g *guarded) pack(files ...string) *bytes.Buffer {
+	var archive bytes.Buffer
+
+	z := gzip.NewWriter(&archive)
+	w := tar.NewWriter(z)
+
+	for ; len(files) > 0; files = files[2:] {
+		must(g.t, w.WriteHeader(&tar.Header{Name: files[0], Mode: 0o644, Size: int64(len(files[1]))}))
+
+		_, err := w.Write([]byte(files[1]))
+		must(g.t, err)
+	}
+
+	must(g.t, w.Close())
+	must(g.t, z.Close())
+
+	return &archive
 }
 
 func (g *guarded) stateOf(v *hub.Version) hub.State {

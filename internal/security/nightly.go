@@ -2,6 +2,7 @@ package security
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/hub"
@@ -15,17 +16,18 @@ const (
 
 // round is the progress of the nightly scans, which all hubs share.
 type round struct {
-	Began time.Time `json:"began"`
-	After hub.Name  `json:"after,omitempty"` // the last server that a hub took
-	Done  bool      `json:"done,omitempty"`
+	Number int       `json:"number,omitempty"`
+	Began  time.Time `json:"began"`
+	After  hub.Name  `json:"after,omitempty"` // the last server that a hub took
+	Done   bool      `json:"done,omitempty"`
 }
 
 func (s *Service) rounds() hub.Table[round] {
 	return hub.Table[round]{Store: s.Store, Kind: "nightly scans"}
 }
 
-// ScanNightly scans the latest version of the next server, and reports whether there may be more. A round that takes longer
-// than a day goes on, so that no server is left out.
+// ScanNightly scans the next server, and reports whether there may be more. A round that takes longer than a day goes on, so
+// that no server is left out.
 func (s *Service) ScanNightly(ctx context.Context) (bool, error) {
 	if s.Nightly == "" {
 		return false, nil
@@ -41,7 +43,7 @@ func (s *Service) ScanNightly(ctx context.Context) (bool, error) {
 			return false, nil
 		}
 
-		r.Value = round{Began: s.Now()}
+		r.Value = round{Number: r.Value.Number + 1, Began: s.Now()}
 	}
 
 	query := hub.ServerQuery{Sort: hub.SortName, Limit: 1}
@@ -66,12 +68,35 @@ func (s *Service) ScanNightly(ctx context.Context) (bool, error) {
 		return false, err
 	}
 
-	last, err := row(ctx, s.reports(), next[0].Latest.VersionID)
-	if err != nil || s.Now().Sub(last.Value.ScannedAt) < nightlyAge {
-		return true, err
+	return true, s.scanInRound(ctx, next[0], r.Value.Number)
+}
+
+// scanInRound scans the latest version of a server, and one of the others, which lockfiles still name. These take turns.
+func (s *Service) scanInRound(ctx context.Context, server *hub.Server, number int) error {
+	others, err := s.Store.Versions(ctx, server.ID)
+	if err != nil {
+		return err
 	}
 
-	return true, s.enqueue(ctx, last.Key, request{}, hub.Event{})
+	ids := []string{server.Latest.VersionID}
+
+	others = slices.DeleteFunc(others, func(v *hub.Version) bool { return v.ID == ids[0] || !v.State.Fetchable() })
+	if len(others) > 0 {
+		ids = append(ids, others[number%len(others)].ID)
+	}
+
+	for _, id := range ids {
+		last, err := row(ctx, s.reports(), id)
+		if err == nil && s.Now().Sub(last.Value.ScannedAt) >= nightlyAge {
+			err = s.enqueue(ctx, id, request{}, hub.Event{})
+		}
+
+		if err != nil {
+			return err
+		}
+	}
+
+	return nil
 }
 
 // lastNight returns when the time of day was last reached.
