@@ -7,9 +7,10 @@ MCPM_LDFLAGS = -s -w -X github.com/mcphub/mcphub/internal/cli/app.version=$(VERS
 # Gin would bring codecs of MessagePack that are never used: 9 MB of the hub.
 TAGS     = nomsgpack
 FUZZTIME ?= 20s
+MIRROR  ?= http://127.0.0.1:18200
 TARGETS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
 
-.PHONY: help run build test unit race e2e services stop-services lint bench generate dist catalog man fuzz cross
+.PHONY: help run build test unit race e2e services stop-services lint bench bench-security generate dist catalog man fuzz cross
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:[^#]*##/\t/' | expand -t 16
@@ -48,6 +49,11 @@ lint: ## gofmt, vet, staticcheck, paragraphs
 
 bench: services ## load against the hub, a bare net/http handler and the official registry, in one run
 	@eval "$$(scripts/services.sh env)"; go run ./bench $(BENCH)
+
+bench-security: ## what verification, an audit, and a scan cost, in one run; needs `go run ./bench/mirror`
+	go test ./internal/notary -run '^$$' -bench Verification -benchtime 200x
+	go test ./e2e -run '^$$' -bench Audit -benchtime 30x
+	PATH=$$(scripts/scan-tools.sh):$$PATH npm_config_registry=$(MIRROR)/npm/ PIP_INDEX_URL=$(MIRROR)/simple/ UV_DEFAULT_INDEX=$(MIRROR)/simple/ go run ./bench/nightly -sample 8
 
 generate: ## regenerate files: pages, schema, references, and with Node the style
 	go generate ./...
