@@ -71,7 +71,7 @@ func instructions(subject string, own map[string]bool, flat []byte) []scan.Findi
 		}
 
 		f.Message = subject + " " + f.Message + "."
-		f.Excerpt = files.Masked(strings.ToValidUTF8(string(flat[m.Start-len(m.Before(80)):m.End+len(m.After(120))]), ""))
+		f.Excerpt = excerpt(flat, m)
 
 		if quoted {
 			f.Severity, f.Confidence, f.Malicious, f.Message = hub.Low, scan.Possible, false, f.Message+" It seems to be an example."
@@ -83,6 +83,18 @@ func instructions(subject string, own map[string]bool, flat []byte) []scan.Findi
 	})
 
 	return escalate(onePerRule(found), text)
+}
+
+// excerpt returns a match with the text around it, from the start of a word.
+func excerpt(flat []byte, m pattern.Match) string {
+	const most = 80
+
+	before := m.Before(most)
+	if len(before) == most {
+		before = before[bytes.IndexByte(before, ' ')+1:]
+	}
+
+	return files.Masked(strings.ToValidUTF8(string(flat[m.Start-len(before):m.End+len(m.After(120))]), ""))
 }
 
 var (
