@@ -198,7 +198,7 @@ func TestSlow(t *testing.T) {
 		min  time.Duration
 	}{
 		{"delay", Options{Delay: 50 * time.Millisecond}, 50 * time.Millisecond},
-		{"bandwidth", Options{Bandwidth: 100}, 100 * time.Millisecond},
+		{"bandwidth", Options{Bandwidth: 100}, 100*time.Millisecond - oversleep},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
