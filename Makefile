@@ -30,7 +30,7 @@ unit: ## what needs nothing but Go
 	go test $$(go list ./... | grep -v /e2e)
 
 race: ## unit and conformance tests under the race detector (needs a C compiler)
-	@eval "$$(scripts/services.sh env)"; CGO_ENABLED=1 go test -race -short -timeout 60m $$(go list ./... | grep -v -e /e2e -e /bench)
+	@eval "$$(scripts/services.sh env)"; CGO_ENABLED=1 go test -race -vet=off -short -timeout 60m $$(go list ./... | grep -v -e /e2e -e /bench)
 
 e2e: services ## the built programs, as people use them
 	@eval "$$(scripts/services.sh env)"; go test -timeout 60m -v ./e2e/
