@@ -94,7 +94,7 @@ func (w watched) Read(b []byte) (int, error) {
 
 // bufferFor returns a buffer that need not grow for an answer with the announced size.
 func bufferFor(size int64) *bytes.Buffer {
-	return bytes.NewBuffer(inflate.Grow(nil, int(min(max(size, 0), inMemory))+bytes.MinRead)[:0])
+	return bytes.NewBuffer(inflate.New(int(min(max(size, 0), inMemory)) + bytes.MinRead)[:0])
 }
 
 // Bytes returns the whole file if it is in memory, or nil.

@@ -101,7 +101,7 @@ func (k *kept) text() ([]byte, error) {
 		return k.raw, nil
 	}
 
-	if text, ok := inflate.Gzip(nil, k.raw, maxDocument); ok {
+	if text, ok := inflate.Gzip(inflate.New, k.raw, maxDocument); ok {
 		return text, nil
 	}
 

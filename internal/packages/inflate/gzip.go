@@ -9,9 +9,9 @@ import (
 // MaxRatio is how much longer than its compressed form a text can be.
 const MaxRatio = 1032
 
-// Gzip decompresses a file in the gzip format. It uses the memory of space if that is enough. It returns false for what
+// Gzip decompresses a file in the gzip format into the memory that space returns for its size. It returns false for what
 // only a general reader understands, such as several files in one, and for everything invalid: the reader explains it.
-func Gzip(space, raw []byte, limit int) ([]byte, bool) {
+func Gzip(space func(size int) []byte, raw []byte, limit int) ([]byte, bool) {
 	start, ok := headerSize(raw)
 	if !ok || start > len(raw)-trailerSize {
 		return nil, false
@@ -24,13 +24,13 @@ func Gzip(space, raw []byte, limit int) ([]byte, bool) {
 		return nil, false
 	}
 
-	space = Grow(space, size)
+	text := space(size)[:size]
 
-	if n, err := Inflate(space, body); err != nil || n != len(body) || crc32.ChecksumIEEE(space) != sum {
+	if n, err := Inflate(text, body); err != nil || n != len(body) || crc32.ChecksumIEEE(text) != sum {
 		return nil, false
 	}
 
-	return space, true
+	return text, true
 }
 
 // trailerSize is the size of the checksum and the length at the end of a gzip file.
@@ -51,14 +51,4 @@ func headerSize(raw []byte) (int, bool) {
 	end := bytes.IndexByte(raw[fixed:], 0)
 
 	return fixed + end + 1, end >= 0
-}
-
-// Grow returns memory of a size for decompressed data: space if it is large enough.
-func Grow(space []byte, size int) []byte {
-	if size > cap(space) {
-		space = make([]byte, max(size, min(2*cap(space), 4<<20)))
-		prepare(space)
-	}
-
-	return space[:size]
 }

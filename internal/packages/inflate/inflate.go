@@ -129,25 +129,19 @@ func (d *decoder) block() error {
 
 		d.refill() // near the end of the input or output
 
-		e := d.symbols[d.bits&(1<<symbolBits-1)]
-		if e&more != 0 {
-			d.take(symbolBits)
-			e = d.symbols[int(e>>16)+int(d.bits&(1<<(e>>12&15)-1))]
-		}
-
-		d.take(uint(e & 63))
+		e, value := d.code(d.symbols[:], symbolBits)
 
 		switch {
 		case e&special != 0:
 			return ended(e)
 		case e&literal == 0:
-			if err := d.match(e); err != nil {
+			if err := d.match(value); err != nil {
 				return err
 			}
 		case d.to == len(d.out):
 			return ErrCorrupt
 		default:
-			d.out[d.to] = byte(e >> 16)
+			d.out[d.to] = byte(value)
 			d.to++
 		}
 	}
@@ -162,19 +156,23 @@ func ended(e entry) error {
 	return nil
 }
 
-// match copies what the output already has. e is the length.
-func (d *decoder) match(e entry) error {
-	length := int(e>>16) + int(d.take(uint(e>>12&15)))
-
-	e = d.distances[d.bits&(1<<distanceBits-1)]
+// code reads the next code with its added bits. root is the number of bits of the first table.
+func (d *decoder) code(table []entry, root uint) (e entry, value int) {
+	e = table[d.bits&(1<<root-1)]
 	if e&more != 0 {
-		d.take(distanceBits)
-		e = d.distances[int(e>>16)+int(d.bits&(1<<(e>>12&15)-1))]
+		e = table[e.value(d.bits)]
+		d.take(root)
 	}
 
-	d.take(uint(e & 63))
+	value = e.value(d.bits)
+	d.take(e.size())
 
-	distance := int(e>>16) + int(d.take(uint(e>>12&15)))
+	return e, value
+}
+
+// match copies what the output already has.
+func (d *decoder) match(length int) error {
+	e, distance := d.code(d.distances[:], distanceBits)
 	if e&special != 0 || distance > d.to || length > len(d.out)-d.to {
 		return ErrCorrupt
 	}
@@ -185,15 +183,14 @@ func (d *decoder) match(e entry) error {
 	return nil
 }
 
-// Space that a step of quick needs: two times eight bytes of input, and of output three literals, the longest match, and
-// up to seven bytes behind it.
+// Space that a step of quick needs: eight bytes of input, and of output the longest match and what is copied behind it.
 const (
-	spaceIn  = 16
-	spaceOut = 3 + 258 + 16
+	spaceIn  = 8
+	spaceOut = 258 + 32
 )
 
 // quick decompresses most of a block, as long as no step can reach the end of the input or output. It reports whether the
-// block has ended. It does the same as block, with fewer checks.
+// block has ended. It does the same as block, with fewer checks. It calls nothing, so that its state stays in registers.
 func (d *decoder) quick() (done bool, err error) {
 	in, out, at, to, hold, n := slices.Clip(d.in), slices.Clip(d.out), d.at, d.to, d.bits, d.n
 
@@ -206,78 +203,71 @@ func (d *decoder) quick() (done bool, err error) {
 		if e&literal != 0 {
 			out[to] = byte(e >> 16)
 			to++
-			hold >>= e & 63
-			n -= uint(e & 63)
+			hold >>= e.size()
+			n -= e.size()
 
-			e = d.symbols[hold&(1<<symbolBits-1)]
-			if e&literal != 0 {
+			if e = d.symbols[hold&(1<<symbolBits-1)]; e&literal != 0 {
 				out[to] = byte(e >> 16)
 				to++
-				hold >>= e & 63
-				n -= uint(e & 63)
-
-				e = d.symbols[hold&(1<<symbolBits-1)]
-				if e&literal != 0 {
-					out[to] = byte(e >> 16)
-					to++
-					hold >>= e & 63
-					n -= uint(e & 63)
-
-					continue
-				}
+				hold >>= e.size()
+				n -= e.size()
 			}
 
-			hold |= binary.LittleEndian.Uint64(in[at:at+8]) << (n & 63)
-			at += int((63 - n) >> 3)
-			n |= 56
+			continue
 		}
 
 		if e&(more|special) != 0 {
 			if e&more != 0 {
+				e = d.symbols[uint(e.value(hold))%symbolTable]
 				hold >>= symbolBits
 				n -= symbolBits
-				e = d.symbols[(uint64(e>>16)+hold&(1<<(e>>12&15)-1))%symbolTable]
 			}
 
 			if e&literal != 0 {
 				out[to] = byte(e >> 16)
 				to++
-				hold >>= e & 63
-				n -= uint(e & 63)
+				hold >>= e.size()
+				n -= e.size()
 
 				continue
 			}
 
 			if e&special != 0 {
-				d.at, d.to, d.bits, d.n = at, to, hold>>(e&63), n-uint(e&63)
+				d.at, d.to, d.bits, d.n = at, to, hold>>e.size(), n-e.size()
 				return true, ended(e)
 			}
 		}
 
-		hold >>= e & 63
-		n -= uint(e & 63)
-		length := int(e>>16) + int(hold&(1<<(e>>12&15)-1))
-		hold >>= e >> 12 & 15
-		n -= uint(e >> 12 & 15)
+		length := e.value(hold)
+		hold >>= e.size()
+		n -= e.size()
 
 		e = d.distances[hold&(1<<distanceBits-1)]
-		if e&more != 0 {
+		if e&(more|special) != 0 {
+			if e&special != 0 {
+				return true, ErrCorrupt
+			}
+
+			e = d.distances[uint(e.value(hold))%distanceTable]
 			hold >>= distanceBits
 			n -= distanceBits
-			e = d.distances[(uint64(e>>16)+hold&(1<<(e>>12&15)-1))%distanceTable]
 		}
 
-		hold >>= e & 63
-		n -= uint(e & 63)
-		distance := int(e>>16) + int(hold&(1<<(e>>12&15)-1))
-		hold >>= e >> 12 & 15
-		n -= uint(e >> 12 & 15)
+		distance := e.value(hold)
+		hold >>= e.size()
+		n -= e.size()
 
-		if e&special != 0 || distance > to {
+		if distance > to {
 			return true, ErrCorrupt
 		}
 
-		copyMatch(out, to, distance, length)
+		if distance < 16 || length > 32 {
+			copyMatch(out, to, distance, length)
+		} else { // most matches; the end of a loop would be hard to predict
+			from, into := out[to-distance:to-distance+32], out[to:to+32]
+			*(*[16]byte)(into) = [16]byte(from)
+			*(*[16]byte)(into[16:]) = [16]byte(from[16:])
+		}
 
 		to += length
 	}

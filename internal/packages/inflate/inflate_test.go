@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"compress/flate"
 	"compress/gzip"
+	"encoding/binary"
+	"hash/crc32"
 	"io"
 	"math"
 	"math/rand/v2"
@@ -157,7 +159,29 @@ func TestStream(t *testing.T) {
 				if got, ok := s.Text(math.MaxInt); ok != (end == len(raw)) || ok && !bytes.Equal(got, text) {
 					t.Fatalf("level %d, %d of %d bytes: got %d of %d, %v", level, end, len(raw), len(got), len(text), ok)
 				}
+
+				s.Release() // the next stream gets this text as its memory
 			}
+		}
+	}
+}
+
+// TestStreamLimit: memory that is larger than the limit does not raise it.
+func TestStreamLimit(t *testing.T) {
+	const size = 1 << 20
+
+	raw := append([]byte{0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0}, compress(t, make([]byte, size), flate.BestSpeed)...)
+	raw = binary.LittleEndian.AppendUint32(raw, crc32.ChecksumIEEE(make([]byte, size)))
+	raw = binary.LittleEndian.AppendUint32(raw, size)
+
+	for _, limit := range []int{size - 1, size} {
+		inflate.Return(bytes.Repeat([]byte("old"), size))
+
+		s := inflate.NewStream(len(raw), limit)
+		s.Close(raw)
+
+		if _, ok := s.Text(math.MaxInt); ok != (limit == size) {
+			t.Errorf("limit %d: got %v", limit, ok)
 		}
 	}
 }
@@ -171,7 +195,7 @@ func FuzzStream(f *testing.F) {
 		s.Close(raw)
 
 		got, ok := s.Text(math.MaxInt)
-		if want, valid := inflate.Gzip(nil, raw, 1<<20); valid && (!ok || !bytes.Equal(got, want)) {
+		if want, valid := inflate.Gzip(inflate.New, raw, 1<<20); valid && (!ok || !bytes.Equal(got, want)) {
 			t.Errorf("got %d bytes, want %d", len(got), len(want))
 		}
 	})

@@ -3,6 +3,7 @@ package inflate
 import (
 	"encoding/binary"
 	"hash/crc32"
+	"math"
 	"sync"
 )
 
@@ -16,20 +17,23 @@ type Stream struct {
 	raw      []byte // what has arrived
 	complete bool   // nothing more will arrive
 	text     []byte // what is decompressed
+	space    []byte // its memory, after the end
 	ended    bool
 	valid    bool
 }
 
 // NewStream starts a stream for a file with size bytes, whose text may have limit bytes. The caller must call Close.
 func NewStream(size, limit int) *Stream {
-	const usualRatio = 6
+	const usualRatio = 10
 
 	s := &Stream{limit: min(limit, MaxRatio*size)}
 	s.changed.L = &s.mu
 
 	go func() {
-		valid := s.run(Grow(nil, min(usualRatio*size, s.limit)))
-		s.update(func() { s.ended, s.valid = true, valid })
+		d := &decoder{out: s.borrow(usualRatio * size)}
+		valid := s.run(d)
+
+		s.update(func() { s.ended, s.valid, s.space = true, valid, d.out })
 	}()
 
 	return s
@@ -52,6 +56,18 @@ func (s *Stream) Text(n int) (text []byte, ok bool) {
 	}
 
 	return s.text, !s.ended || s.valid
+}
+
+// Release lets others use the memory of the text. It must follow Close.
+func (s *Stream) Release() {
+	s.Text(math.MaxInt)
+	Return(s.space)
+}
+
+// borrow returns memory of at least a size, but not more than the limit.
+func (s *Stream) borrow(size int) []byte {
+	space := Borrow(min(size, s.limit))
+	return space[:min(len(space), s.limit)]
 }
 
 func (s *Stream) update(change func()) {
@@ -77,7 +93,7 @@ func (s *Stream) input(n int) (raw []byte, complete bool) {
 // usualBlock is more than the compressed size of the blocks that common programs write.
 const usualBlock = 64 << 10
 
-func (s *Stream) run(out []byte) bool {
+func (s *Stream) run(d *decoder) bool {
 	raw, _ := s.input(usualBlock)
 
 	start, ok := headerSize(raw)
@@ -85,20 +101,26 @@ func (s *Stream) run(out []byte) bool {
 		return false
 	}
 
-	d := &decoder{out: out, at: start}
+	d.at = start
+
+	var sum uint32
 
 	for last := false; !last; {
+		from := d.to
+
 		if last, ok = s.block(d); !ok {
 			return false
 		}
 
 		s.update(func() { s.text = d.out[:d.to:d.to] })
+
+		sum = crc32.Update(sum, crc32.IEEETable, d.out[from:d.to]) // while the processor has it in its cache
 	}
 
 	end := d.at - int(d.n>>3)
 	raw, _ = s.input(end + trailerSize + 1)
 
-	return len(raw) == end+trailerSize && binary.LittleEndian.Uint32(raw[end:]) == crc32.ChecksumIEEE(d.out[:d.to])
+	return len(raw) == end+trailerSize && binary.LittleEndian.Uint32(raw[end:]) == sum
 }
 
 // block decompresses the next block. Its size is unknown, so it tries again with twice as much of whatever was lacking.
@@ -122,7 +144,7 @@ func (s *Stream) block(d *decoder) (last, ok bool) {
 		case !complete:
 			ahead = 2 * max(ahead, len(d.in)-at)
 		case d.at <= len(d.in) && d.to+longestStep > len(d.out) && len(d.out) < s.limit:
-			larger := Grow(nil, min(2*len(d.out), s.limit))
+			larger := s.borrow(2 * len(d.out))
 			copy(larger, d.out[:to])
 			d.out = larger
 		default:

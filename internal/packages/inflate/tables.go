@@ -2,17 +2,26 @@ package inflate
 
 import "math/bits"
 
-// entry is what a code means: the number of its bits (0 to 5), a kind (6 to 8), the number of bits that follow and are
-// added to its value (12 to 15), and its value (16 to 31).
+// entry is what a code means: how many bits it takes with those that follow and are added to its value (0 to 5), how many
+// are the code itself (8 to 13), a kind (6, 7, and 15), and its value (16 to 31). So one shift gets to the next code.
 type entry uint32
 
 const (
-	literal entry = 1 << (6 + iota)
-	more          // the code goes on in the table at value, with as many bits as are otherwise added
-	special       // the end of a block, or invalid
+	literal entry = 1 << 6
+	more    entry = 1 << 7  // the code goes on in the table at value, whose index takes the place of the added bits
+	special entry = 1 << 15 // the end of a block, or invalid
 
 	invalid = special | 1<<16
 )
+
+// sized returns the entry for a code of n bits.
+func (e entry) sized(n uint) entry { return e + entry(n) + entry(n)<<8 }
+
+// size returns the number of bits with the added ones.
+func (e entry) size() uint { return uint(e & 63) }
+
+// value returns the value with the added bits. bits start with the code.
+func (e entry) value(bits uint64) int { return int(e>>16) + int(bits&^(^uint64(0)<<(e&63))>>(e>>8&63)) }
 
 // Codes with more bits than the first table has continue in another one behind it. The sizes are powers of two above the
 // largest tables that valid codes need.
@@ -40,7 +49,7 @@ func makeSymbols() (all [maxSymbols]entry) {
 
 	for i := range 28 {
 		extra := max(i/4-1, 0)
-		all[257+i] = entry(extra)<<12 | entry(length)<<16
+		all[257+i] = entry(extra) | entry(length)<<16
 		length += 1 << extra
 	}
 
@@ -55,7 +64,7 @@ func makeDistances() (all [maxDistances]entry) {
 
 	for i := range 30 {
 		extra := max(i/2-1, 0)
-		all[i] = entry(extra)<<12 | entry(distance)<<16
+		all[i] = entry(extra) | entry(distance)<<16
 		distance += 1 << extra
 	}
 
@@ -127,7 +136,7 @@ func (d *decoder) dynamic() error {
 			return ErrCorrupt
 		}
 
-		d.take(uint(e & 63))
+		d.take(e.size())
 
 		value, times := uint8(e>>16), 1
 
@@ -225,7 +234,7 @@ func place(table []entry, root uint, lengths []uint8, values []entry, sorted []u
 
 		if n <= root {
 			for i := back; i < 1<<root; i += 1 << n {
-				table[i] = values[symbol] | entry(n)
+				table[i] = values[symbol].sized(n)
 			}
 
 			continue
@@ -248,11 +257,11 @@ func place(table []entry, root uint, lengths []uint8, values []entry, sorted []u
 				return false
 			}
 
-			table[prefix] = more | entry(inner)<<12 | entry(start)<<16
+			table[prefix] = (more | entry(inner) | entry(start)<<16).sized(root)
 		}
 
 		for i := back >> root; i < 1<<inner; i += 1 << (n - root) {
-			table[start+int(i)] = values[symbol] | entry(n-root)
+			table[start+int(i)] = values[symbol].sized(n - root)
 		}
 
 		count[n]-- // to those that are left

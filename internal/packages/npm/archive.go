@@ -13,7 +13,6 @@ import (
 	"net/http"
 	"path"
 	"strings"
-	"sync"
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/mcphub/mcphub/internal/hub"
@@ -122,21 +121,14 @@ func (e *Engine) download(ctx context.Context, x archive, want []byte, arrived f
 	return body, nil
 }
 
-// spaces are reused for the contents of archives.
-var spaces = sync.Pool{New: func() any { return new([]byte) }}
-
 // maxInMemory is the size in bytes up to which archives are decompressed at once, which takes half the time.
 const maxInMemory = 128 << 20
 
 // unpack stores the files of an npm archive.
 func unpack(body *fetch.Archive, to *contentstore.Packer, x archive) error {
-	space := spaces.Get().(*[]byte)
-	defer spaces.Put(space)
-
-	if text, ok := inflate.Gzip(*space, body.Bytes(), maxInMemory); ok {
+	if text, ok := inflate.Gzip(inflate.Borrow, body.Bytes(), maxInMemory); ok {
+		defer inflate.Return(text)
 		defer to.Wait()
-
-		*space = text
 
 		return unpackTar(&tarText{text: text}, to, x)
 	}

@@ -62,6 +62,7 @@ func (e *early) finish(raw []byte) *contentstore.Pack {
 	e.verified <- raw != nil
 
 	e.stream.Close(raw)
+	defer e.stream.Release()
 
 	return <-e.result
 }

@@ -5,6 +5,7 @@ import (
 	"io"
 	"path"
 	"strings"
+	"sync"
 
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
@@ -122,14 +123,14 @@ var startsSource = lazyregexp.New(`"(main|bun|node|import|require|default)"\s*:\
 
 // finish stores the files that are not spare, such as packages with only types.
 func (s *spares) finish(to *contentstore.Packer) error {
-	sources := bytes.Contains(s.manifest, []byte(`ts"`)) && startsSource.MatchString(string(s.manifest))
+	sources := sync.OnceValue(func() bool { return startsSource.MatchString(string(s.manifest)) }) // few packages have any
 
 	for _, f := range s.waiting {
 		if s.spare(f.name, sources) {
 			continue
 		}
 
-		if err := to.File(f.name, f.exec, bytes.NewBuffer(f.text)); err != nil {
+		if err := to.Borrow(f.name, f.exec, bytes.NewBuffer(f.text)); err != nil {
 			return err
 		}
 	}
@@ -137,7 +138,7 @@ func (s *spares) finish(to *contentstore.Packer) error {
 	return nil
 }
 
-func (s *spares) spare(name string, sources bool) bool {
+func (s *spares) spare(name string, sources func() bool) bool {
 	ending, _ := candidate(name)
 
 	switch {
@@ -145,7 +146,7 @@ func (s *spares) spare(name string, sources bool) bool {
 		return s.files[strings.TrimSuffix(name, ending)]
 	case strings.HasPrefix(ending, ".d."):
 		return s.modules[module(name, ending)]
-	case sources:
+	case sources():
 		return false
 	}
 
