@@ -1,11 +1,13 @@
 package installer
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/versions"
+	"golang.org/x/sync/errgroup"
 )
 
 // Add downloads a new version: its manifest, its bundle, and its packages with all dependencies. It records the results
@@ -22,11 +24,19 @@ func (in *Installer) Add(ctx context.Context, server hub.Name, f *versions.Fetch
 	}
 
 	if f.Shelf != nil {
-		previous = f.Shelf.Locked
-	} else if err := h.SaveManifest(f.Detail.ManifestDigest, f.Canonical); err != nil {
-		return err
+		return in.download(ctx, h, server, f, e, f.Shelf.Locked)
 	}
 
+	var saving errgroup.Group // waits for the disk
+
+	saving.Go(func() error { return h.SaveManifest(f.Detail.ManifestDigest, f.Canonical) })
+
+	err = in.download(ctx, h, server, f, e, previous)
+
+	return cmp.Or(saving.Wait(), err)
+}
+
+func (in *Installer) download(ctx context.Context, h install.Home, server hub.Name, f *versions.Fetched, e, previous *install.Locked) error {
 	if b := e.Bundle(); b != nil && !h.HasBundle(*b) {
 		if err := in.Versions.FetchBundle(ctx, h, server, e.Version, *b); err != nil {
 			return err

@@ -21,6 +21,7 @@ type packument struct {
 
 	mu     sync.Mutex
 	parsed map[string]*Manifest
+	picked sync.Map // *Manifest by the text of a dependency
 }
 
 // Manifest is one version of a package, as in its package.json.

@@ -27,9 +27,23 @@ func (by preferences) limit(name string) time.Time {
 	return by.before(name)
 }
 
-// pick returns the version of a package to install, like npm: the one with the tag "latest" if it fits, or else the
-// highest. Versions that are deprecated, need another Node.js, or are avoided come last.
+// pick is like best, and remembers the answer: many packages have the same dependency. The preferences must stay the same.
 func (p *packument) pick(s spec, by preferences) (*Manifest, error) {
+	if m, ok := p.picked.Load(s.text); ok {
+		return m.(*Manifest), nil
+	}
+
+	m, err := p.best(s, by)
+	if err == nil {
+		p.picked.Store(s.text, m)
+	}
+
+	return m, err
+}
+
+// best returns the version of a package to install, like npm: the one with the tag "latest" if it fits, or else the
+// highest. Versions that are deprecated, need another Node.js, or are avoided come last.
+func (p *packument) best(s spec, by preferences) (*Manifest, error) {
 	missing := func() error {
 		return hub.Errorf(hub.NotFound, "the registry has no version of %s that fits %q", s.name, s.text).WithHint("use another version")
 	}
@@ -116,9 +130,9 @@ func (m *Manifest) runsOn(node func() string) bool {
 		return true
 	}
 
-	r, err := resolve.ParseRange(text)
+	s := parseSpec("node", text)
 
-	return err == nil && r.Fits(node(), nil)
+	return !s.bad && s.rng.Fits(node(), nil)
 }
 
 // oldEnough reports whether a version was published early enough.

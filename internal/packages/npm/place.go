@@ -166,7 +166,7 @@ func (p *placement) tidy(target *node) {
 		p.b.dedupe(n, false)
 
 		if n.below(target) {
-			for _, c := range n.sorted() {
+			for _, c := range n.sorted {
 				p.b.dedupe(c, false)
 			}
 		}
@@ -279,7 +279,7 @@ func (b *builder) dedupe(n *node, deeper bool) {
 	}
 
 	if deeper {
-		for _, c := range n.sorted() {
+		for _, c := range n.sorted {
 			if c.parent == n {
 				b.dedupe(c, true)
 			}

@@ -39,13 +39,7 @@ func buildTree(ctx context.Context, from source, name string, own *Manifest) (*n
 	b.wait(b.root)
 
 	for len(b.queue) > 0 {
-		slices.SortStableFunc(b.queue, func(x, y *node) int {
-			if d := x.depth() - y.depth(); d != 0 {
-				return d
-			}
-
-			return compareNames(x.location(), y.location())
-		})
+		slices.SortStableFunc(b.queue, compareTurns)
 
 		n := b.queue[0]
 		b.queue = b.queue[1:]
@@ -65,6 +59,19 @@ func buildTree(ctx context.Context, from source, name string, own *Manifest) (*n
 	}
 
 	return b.root, nil
+}
+
+// compareTurns orders the queue: by depth, and then by path.
+func compareTurns(x, y *node) int {
+	if x.parent == y.parent && x.parent != nil {
+		return compareNames(x.name, y.name)
+	}
+
+	if d := x.depth() - y.depth(); d != 0 {
+		return d
+	}
+
+	return compareNames(x.location(), y.location())
 }
 
 // wait adds a package whose dependencies have to be placed.
@@ -212,12 +219,12 @@ func hoistable(n *node, e *edge) *node {
 		top = n.parent
 	}
 
-	for queue := top.sorted(); len(queue) > 0; queue = queue[1:] {
+	for queue := slices.Clone(top.sorted); len(queue) > 0; queue = queue[1:] {
 		if x := queue[0]; x.name == e.name && !x.inBundle && e.accepts(x) {
 			return x
 		}
 
-		queue = append(queue, queue[0].sorted()...)
+		queue = append(queue, queue[0].sorted...)
 	}
 
 	return nil

@@ -39,12 +39,16 @@ func (e *Engine) RunScripts(ctx context.Context, packages map[string]json.RawMes
 	var missing []*scripted
 
 	for _, at := range slices.Sorted(maps.Keys(packages)) {
-		var l locked
+		var l struct { // the rest would take ten times as long
+			Name, Version              string
+			HasInstallScript, Optional bool
+		}
+
 		if err := json.Unmarshal(packages[at], &l); err != nil {
 			return nil, hub.Errorf(hub.Invalid, "invalid locked package %.80q: %v", at, err)
 		}
 
-		if l.Maybe {
+		if l.Optional {
 			continue
 		}
 

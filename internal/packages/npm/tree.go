@@ -1,7 +1,6 @@
 package npm
 
 import (
-	"path"
 	"slices"
 	"strings"
 )
@@ -25,7 +24,7 @@ type node struct {
 	m        *Manifest
 	parent   *node
 	children map[string]*node
-	order    []*node // sorted children, or nil
+	sorted   []*node // the children by name; a change makes a new list, so that loops over the old one go on
 	edges    []*edge // in the order of package.json
 
 	source   *node // of a trial root: the node whose dependencies it has
@@ -113,7 +112,11 @@ func (n *node) location() string {
 		return ""
 	}
 
-	return path.Join(n.parent.location(), "node_modules", n.name)
+	if n.parent.parent == nil {
+		return "node_modules/" + n.name
+	}
+
+	return n.parent.location() + "/node_modules/" + n.name
 }
 
 // below reports whether n is at or below another node.
@@ -132,10 +135,19 @@ func (n *node) put(parent *node) {
 	n.remove()
 
 	if old := parent.children[n.name]; old != nil {
-		old.parent = nil
+		old.remove()
 	}
 
-	n.parent, parent.children[n.name], parent.order = parent, n, nil
+	i := parent.position(n.name)
+
+	n.parent, parent.children[n.name] = parent, n
+	parent.sorted = slices.Concat(parent.sorted[:i], []*node{n}, parent.sorted[i:])
+}
+
+// position returns where a name is among the sorted children, or would be.
+func (n *node) position(name string) int {
+	i, _ := slices.BinarySearchFunc(n.sorted, name, func(c *node, name string) int { return compareNames(c.name, name) })
+	return i
 }
 
 // remove takes a node and everything below it out of its tree.
@@ -143,7 +155,8 @@ func (n *node) remove() {
 	if n.parent != nil && n.parent.children[n.name] == n {
 		delete(n.parent.children, n.name)
 
-		n.parent.order = nil
+		i := n.parent.position(n.name)
+		n.parent.sorted = slices.Concat(n.parent.sorted[:i], n.parent.sorted[i+1:])
 	}
 
 	n.parent = nil
@@ -184,29 +197,11 @@ func (e *edge) valid() bool {
 func (n *node) walk(visit func(*node)) {
 	visit(n)
 
-	for _, c := range n.sorted() {
+	for _, c := range n.sorted {
 		if n.children[c.name] == c { // visit may have removed it
 			c.walk(visit)
 		}
 	}
-}
-
-// sorted returns the children in the order of their names.
-func (n *node) sorted() []*node {
-	if n.order != nil {
-		return n.order
-	}
-
-	out := make([]*node, 0, len(n.children))
-	for _, c := range n.children {
-		out = append(out, c)
-	}
-
-	slices.SortFunc(out, func(a, b *node) int { return compareNames(a.name, b.name) })
-
-	n.order = out
-
-	return out
 }
 
 // users returns the dependencies that mean n now.
@@ -246,6 +241,10 @@ func (n *node) same(other *node) bool {
 // compareNames orders names like the npm client: punctuation, digits, and letters, without regard to case.
 func compareNames(a, b string) int {
 	for i := 0; i < len(a) && i < len(b); i++ {
+		if a[i] == b[i] {
+			continue
+		}
+
 		if x, y := weight(a[i]), weight(b[i]); x != y {
 			return x - y
 		}
