@@ -2,14 +2,12 @@ package packages
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"net/http"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/digest"
@@ -45,7 +43,8 @@ type Manager struct {
 	npm     map[string]*npm.Engine  // by registry
 	pypi    map[string]*pypi.Engine // by index and interpreter
 	pythons map[string]Python       // by requested version
-	bar     atomic.Pointer[report.Progress]
+
+	line line
 }
 
 // Close ends downloads that were begun ahead of need.
@@ -220,24 +219,6 @@ func (pm *Manager) pin(ctx context.Context, p Package) (install.Artifact, error)
 	return install.Artifact{Type: doc.Type, Identifier: doc.Name, Version: doc.Version, Tree: &install.Tree{
 		Integrity: digest.SRI512(raw), Files: map[string]string{}, Document: raw,
 	}}, nil
-}
-
-// progress shows what is being done until the result is called.
-func (pm *Manager) progress(label string) (done func()) {
-	bar := pm.Report.Progress(label, 0)
-	pm.bar.Store(&bar)
-
-	return func() {
-		pm.bar.CompareAndSwap(&bar, nil)
-		bar.Done()
-	}
-}
-
-// downloaded shows how much of the packages is here.
-func (pm *Manager) downloaded(done, total int) {
-	if bar := pm.bar.Load(); bar != nil {
-		(*bar).Note(fmt.Sprintf("%d of %d packages", done, total))
-	}
 }
 
 // put adds a locked package, or replaces the entry of the same one.

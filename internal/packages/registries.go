@@ -61,7 +61,7 @@ func (pm *Manager) npmEngine(ctx context.Context, registry string) (*npm.Engine,
 	}
 
 	e := &npm.Engine{
-		Fetch: client, Config: config, Store: h.Trees(), Host: pm.nodeHost(ctx), Show: pm.downloaded,
+		Fetch: client, Config: config, Store: h.Trees(), Host: pm.nodeHost(ctx), Show: pm.line.counter(),
 		Before: func(name string) time.Time { return s.NewestRelease("npm", name) },
 		Build:  pm.builder(h), Programs: pm.nodePrograms, Avoid: pm.avoids(hub.NPMPackage),
 	}
@@ -145,7 +145,7 @@ func (pm *Manager) engineWith(registry string, python Python) (*pypi.Engine, Pyt
 
 	e := &pypi.Engine{
 		Fetch: client, Indexes: settings.With(registry), Store: h.Trees(), Python: python.Python,
-		Before: func(name string) time.Time { return s.NewestRelease("pypi", name) }, Show: pm.downloaded,
+		Before: func(name string) time.Time { return s.NewestRelease("pypi", name) }, Show: pm.line.counter(),
 		Build: pm.builder(h), Interpreter: python.Path, Avoid: pm.avoids(hub.PyPIPackage),
 	}
 

@@ -21,7 +21,8 @@ type Reporter interface {
 // Progress is a transfer in progress.
 type Progress interface {
 	Set(bytes int64)
-	Note(text string) // what is left, for transfers of unknown size
+	Label(text string) // replaces the label
+	Note(text string)  // what is left, for transfers of unknown size
 	Done()
 }
 
@@ -35,6 +36,7 @@ func (silent) Debugf(string, ...any)           {}
 func (silent) Notef(string, ...any)            {}
 func (silent) Warnf(string, ...any)            {}
 func (silent) Set(int64)                       {}
+func (silent) Label(string)                    {}
 func (silent) Note(string)                     {}
 func (silent) Done()                           {}
 

@@ -22,6 +22,7 @@ type bars struct {
 type progress struct {
 	display *bars
 	bar     *mpb.Bar
+	label   atomic.Pointer[string]
 	said    atomic.Pointer[string] // see Note
 }
 
@@ -44,7 +45,8 @@ func (t *IO) Progress(label string, total int64) report.Progress {
 	}
 
 	p := &progress{display: &t.bars}
-	p.bar = newBar(t.bars.pool, label, total, p)
+	p.Label(label)
+	p.bar = newBar(t.bars.pool, total, p)
 	t.bars.open[p] = true
 
 	return p
@@ -64,7 +66,7 @@ func (t *IO) message(lines string) {
 	_, _ = io.WriteString(t.Err, lines)
 }
 
-func newBar(pool *mpb.Progress, label string, total int64, p *progress) *mpb.Bar {
+func newBar(pool *mpb.Progress, total int64, p *progress) *mpb.Bar {
 	if total <= 0 { // unknown size
 		return pool.New(0, mpb.SpinnerStyle("|", "/", "-", "\\").PositionLeft(), mpb.BarWidth(1), mpb.BarRemoveOnComplete(),
 			mpb.PrependDecorators(decor.Name(" ")),
@@ -74,7 +76,7 @@ func newBar(pool *mpb.Progress, label string, total int64, p *progress) *mpb.Bar
 					note = ": " + *said
 				}
 
-				return fitLabel(label, note, s.AvailableWidth-spinnerWidth)
+				return fitLabel(*p.label.Load(), note, s.AvailableWidth-spinnerWidth)
 			})),
 		)
 	}
@@ -82,7 +84,7 @@ func newBar(pool *mpb.Progress, label string, total int64, p *progress) *mpb.Bar
 	return pool.New(total, mpb.BarStyle().Lbound("").Filler("=").Tip("").Padding(" ").Rbound(""),
 		mpb.BarRemoveOnComplete(),
 		mpb.PrependDecorators(decor.Any(func(s decor.Statistics) string {
-			return "  " + fitLabel(label, " ", s.AvailableWidth-countersWidth)
+			return "  " + fitLabel(*p.label.Load(), " ", s.AvailableWidth-countersWidth)
 		})),
 		mpb.AppendDecorators(decor.CountersKibiByte("% .1f / % .1f")),
 	)
@@ -104,6 +106,9 @@ func (p *progress) Set(n int64) {
 		p.bar.SetCurrent(n)
 	}
 }
+
+// Label replaces the label.
+func (p *progress) Label(text string) { p.label.Store(&text) }
 
 // Note shows a text behind the label.
 func (p *progress) Note(text string) { p.said.Store(&text) }
