@@ -67,6 +67,7 @@ dist: ## build a release in dist/: archives, packages, installers, and manifests
 catalog: ## update the servers of the starter catalog, and report what changed
 	go run ./tools/catalog -write $(SERVERS)
 	go generate ./internal/catalogs
+	go run ./tools/npmcommon
 
 man: ## write the manual pages of mcpm into bin/man, for packages
 	@mkdir -p bin/man

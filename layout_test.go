@@ -98,6 +98,7 @@ var mayImport = map[string][]string{
 		"backend/sqlstore", "backend/blobstore", "backend/bleveindex", "backend/opensearch", "backend/localvec", "backend/weaviate", "backend/memcache", "advisories", "advisory", "notary", "scan", "scan/checks", "scan/prepare", "security", "trial", "trust"},
 	"cmd/mcpm":        {"cli", "sandbox"},
 	"tools/catalog":   {"hub", "manifest", "install", "launcher", "gateway", "values", "cli", "sandbox"}, // refreshes the starter catalog
+	"tools/npmcommon": {"catalogs", "install", "packages"},                                               // lists the npm packages that many servers need
 	"tools/sentences": {"scan"},                                                                          // trains the model of the check "text"
 	"tools/dist":      {"download"},                                                                      // builds releases
 	"docs":            {},                                                                                // the manual, embedded

@@ -17,7 +17,6 @@ import (
 
 	"github.com/mcphub/mcphub/internal/catalogs"
 	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/sandbox"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 	"golang.org/x/sync/errgroup"
@@ -144,29 +143,17 @@ func explain(err error) string {
 
 // starter returns the npm and PyPI packages of the starter catalog: TYPE:NAME@VERSION.
 func starter() ([]string, error) {
-	entries, err := catalogs.Starter()
-	if err != nil {
-		return nil, err
-	}
+	packages, err := catalogs.StarterPackages()
 
 	var out []string
 
-	for _, e := range entries {
-		m, _, err := manifest.Parse(e.Version.Manifest)
-		if err != nil {
-			return nil, err
-		}
-
-		for _, spec := range m.Servers {
-			if p := spec.Package; p != nil && (p.RegistryType == model.RegistryTypeNPM || p.RegistryType == model.RegistryTypePyPI) {
-				out = append(out, p.RegistryType+":"+p.Identifier+"@"+p.Version)
-			}
+	for _, p := range packages {
+		if p.RegistryType == model.RegistryTypeNPM || p.RegistryType == model.RegistryTypePyPI {
+			out = append(out, p.RegistryType+":"+p.Identifier+"@"+p.Version)
 		}
 	}
 
-	slices.Sort(out)
-
-	return slices.Compact(out), nil
+	return out, err
 }
 
 func split(text string) (kind, name, version string) {

@@ -6,10 +6,13 @@ import (
 	_ "embed"
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
+	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
 // starter.json is a list of mcp.json manifests of well-known servers, with our own descriptions. Each has
@@ -63,4 +66,34 @@ func Starter() ([]Entry, error) {
 	}
 
 	return entries, nil
+}
+
+// StarterPackages returns the packages that the servers of the built-in catalog start from, each once.
+func StarterPackages() ([]model.Package, error) {
+	entries, err := Starter()
+	if err != nil {
+		return nil, err
+	}
+
+	packages := map[string]model.Package{}
+
+	for _, e := range entries {
+		m, _, err := manifest.Parse(e.Version.Manifest)
+		if err != nil {
+			return nil, err
+		}
+
+		for _, spec := range m.Servers {
+			if p := spec.Package; p != nil {
+				packages[p.RegistryType+":"+p.Identifier+"@"+p.Version] = *p
+			}
+		}
+	}
+
+	var out []model.Package
+	for _, key := range slices.Sorted(maps.Keys(packages)) {
+		out = append(out, packages[key])
+	}
+
+	return out, nil
 }

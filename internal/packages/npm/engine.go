@@ -70,7 +70,7 @@ func (e *Engine) Close() {
 func (e *Engine) registry(server string) *registry {
 	return &registry{
 		server: server, fetch: e.Fetch, config: e.Config, by: preferences{node: e.Host.Node, before: e.Before, avoid: e.Avoid},
-		documents: e.descriptions(), ahead: map[string]bool{},
+		documents: e.descriptions(), ahead: map[string]bool{}, expected: map[string]bool{},
 	}
 }
 

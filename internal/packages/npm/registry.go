@@ -27,9 +27,10 @@ type registry struct {
 
 	documents *fetch.Queue[*packument] // by package
 
-	mu    sync.Mutex
-	ahead map[string]bool // dependencies that were asked for ahead of need
-	group sync.WaitGroup
+	mu       sync.Mutex
+	ahead    map[string]bool // versions whose dependencies were asked for ahead of need
+	expected map[string]bool // common releases that were asked for even earlier
+	group    sync.WaitGroup
 }
 
 // packument returns the description of a package, and requests it once.
@@ -133,6 +134,8 @@ func (r *registry) prepare(ctx context.Context, m *Manifest) {
 
 	inside := m.bundled()
 
+	var needs []spec
+
 	for i, list := range []dependencies{m.Dependencies, m.Optional, m.Peers} {
 		for _, d := range list {
 			s := parseSpec(d.name, d.spec)
@@ -143,6 +146,24 @@ func (r *registry) prepare(ctx context.Context, m *Manifest) {
 			}
 
 			r.group.Go(func() { _, _ = r.pick(ctx, s) }) // the builder reports errors, if it needs the package
+
+			if i == 0 {
+				needs = append(needs, s)
+			}
+		}
+	}
+
+	r.expect(ctx, needs)
+}
+
+// expect asks for the descriptions of what dependencies probably need in turn, at all levels.
+func (r *registry) expect(ctx context.Context, needs []spec) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	for _, s := range needs {
+		for _, name := range builtIn().below(s, r.expected) {
+			r.group.Go(func() { _, _ = r.packument(ctx, name) }) // see prepare
 		}
 	}
 }
