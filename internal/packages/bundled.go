@@ -31,6 +31,8 @@ type Dependencies struct {
 	Type string // model.RegistryTypeNPM or model.RegistryTypePyPI
 
 	NPM, Optional map[string]string // ranges by name
+	Overrides     json.RawMessage   // as in package.json
+	Ranges        map[string]string // to which overrides can refer, by name
 	PyPI          []string          // requirements
 	Python        string            // supported versions, such as ">=3.10"
 
@@ -74,7 +76,9 @@ func (pm *Manager) resolveDependencies(ctx context.Context, d *Document, deps De
 		}
 
 		d.Needs = slices.AppendSeq(slices.Collect(maps.Keys(deps.NPM)), maps.Keys(deps.Optional))
-		d.Packages, err = engine.ResolveProject(ctx, npm.Project{Dependencies: deps.NPM, Optional: deps.Optional, Tested: deps.Tested})
+		d.Packages, err = engine.ResolveProject(ctx, npm.Project{
+			Dependencies: deps.NPM, Optional: deps.Optional, Tested: deps.Tested, Overrides: deps.Overrides, Ranges: deps.Ranges,
+		})
 
 		return err
 	}

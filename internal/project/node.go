@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"maps"
+	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -145,4 +146,31 @@ func testedNode(dir string, deps packages.Dependencies) map[string][]string {
 	}
 
 	return out
+}
+
+// overridesOf returns the overrides that npm applies to a package, and the ranges to which they can refer. In a workspace,
+// these are the root's.
+func overridesOf(dir string) (overrides json.RawMessage, ranges map[string]string) {
+	var own, above struct {
+		Overrides, Workspaces                                                 json.RawMessage
+		PeerDependencies, Dependencies, OptionalDependencies, DevDependencies map[string]string
+	}
+
+	decodeJSON(readText(dir, "package.json"), &own)
+
+	if _, err := os.Lstat(filepath.Join(dir, ".git")); err != nil && firstFile(dir, "package-lock.json") == "" {
+		decodeJSON(nearest(filepath.Dir(dir), "package.json"), &above)
+	}
+
+	root := own
+	if above.Workspaces != nil {
+		root = above
+	}
+
+	ranges = map[string]string{}
+	for _, group := range []map[string]string{own.Dependencies, root.PeerDependencies, root.Dependencies, root.OptionalDependencies, root.DevDependencies} {
+		maps.Copy(ranges, group)
+	}
+
+	return root.Overrides, ranges
 }

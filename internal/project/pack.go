@@ -91,6 +91,7 @@ func (k *Packer) dependencies(m *manifest.Manifest, files []bundle.File, lacks b
 	}
 
 	p.dependencies.Tested = testedNode(k.Dir, p.dependencies)
+	p.dependencies.Overrides, p.dependencies.Ranges = overridesOf(k.Dir)
 
 	return p.dependencies, true
 }

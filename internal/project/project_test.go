@@ -112,6 +112,30 @@ func TestPythonDependencies(t *testing.T) {
 	}
 }
 
+// TestOverrides: in a workspace, those of the root apply.
+func TestOverrides(t *testing.T) {
+	const own = `{"overrides": {"a": "$b"}, "devDependencies": {"b": "1"}}`
+
+	for name, c := range map[string]struct {
+		files map[string]string
+		want  string
+	}{
+		"alone":           {map[string]string{}, `{"a": "$b"} 1`},
+		"below a project": {map[string]string{"package.json": `{"overrides": {"c": "3"}}`}, `{"a": "$b"} 1`},
+		"in a workspace":  {map[string]string{"package.json": `{"workspaces": ["*"], "overrides": {"c": "$b"}, "dependencies": {"b": "2"}}`}, `{"c": "$b"} 2`},
+		"with its own lock": {
+			map[string]string{"package.json": `{"workspaces": ["other"], "overrides": {"c": "3"}}`, "server/package-lock.json": "{}"}, `{"a": "$b"} 1`,
+		},
+	} {
+		c.files["server/package.json"] = own
+
+		overrides, ranges := overridesOf(filepath.Join(directory(t, c.files), "server"))
+		if got := string(overrides) + " " + ranges["b"]; got != c.want {
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
+		}
+	}
+}
+
 func TestTestedPython(t *testing.T) {
 	for name, files := range map[string]map[string]string{
 		"uv.lock": {"uv.lock": "version = 1\r\n\r\n[[package]]\r\nname = \"mcp\"\r\nversion = \"1.9.0\"\r\n"},

@@ -2,6 +2,7 @@ package resolve
 
 import (
 	"math"
+	"slices"
 	"strings"
 
 	library "github.com/Masterminds/semver/v3"
@@ -257,6 +258,36 @@ func (r Range) fits(v semver) bool {
 	}
 
 	return false
+}
+
+// Overlaps reports whether a version can be in both ranges. Prereleases count like other versions, and tags overlap nothing.
+func (r Range) Overlaps(other Range) bool {
+	for _, a := range r.sets {
+		for _, b := range other.sets {
+			if possible(slices.Concat(a, b)) {
+				return true
+			}
+		}
+	}
+
+	return false
+}
+
+// possible reports whether no lower limit is above an upper one.
+func possible(set []test) bool {
+	for _, low := range set {
+		for _, high := range set {
+			if low.op[0] != '>' && low.op != "=" || high.op[0] != '<' && high.op != "=" {
+				continue
+			}
+
+			if c := low.v.compare(high.v); c > 0 || c == 0 && (low.op == ">" || high.op == "<") {
+				return false
+			}
+		}
+	}
+
+	return true
 }
 
 // String returns the range as written.

@@ -112,3 +112,17 @@ func FuzzOrder(f *testing.F) {
 		}
 	})
 }
+
+func TestOverlaps(t *testing.T) {
+	for pair, want := range map[[2]string]bool{
+		{"^1.2", "1.9.0"}: true, {"^1.2", "<1.2.1"}: true, {"*", "3"}: true, {"<=2.0.0", ">=2.0.0"}: true, {"1 || 3", "^3.1"}: true,
+		{"^1.2", "2"}: false, {"^1.2", "<1.2"}: false, {"<2.0.0", "2.0.0"}: false, {"1.0.0", "1.0.1"}: false, {"1 || 3", "2"}: false, {"latest", "*"}: false,
+	} {
+		a, errA := resolve.ParseRange(pair[0])
+		b, errB := resolve.ParseRange(pair[1])
+
+		if errA != nil || errB != nil || a.Overlaps(b) != want || b.Overlaps(a) != want {
+			t.Errorf("%q: want %v (%v, %v)", pair, want, errA, errB)
+		}
+	}
+}

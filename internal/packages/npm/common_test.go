@@ -29,7 +29,7 @@ func TestCommon(t *testing.T) {
 	var trees []map[string]json.RawMessage
 
 	for _, name := range []string{"one", "two"} {
-		root, err := buildTree(t.Context(), registry, name, &Manifest{Dependencies: dependencies{{name, "1.0.0"}}})
+		root, err := buildTree(t.Context(), registry, name, &Manifest{Dependencies: dependencies{{name, "1.0.0"}}}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -77,10 +77,10 @@ func (e *Engine) registry(server string) *registry {
 // Resolve chooses all packages that a version of a package needs, "latest" or another tag included. The result has the
 // form of "packages" in package-lock.json. Meanwhile it downloads what this machine probably needs.
 func (e *Engine) Resolve(ctx context.Context, name, version string) (map[string]json.RawMessage, error) {
-	return e.resolve(ctx, name, &Manifest{Dependencies: dependencies{{name, version}}}, nil)
+	return e.resolve(ctx, name, &Manifest{Dependencies: dependencies{{name, version}}}, nil, nil)
 }
 
-func (e *Engine) resolve(ctx context.Context, name string, own *Manifest, tested map[string][]string) (map[string]json.RawMessage, error) {
+func (e *Engine) resolve(ctx context.Context, name string, own *Manifest, tested map[string][]string, overrides *rule) (map[string]json.RawMessage, error) {
 	whole := ctx // downloads go on when the tree is known
 
 	ctx, cancel := context.WithCancel(ctx)
@@ -95,7 +95,7 @@ func (e *Engine) resolve(ctx context.Context, name string, own *Manifest, tested
 		}
 	}
 
-	root, err := buildTree(ctx, &withBundles{r, e, tested}, cmp.Or(name, "the project"), own)
+	root, err := buildTree(ctx, &withBundles{r, e, tested}, cmp.Or(name, "the project"), own, overrides)
 	if err != nil {
 		return nil, err
 	}

@@ -39,6 +39,29 @@ func installTo(t *testing.T, e *Engine, packages map[string]json.RawMessage) (st
 	return b.Dir(), e.Install(t.Context(), "x", packages, b)
 }
 
+func TestSupports(t *testing.T) {
+	alpine, mac := Host{OS: "linux", CPU: "x64", Libc: "musl"}, Host{OS: "darwin", CPU: "arm64"}
+
+	for members, want := range map[string][2]bool{
+		`{}`:                                   {true, true},
+		`{"os": "linux"}`:                      {true, false},
+		`{"os": ["!linux"]}`:                   {false, true},
+		`{"os": ["any"], "cpu": ["arm64"]}`:    {false, true},
+		`{"cpu": ["!ia32", "x64"]}`:            {true, false},
+		`{"os": ["linux"], "libc": ["glibc"]}`: {false, false},
+		`{"os": ["linux"], "libc": ["musl"]}`:  {true, false},
+	} {
+		var m Manifest
+		if err := json.Unmarshal([]byte(members), &m); err != nil {
+			t.Fatal(err)
+		}
+
+		if got := [2]bool{alpine.supports(&m), mac.supports(&m)}; got != want {
+			t.Errorf("%s: got %v, want %v", members, got, want)
+		}
+	}
+}
+
 func TestInstall(t *testing.T) {
 	files := func(name, version string) map[string]string {
 		out := map[string]string{

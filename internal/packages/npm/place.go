@@ -126,7 +126,7 @@ func (p *placement) put() error {
 		}
 	}
 
-	p.placed = newNode(p.pkg.name, p.pkg.m)
+	p.placed = newNode(p.pkg.name, p.pkg.m).follow(p.pkg.rules)
 	p.placed.failed = p.pkg.failed
 
 	if old := target.children[p.pkg.name]; old != nil {

@@ -13,6 +13,9 @@ import (
 type Project struct {
 	Dependencies, Optional map[string]string
 	Tested                 map[string][]string // versions that its author has, by name; they are used wherever they fit
+
+	Overrides json.RawMessage   // as in package.json
+	Ranges    map[string]string // of all kinds of dependencies by name, to which overrides can refer
 }
 
 // ResolveProject is like Resolve for the dependencies of a project.
@@ -25,7 +28,12 @@ func (e *Engine) ResolveProject(ctx context.Context, p Project) (map[string]json
 		return out
 	}
 
-	return e.resolve(ctx, "", &Manifest{Dependencies: sorted(p.Dependencies), Optional: sorted(p.Optional)}, p.Tested)
+	overrides, err := parseOverrides(p.Overrides, p.Ranges)
+	if err != nil {
+		return nil, err
+	}
+
+	return e.resolve(ctx, "", &Manifest{Dependencies: sorted(p.Dependencies), Optional: sorted(p.Optional)}, p.Tested, overrides)
 }
 
 // InstallProject is like Install for the result of ResolveProject. needs are the names of the project's dependencies.

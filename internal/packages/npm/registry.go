@@ -132,6 +132,10 @@ func (r *registry) prepare(ctx context.Context, m *Manifest) {
 		r.chosen(m)
 	}
 
+	if m.HasShrinkwrap {
+		return // it may have other versions
+	}
+
 	inside := m.bundled()
 
 	var needs []spec

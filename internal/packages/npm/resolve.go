@@ -8,6 +8,7 @@ package npm
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/hub"
@@ -21,6 +22,8 @@ type source interface {
 	pick(ctx context.Context, s spec) (*Manifest, error)
 	// bundled returns the packages in the archive of a version, by their path in it.
 	bundled(ctx context.Context, m *Manifest) (map[string]*Manifest, error)
+	// pinned returns the packages in the shrinkwrap file of a version, by path.
+	pinned(ctx context.Context, m *Manifest) (map[string]*Manifest, error)
 }
 
 // builder builds a tree.
@@ -32,10 +35,10 @@ type builder struct {
 	count int
 }
 
-// buildTree returns the tree below a root with the dependencies of own.
-func buildTree(ctx context.Context, from source, name string, own *Manifest) (*node, error) {
+// buildTree returns the tree below a root with the dependencies of own. overrides may be nil.
+func buildTree(ctx context.Context, from source, name string, own *Manifest, overrides *rule) (*node, error) {
 	b := &builder{from: from, group: map[*node]*node{}}
-	b.root = newNode("", own)
+	b.root = newNode("", own).follow(overrides)
 	b.wait(b.root)
 
 	for len(b.queue) > 0 {
@@ -119,40 +122,48 @@ func (b *builder) expand(ctx context.Context, n *node) error {
 		b.follow(p)
 	}
 
+	b.passRules(n)
+
 	return nil
 }
 
-// unpack adds the packages that the archive of a package contains.
+// unpack adds the packages that the archive of a package contains, or lists in its shrinkwrap file.
 func (b *builder) unpack(ctx context.Context, n *node) error {
-	if n.parent == nil || n.m == nil || n.inBundle || len(n.m.bundled()) == 0 && !n.m.HasShrinkwrap {
+	if n.parent == nil || n.m == nil || n.inBundle || n.unpacked || len(n.m.bundled()) == 0 && !n.m.HasShrinkwrap {
 		return nil
 	}
 
+	n.unpacked = true
+
+	if n.m.HasShrinkwrap && !n.pinned { // the outer file lists them
+		pins, err := b.from.pinned(ctx, n.m)
+		if err != nil {
+			return err
+		}
+
+		b.count += len(pins)
+		b.fill(n, pins, func(c *node) { c.pinned = true })
+	}
+
 	inside, err := b.from.bundled(ctx, n.m)
-	if err != nil {
-		return err
-	}
+	b.fill(n, inside, func(c *node) { c.inBundle = true })
 
-	paths := make([]string, 0, len(inside))
-	for path := range inside {
-		paths = append(paths, path)
-	}
+	return err
+}
 
-	slices.Sort(paths) // parents first
-
-	for _, path := range paths {
+// fill puts packages inside of another one, by path.
+func (b *builder) fill(n *node, inside map[string]*Manifest, mark func(*node)) {
+	for _, path := range slices.Sorted(maps.Keys(inside)) { // parents first
 		at, name := n.inner(path)
 		if at == nil {
 			continue
 		}
 
-		c := newNode(name, inside[path])
-		c.inBundle = true
+		c := newNode(name, inside[path]).follow(n.rules)
+		mark(c)
 		c.put(at)
 		b.wait(c)
 	}
-
-	return nil
 }
 
 // open returns the dependencies of a package that are not met.

@@ -92,6 +92,8 @@ func (s shelf) pick(_ context.Context, x spec) (*Manifest, error) {
 
 func (s shelf) bundled(context.Context, *Manifest) (map[string]*Manifest, error) { return nil, nil }
 
+func (s shelf) pinned(context.Context, *Manifest) (map[string]*Manifest, error) { return nil, nil }
+
 // tree returns the packages of a tree: "a@1.0.0, a/b@2.0.0".
 func tree(t *testing.T, packages map[string]json.RawMessage) string {
 	t.Helper()
@@ -154,7 +156,7 @@ func TestBuild(t *testing.T) {
 		"a circle": {`a@1.0.0 b@1
 			b@1.0.0 a@1`, "a@1.0.0, b@1.0.0"},
 	} {
-		root, err := buildTree(t.Context(), newShelf(t, c.shelf), "a", &Manifest{Dependencies: dependencies{{"a", "1.0.0"}}})
+		root, err := buildTree(t.Context(), newShelf(t, c.shelf), "a", &Manifest{Dependencies: dependencies{{"a", "1.0.0"}}}, nil)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -184,7 +186,7 @@ func TestBuildFails(t *testing.T) {
 			b@2.0.0 a@1`, hub.Invalid, "versions that exclude each other"},
 		"no such version": {"a@1.0.0 b@^3\nb@1.0.0", hub.NotFound, `no version of b that fits "^3"`},
 	} {
-		root, err := buildTree(t.Context(), newShelf(t, c.shelf), "a", &Manifest{Dependencies: dependencies{{"a", "1.0.0"}}})
+		root, err := buildTree(t.Context(), newShelf(t, c.shelf), "a", &Manifest{Dependencies: dependencies{{"a", "1.0.0"}}}, nil)
 		if err == nil {
 			_, err = lock(root)
 		}

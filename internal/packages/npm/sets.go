@@ -43,7 +43,7 @@ func closed(start []*node, count func(*edge) bool) []*node {
 
 // removable reports whether another copy further up can serve all users of n.
 func (b *builder) removable(n *node) bool {
-	if n.inBundle || n.parent == nil || n.parent.parent == nil {
+	if n.shipped() || n.parent == nil || n.parent.parent == nil {
 		return false
 	}
 

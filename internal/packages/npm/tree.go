@@ -30,18 +30,23 @@ type node struct {
 	source   *node // of a trial root: the node whose dependencies it has
 	trial    *node // the last trial root for this node
 	inBundle bool  // is part of its parent's archive
+	pinned   bool  // is where the shrinkwrap file of a package says
+	rules    *rule // overrides for its dependencies, or nil
 	loopsTo  *node // an equal node further up, which this one stands for
 	failed   error // why it could not be fetched
+	unpacked bool  // the packages of its archive were added
 	seen     bool  // its dependencies were placed
 }
 
 // edge is a dependency of a node. The package that it means depends on the tree: the nearest one further up.
 type edge struct {
-	from *node
-	name string
-	spec spec
-	kind kind
-	over bool // a peer that conflicts, which npm accepts below the first level
+	from    *node
+	name    string
+	written spec  // in package.json
+	spec    spec  // after overrides
+	rules   *rule // for its package
+	kind    kind
+	over    bool // a peer that conflicts, which npm accepts below the first level
 }
 
 // newNode creates a node with the dependencies of a package.
@@ -75,7 +80,7 @@ func (n *node) depend(d dependency, k kind) {
 	s := parseSpec(d.name, d.spec)
 	s.rare = k == optionalPeer
 
-	n.edges = append(n.edges, &edge{from: n, name: d.name, spec: s, kind: k})
+	n.edges = append(n.edges, &edge{from: n, name: d.name, written: s, spec: s, kind: k})
 }
 
 // edge returns the dependency with a name, or nil.
@@ -177,7 +182,16 @@ func (n *node) find(name string) *node {
 func (e *edge) to() *node { return e.from.find(e.name) }
 
 // accepts reports whether a package is what the dependency asks for.
-func (e *edge) accepts(n *node) bool { return n.name == e.name && e.spec.fits(n.m) }
+func (e *edge) accepts(n *node) bool {
+	if n.shipped() {
+		return n.name == e.name && e.written.fits(n.m)
+	}
+
+	return n.name == e.name && e.spec.fits(n.m) && e.shares(n)
+}
+
+// shipped reports whether the archive of another package decides about this one. Overrides do not change that.
+func (n *node) shipped() bool { return n.inBundle || n.pinned }
 
 // valid reports whether a dependency has what it asks for, or needs nothing.
 func (e *edge) valid() bool {
@@ -221,13 +235,17 @@ func (n *node) users() []*edge {
 	return out
 }
 
-// same reports whether two nodes have the same name and content.
+// same reports whether two nodes have the same name and content, and overrides that one package can follow.
 func (n *node) same(other *node) bool {
 	if n == other {
 		return true
 	}
 
 	if n.name != other.name || n.m == nil || other.m == nil {
+		return false
+	}
+
+	if len(n.edges) > 0 && !n.rules.within(other.rules) && !other.rules.within(n.rules) {
 		return false
 	}
 

@@ -9,7 +9,7 @@ import (
 
 // newTrial creates a root with the dependencies of a package, in which peers are chosen before they are placed.
 func newTrial(user *node) *node {
-	t := newNode(user.name, user.m)
+	t := newNode(user.name, user.m).follow(user.rules)
 	t.source, user.trial = user, t
 
 	return t
@@ -55,7 +55,7 @@ func (b *builder) fetch(ctx context.Context, e *edge, trial *node, second *edge,
 func (b *builder) get(ctx context.Context, e *edge) (*node, error) {
 	m, err := b.from.pick(ctx, e.spec)
 	if err == nil {
-		return newNode(e.name, m), nil
+		return newNode(e.name, m).follow(e.rules), nil
 	}
 
 	if k := hub.KindOf(err); !e.kind.isOptional() || k != hub.NotFound && k != hub.Invalid {
