@@ -35,6 +35,10 @@ func parseShrinkwrap(raw []byte) (map[string]pin, error) {
 		Dependencies map[string]oldPin
 	}
 
+	if len(raw) > maxManifest {
+		return nil, hub.Errorf(hub.TooLarge, "it has more than %d MB", maxManifest>>20)
+	}
+
 	if err := json.Unmarshal(raw, &file); err != nil {
 		return nil, err
 	}
@@ -56,17 +60,30 @@ func parseShrinkwrap(raw []byte) (map[string]pin, error) {
 		return nil, hub.Errorf(hub.TooLarge, "it has more than %d packages", MaxPackages)
 	}
 
+	for at := range pins {
+		if err := checkPinPath(at); err != nil {
+			return nil, err
+		}
+	}
+
 	return pins, nil
 }
 
-// maxPinPath is the length in bytes of the path of a pin. Systems allow no longer ones.
-const maxPinPath = 4096
+func checkPinPath(at string) error {
+	const longest = 4096 // systems allow no longer ones
+
+	if len(at) > longest {
+		return hub.Errorf(hub.TooLarge, "the path %.80q has more than %d bytes", at, longest)
+	}
+
+	return nil
+}
 
 func flatten(into map[string]pin, dir string, inside map[string]oldPin) error {
 	for name, p := range inside {
 		at := dir + "node_modules/" + name
-		if len(at) > maxPinPath {
-			return hub.Errorf(hub.TooLarge, "the path %.80q has more than %d bytes", at, maxPinPath)
+		if err := checkPinPath(at); err != nil {
+			return err
 		}
 
 		into[at] = p.pin

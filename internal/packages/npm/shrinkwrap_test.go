@@ -80,6 +80,8 @@ func TestRefusedShrinkwrap(t *testing.T) {
 		`{"packages": {"node_modules/y": {"version": "1.4.0", "integrity": "sha512-other"}}}`: {hub.Integrity, "y 1.4.0 in the registry is not the one"},
 		`{"packages": {"node_modules/y": {"version": "1.7.0"}}}`:                              {hub.NotFound, "no version of y"},
 		`{"packages": {"node_modules/../y": {"version": "1.4.0"}}}`:                           {hub.Invalid, "not in a registry"},
+		`{"packages": {"` + strings.Repeat("node_modules/y/", 400) + `": {}}}`:                {hub.Invalid, "more than 4096 bytes"},
+		strings.Repeat(" ", maxManifest) + "{}":                                               {hub.Invalid, "more than 16 MB"},
 		strings.Repeat(`{"dependencies": {"y": `, 400) + "{}" + strings.Repeat("}}", 400):     {hub.Invalid, "more than 4096 bytes"},
 	} {
 		_, err := engine(t, Host{}, wrapped(text)).Resolve(t.Context(), "x", "1.0.0")
