@@ -1,6 +1,7 @@
 package npm
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"maps"
@@ -39,7 +40,7 @@ func parseShrinkwrap(raw []byte) (map[string]pin, error) {
 		return nil, hub.Errorf(hub.TooLarge, "it has more than %d MB", maxManifest>>20)
 	}
 
-	if err := json.Unmarshal(raw, &file); err != nil {
+	if err := json.Unmarshal(bytes.TrimPrefix(raw, []byte("\ufeff")), &file); err != nil {
 		return nil, err
 	}
 

@@ -42,7 +42,8 @@ var shippedCases = map[string]struct {
 		"x/y/z@1.1.0, x/y@1.4.0, x@1.0.0"},
 	"not all are pinned": {wrapped(`{"lockfileVersion": 3, "packages": {"": {"dependencies": {"y": "^1"}}, "node_modules/y": {"version": "1.4.0", "dependencies": {"z": "^1"}}}}`),
 		"x/y@1.4.0, x@1.0.0, z@1.0.0"},
-	"no such file": {shipping(`"_hasShrinkwrap": true`, nil), "x@1.0.0, y@1.0.0, z@1.0.0"},
+	"saved on Windows": {wrapped("\ufeff{\r\n" + `"packages": {"node_modules/y": {"version": "1.4.0"}}}`), "x/y@1.4.0, x@1.0.0, z@1.0.0"},
+	"no such file":     {shipping(`"_hasShrinkwrap": true`, nil), "x@1.0.0, y@1.0.0, z@1.0.0"},
 	"bundled": {shipping(`"bundleDependencies": ["y"]`, map[string]string{"node_modules/y/package.json": `{"name": "y", "version": "1.7.0"}`}),
 		"x/y@1.7.0, x@1.0.0"},
 }
