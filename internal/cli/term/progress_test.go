@@ -37,6 +37,19 @@ func TestMessagesAboveBars(t *testing.T) {
 	}
 }
 
+func TestNoProgressInPipes(t *testing.T) {
+	var pipe screen
+
+	bar := (&IO{Err: &pipe}).Progress("downloading", 0)
+	bar.Label("downloading a")
+	bar.Note("1 of 2 packages")
+	bar.Done()
+
+	if pipe.out.Len() > 0 {
+		t.Errorf("the pipe got %q", pipe.out.String())
+	}
+}
+
 // screen is a terminal that can only move up and erase.
 type screen struct {
 	mu  sync.Mutex

@@ -82,13 +82,16 @@ func TestRefusedShrinkwrap(t *testing.T) {
 		`{"packages": {"node_modules/y": {"version": "1.7.0"}}}`:                              {hub.NotFound, "no version of y"},
 		`{"packages": {"node_modules/../y": {"version": "1.4.0"}}}`:                           {hub.Invalid, "not in a registry"},
 		`{"packages": {"` + strings.Repeat("node_modules/y/", 400) + `": {}}}`:                {hub.Invalid, "more than 4096 bytes"},
-		strings.Repeat(" ", maxManifest) + "{}":                                               {hub.Invalid, "more than 16 MB"},
 		strings.Repeat(`{"dependencies": {"y": `, 400) + "{}" + strings.Repeat("}}", 400):     {hub.Invalid, "more than 4096 bytes"},
 	} {
 		_, err := engine(t, Host{}, wrapped(text)).Resolve(t.Context(), "x", "1.0.0")
 		if hub.KindOf(err) != want.kind || !strings.Contains(fmt.Sprint(err), want.text) {
 			t.Errorf("%.60s: got %v, want %q", text, err, want.text)
 		}
+	}
+
+	if _, err := parseShrinkwrap(make([]byte, maxManifest+1)); hub.KindOf(err) != hub.TooLarge {
+		t.Errorf("a large file: got %v", err)
 	}
 }
 
