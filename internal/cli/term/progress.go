@@ -21,7 +21,9 @@ type bars struct {
 // progress is the bar of one transfer. The zero value shows nothing.
 type progress struct {
 	display *bars
-	bar     *mpb.Bar
+	bar     atomic.Pointer[mpb.Bar] // replaced after Pause
+	total   int64
+	current atomic.Int64
 	label   atomic.Pointer[string]
 	said    atomic.Pointer[string] // see Note
 }
@@ -36,20 +38,27 @@ func (t *IO) Progress(label string, total int64) report.Progress {
 	t.bars.mu.Lock()
 	defer t.bars.mu.Unlock()
 
-	if t.bars.pool == nil {
-		t.bars.pool = mpb.New(mpb.WithOutput(t.Err), mpb.WithWidth(40), mpb.WithAutoRefresh())
-	}
-
 	if t.bars.open == nil {
 		t.bars.open = map[*progress]bool{}
 	}
 
-	p := &progress{display: &t.bars}
+	p := &progress{display: &t.bars, total: total}
 	p.Label(label)
-	p.bar = newBar(t.bars.pool, total, p)
 	t.bars.open[p] = true
+	t.draw(p)
 
 	return p
+}
+
+// draw shows a transfer. The caller holds the lock of the bars.
+func (t *IO) draw(p *progress) {
+	if t.bars.pool == nil {
+		t.bars.pool = mpb.New(mpb.WithOutput(t.Err), mpb.WithWidth(40), mpb.WithAutoRefresh())
+	}
+
+	bar := newBar(t.bars.pool, p)
+	p.bar.Store(bar)
+	bar.SetCurrent(p.current.Load())
 }
 
 // message writes lines to stderr, above the bars. Otherwise the bars would erase them.
@@ -66,8 +75,8 @@ func (t *IO) message(lines string) {
 	_, _ = io.WriteString(t.Err, lines)
 }
 
-func newBar(pool *mpb.Progress, total int64, p *progress) *mpb.Bar {
-	if total <= 0 { // unknown size
+func newBar(pool *mpb.Progress, p *progress) *mpb.Bar {
+	if p.total <= 0 { // unknown size
 		return pool.New(0, mpb.SpinnerStyle("|", "/", "-", "\\").PositionLeft(), mpb.BarWidth(1), mpb.BarRemoveOnComplete(),
 			mpb.PrependDecorators(decor.Name(" ")),
 			mpb.AppendDecorators(decor.Any(func(s decor.Statistics) string {
@@ -81,7 +90,7 @@ func newBar(pool *mpb.Progress, total int64, p *progress) *mpb.Bar {
 		)
 	}
 
-	return pool.New(total, mpb.BarStyle().Lbound("").Filler("=").Tip("").Padding(" ").Rbound(""),
+	return pool.New(p.total, mpb.BarStyle().Lbound("").Filler("=").Tip("").Padding(" ").Rbound(""),
 		mpb.BarRemoveOnComplete(),
 		mpb.PrependDecorators(decor.Any(func(s decor.Statistics) string {
 			return "  " + fitLabel(*p.label.Load(), " ", s.AvailableWidth-countersWidth)
@@ -102,8 +111,10 @@ func fitLabel(label, note string, width int) string {
 
 // Set updates the bar to n bytes.
 func (p *progress) Set(n int64) {
-	if p.bar != nil {
-		p.bar.SetCurrent(n)
+	p.current.Store(n)
+
+	if bar := p.bar.Load(); bar != nil {
+		bar.SetCurrent(n)
 	}
 }
 
@@ -115,17 +126,18 @@ func (p *progress) Note(text string) { p.said.Store(&text) }
 
 // Done removes the bar, and the display after the last one.
 func (p *progress) Done() {
-	if p.bar == nil {
+	if p.display == nil {
 		return
 	}
 
-	p.bar.Abort(true)
 	p.display.mu.Lock()
 	defer p.display.mu.Unlock()
 
 	if !p.display.open[p] {
-		return // see Pause
+		return
 	}
+
+	p.bar.Load().Abort(true)
 
 	if delete(p.display.open, p); len(p.display.open) == 0 {
 		p.display.pool.Wait()
@@ -133,12 +145,12 @@ func (p *progress) Done() {
 	}
 }
 
-// Pause removes all bars, so that a question can be shown. Other transfers wait until resume is called.
+// Pause hides all bars until resume is called, so that a question can be shown. Transfers that begin or end wait for that.
 func (t *IO) Pause() (resume func()) {
 	t.bars.mu.Lock()
 
 	for p := range t.bars.open {
-		p.bar.Abort(true)
+		p.bar.Load().Abort(true)
 	}
 
 	if t.bars.pool != nil {
@@ -146,7 +158,12 @@ func (t *IO) Pause() (resume func()) {
 	}
 
 	t.bars.pool = nil
-	clear(t.bars.open)
 
-	return t.bars.mu.Unlock
+	return func() {
+		defer t.bars.mu.Unlock()
+
+		for p := range t.bars.open {
+			t.draw(p)
+		}
+	}
 }

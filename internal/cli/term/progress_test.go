@@ -2,6 +2,7 @@ package term
 
 import (
 	"bytes"
+	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
@@ -19,10 +20,7 @@ func TestMessagesAboveBars(t *testing.T) {
 
 	bar := io.Progress("downloading", 0)
 
-	for !strings.Contains(screen.String(), "downloading") {
-		time.Sleep(10 * time.Millisecond)
-	}
-
+	screen.await(t, "downloading")
 	io.Notef("note\n")
 	io.Warnf("careful")
 	io.Debugf("debug\n")
@@ -34,6 +32,39 @@ func TestMessagesAboveBars(t *testing.T) {
 	want := "before\nnote\nwarning: careful\ndebug\nmcpm: GET /x: 200, 0s\nafter\n"
 	if got := screen.String(); got != want {
 		t.Errorf("the terminal shows %q", got)
+	}
+}
+
+// TestBarsReturn: bars make room for a question, and show the current state after it.
+func TestBarsReturn(t *testing.T) {
+	var screen screen
+
+	io := &IO{Err: &screen, ErrTTY: true}
+	spinner, sized := io.Progress("resolving", 0), io.Progress("archive", 2048)
+
+	sized.Set(512)
+	screen.await(t, "resolving", "512.0 b / 2.0 KiB")
+
+	resume := io.Pause()
+
+	spinner.Label("downloading")
+	sized.Set(1024)
+	fmt.Fprintln(io.Err, "Build? y")
+
+	if got := screen.String(); got != "Build? y\n" {
+		t.Errorf("during the question, the terminal shows %q", got)
+	}
+
+	resume()
+	screen.await(t, "Build? y", "downloading", "1.0 KiB / 2.0 KiB")
+
+	sized.Set(2048)
+	io.Pause()() // a complete bar is not shown again
+	spinner.Done()
+	sized.Done()
+
+	if got := screen.String(); got != "Build? y\n" {
+		t.Errorf("in the end, the terminal shows %q", got)
 	}
 }
 
@@ -61,6 +92,23 @@ func (s *screen) Write(p []byte) (int, error) {
 	defer s.mu.Unlock()
 
 	return s.out.Write(p)
+}
+
+// await waits until the terminal shows all texts.
+func (s *screen) await(t *testing.T, texts ...string) {
+	t.Helper()
+
+	deadline := time.Now().Add(time.Minute)
+
+	for _, text := range texts {
+		for !strings.Contains(s.String(), text) {
+			if time.Now().After(deadline) {
+				t.Fatalf("the terminal shows %q, without %q", s.String(), text)
+			}
+
+			time.Sleep(10 * time.Millisecond)
+		}
+	}
 }
 
 var eraseRE = regexp.MustCompile(`^\x1b\[(\d+)A\x1b\[J`)
