@@ -143,10 +143,10 @@ func (e *era) last(p *project) *release {
 }
 
 // lowestSDK returns the lowest release of an MCP SDK that the package accepts, or nil. Without any dates, that is the best
-// sign of its major version.
+// sign of its major version. The imports of a package are none: a major version also removes arguments and methods.
 func (e *era) lowestSDK(p *project) *release {
 	i := slices.IndexFunc(e.needs, func(need pep508.Requirement) bool { return need.Name == p.name })
-	if i < 0 || p.name != "mcp" && p.name != "fastmcp" {
+	if i < 0 || p.name != "mcp" && p.name != "fastmcp" || bounded(p, e.needs[i].Range) {
 		return nil
 	}
 
@@ -159,4 +159,21 @@ func (e *era) lowestSDK(p *project) *release {
 	}
 
 	return nil
+}
+
+// bounded reports whether a range ends with a major version that exists, such as "<5" when there is a 4. Then the author has
+// said which ones work. A bound far above all releases says nothing.
+func bounded(p *project, accepted pep508.Specifiers) bool {
+	newest := slices.IndexFunc(p.releases, func(r *release) bool { return !r.version.IsPrerelease() })
+	if newest < 0 {
+		return false
+	}
+
+	major := p.releases[newest].version.Series()[0]
+
+	return slices.ContainsFunc(accepted, func(s pep508.Specifier) bool {
+		bound := s.Version.Series()[0]
+
+		return s.Operator == "<" && bound <= major+1 || s.Operator == "<=" && bound <= major
+	})
 }

@@ -34,6 +34,28 @@ func TestEra(t *testing.T) {
 			mcp 2.0
 			other 1.0
 			other 2.0`, "mcp 1.9, other 2.0, server 1.0"},
+		{"an upper bound of its own", `
+			server 1.0 | fastmcp>=3.0.2,<5
+			fastmcp 3.4
+			fastmcp 4.2
+			fastmcp 5.0`, "fastmcp 4.2, server 1.0"},
+		{"an upper bound above the newest SDK", `
+			server 1.0 | mcp>=1.2,<3
+			mcp 1.9
+			mcp 2.1`, "mcp 2.1, server 1.0"},
+		{"an upper bound that is included", `
+			server 1.0 | mcp>=1.2,<=2.1
+			mcp 1.9
+			mcp 2.1
+			mcp 2.2`, "mcp 2.1, server 1.0"},
+		{"an upper bound for versions that do not exist", `
+			server 1.0 | mcp>=1.2,<10
+			mcp 1.9
+			mcp 2.1`, "mcp 1.9, server 1.0"},
+		{"one excluded version is no upper bound", `
+			server 1.0 | mcp>=1.2,!=3.0
+			mcp 1.9
+			mcp 2.1`, "mcp 1.9, server 1.0"},
 		{"made for the new SDK", `
 			server 1.0 | mcp>=2
 			mcp 1.9
