@@ -143,7 +143,7 @@ func (e *era) last(p *project) *release {
 }
 
 // lowestSDK returns the lowest release of an MCP SDK that the package accepts, or nil. Without any dates, that is the best
-// sign of its major version. The imports of a package are none: a major version also removes arguments and methods.
+// sign of its major version. Its imports do not tell whether a newer one works, since that may also lack arguments and methods.
 func (e *era) lowestSDK(p *project) *release {
 	i := slices.IndexFunc(e.needs, func(need pep508.Requirement) bool { return need.Name == p.name })
 	if i < 0 || p.name != "mcp" && p.name != "fastmcp" || bounded(p, e.needs[i].Range) {
