@@ -111,10 +111,23 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case r.Method == http.MethodConnect:
 		p.tunnel(w, r)
 	case r.URL.Scheme == "http" && r.URL.Host != "":
-		p.plain.ServeHTTP(w, r)
+		p.relay(w, r)
 	default:
 		http.Error(w, "this is the proxy of a sandbox: it supports CONNECT and http:// URLs", http.StatusBadRequest)
 	}
+}
+
+// relay passes on a request in plain HTTP.
+func (p *Proxy) relay(w http.ResponseWriter, r *http.Request) {
+	if r.ContentLength != 0 && r.Header.Get("Upgrade") == "" {
+		// Otherwise net/http drains and closes the body when the response begins, while it may still be passed on.
+		_ = http.NewResponseController(w).EnableFullDuplex() // HTTP/1 supports it
+
+		// In this mode, net/http drops a connection without notice if the body stays unread.
+		w.Header().Set("Connection", "close")
+	}
+
+	p.plain.ServeHTTP(w, r)
 }
 
 // tunnel copies data in both directions.

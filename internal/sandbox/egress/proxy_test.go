@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 )
 
 // outside is a network in which the test resolves all names, and one server has all public addresses.
@@ -118,6 +119,72 @@ func TestProxy(t *testing.T) {
 
 		if d := denials(); len(o.dials) > 0 || len(d) != 1 || !strings.Contains(d[0].Reason, c.reason) || err == nil && !strings.Contains(body, c.reason) {
 			t.Errorf("%s: %v, %q, dialled %v, told %v", c.url, err, body, o.dials, d)
+		}
+	}
+}
+
+// TestEarlyResponse: a server that responds before a request has ended gets the rest of it, and the client gets the whole
+// response.
+func TestEarlyResponse(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		control := http.NewResponseController(w)
+		_, _ = control.EnableFullDuplex(), control.Flush()
+		_, _ = io.Copy(w, r.Body)
+	}))
+	defer server.Close()
+
+	const begin, rest = "before the response, ", "and after it"
+
+	for name, length := range map[string]int{"with a length": len(begin + rest), "in chunks": -1} {
+		t.Run(name, func(t *testing.T) {
+			_, client, _ := newOutside(t, server, "api.example.com:80")
+
+			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+			defer cancel()
+
+			later, send := io.Pipe()
+			context.AfterFunc(ctx, func() { send.CloseWithError(ctx.Err()) })
+
+			req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://api.example.com/", io.MultiReader(strings.NewReader(begin), later))
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			req.ContentLength = int64(length)
+
+			res, err := client.Do(req)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer res.Body.Close()
+
+			_, err = io.WriteString(send, rest)
+			send.CloseWithError(err)
+
+			if got, err := io.ReadAll(res.Body); err != nil || string(got) != begin+rest {
+				t.Errorf("the response is %q, %v", got, err)
+			}
+		})
+	}
+}
+
+// TestRefusedBodies: a request whose body was not read does not break the next one.
+func TestRefusedBodies(t *testing.T) {
+	server := httptest.NewServer(http.NotFoundHandler())
+	defer server.Close()
+
+	_, client, _ := newOutside(t, server)
+	for i := range 200 {
+		res, err := client.Post("http://api.example.com/", "text/plain", strings.NewReader("hello"))
+		if err != nil {
+			t.Fatalf("request %d: %v", i, err)
+		}
+
+		_, err = io.Copy(io.Discard, res.Body)
+		res.Body.Close()
+
+		if err != nil || res.StatusCode != http.StatusForbidden {
+			t.Fatalf("request %d: %s, %v", i, res.Status, err)
 		}
 	}
 }
