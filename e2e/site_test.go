@@ -415,8 +415,8 @@ func TestSiteAccessible(t *testing.T) {
 	}
 }
 
-// sound checks that axe-core finds nothing, that nothing is wider than the screen, that no command is cut off, and that
-// the page obeys its Content-Security-Policy.
+// sound checks that axe-core finds nothing, that nothing moves or fades (tabs ask for reduced motion), that nothing is
+// wider than the screen, that no command is cut off, and that the page obeys its Content-Security-Policy.
 func (x *tab) sound(b *browser, page string) {
 	x.Helper()
 	_, err := chromedp.Run(x.ctx, chromedp.Evaluate[chromedp.Void](b.axe))
@@ -425,6 +425,10 @@ func (x *tab) sound(b *browser, page string) {
 	found := x.eval(`axe.run(document, {runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice']}).then(r => r.violations.map(v => v.id + ': ' + v.help + ' ' + v.nodes.slice(0, 3).map(n => n.html.slice(0, 200) + ' ' + n.any.map(a => a.message).join()).join(' | ')).join('\n'))`)
 	if found != "" {
 		x.Errorf("%s: %s", page, found)
+	}
+
+	if moving := x.eval(`[...document.querySelectorAll('*')].find(e => { const s = getComputedStyle(e); return /[1-9]/.test(s.transitionDuration + s.animationDuration) })?.outerHTML.slice(0, 200) ?? ''`); moving != "" {
+		x.Errorf("%s animates %s", page, moving)
 	}
 
 	if wide := x.eval(`document.documentElement.scrollWidth > innerWidth ? '' + document.documentElement.scrollWidth : ''`); wide != "" {
