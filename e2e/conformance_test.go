@@ -3,11 +3,11 @@ package e2e
 import (
 	"context"
 	"fmt"
-	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"time"
@@ -36,7 +36,7 @@ func cmdConform(ts *testscript.TestScript, _ bool, args []string) {
 	u, err := url.Parse(at)
 	ts.Check(err)
 
-	front := httptest.NewServer(&httputil.ReverseProxy{
+	front := startProxy(&httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(u)
 			r.Out.URL.Path = u.Path
@@ -55,7 +55,8 @@ func conforms(ts *testscript.TestScript, least int, args ...string) {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 	defer cancel()
 
-	cmd := exec.CommandContext(ctx, "npx", append([]string{"-y", suite, "server"}, args...)...)
+	results := filepath.Join(ts.Getenv("WORK"), "conformance")
+	cmd := exec.CommandContext(ctx, "npx", append([]string{"-y", suite, "server", "--output-dir", results}, args...)...)
 	cmd.Env, cmd.Dir = append(os.Environ(), "HOME="+ts.Getenv("WORK")), ts.Getenv("WORK")
 
 	out, err := cmd.CombinedOutput()
@@ -78,13 +79,21 @@ func conforms(ts *testscript.TestScript, least int, args ...string) {
 		fmt.Fprintf(ts.Stdout(), "%s %s %s\n", s[1], s[2], s[3])
 
 		if s[3] != "0" {
-			i := strings.Index(string(out), "=== Running scenario: "+s[1])
-			rest := string(out)[max(i, 0):]
-
-			ts.Logf("%s", rest[:min(len(rest), 2000)])
-			defer ts.Fatalf("%s fails", s[1])
+			defer ts.Fatalf("%s fails:\n%s", s[1], savedChecks(ts, results, s[1]))
 		}
 	}
+}
+
+// savedChecks returns the results of a scenario. They have the reasons, which the summary leaves out.
+func savedChecks(ts *testscript.TestScript, results, scenario string) string {
+	files, err := filepath.Glob(filepath.Join(results, "server-"+scenario+"-[0-9]*", "checks.json"))
+	ts.Check(err)
+
+	if len(files) == 0 {
+		return "the suite saved no results"
+	}
+
+	return ts.ReadFile(files[len(files)-1])
 }
 
 // "conformclient SCENARIO..." runs client scenarios of the suite against mcpm, started by an AI application, and fails

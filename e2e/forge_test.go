@@ -32,7 +32,7 @@ func cmdForge(ts *testscript.TestScript, _ bool, args []string) {
 		ts.Check(err)
 
 		f := &forger{}
-		f.Server = httptest.NewServer(&httputil.ReverseProxy{
+		f.Server = startProxy(&httputil.ReverseProxy{
 			Rewrite:        func(r *httputil.ProxyRequest) { r.SetURL(target); r.Out.Header.Del("Accept-Encoding") },
 			ModifyResponse: f.change,
 		})
