@@ -143,6 +143,7 @@ func TestEarlyResponse(t *testing.T) {
 			defer cancel()
 
 			later, send := io.Pipe()
+
 			context.AfterFunc(ctx, func() { send.CloseWithError(ctx.Err()) })
 
 			req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://api.example.com/", io.MultiReader(strings.NewReader(begin), later))
