@@ -1,6 +1,7 @@
 package conform
 
 import (
+	"strconv"
 	"testing"
 	"time"
 
@@ -31,6 +32,33 @@ func records(t *testing.T, open func(t *testing.T) Backend) {
 
 		_, err = notes.Take(f.ctx, row.Key, hub.Event{})
 		f.kind(err, hub.NotFound)
+	})
+	each(t, open, "pages have every record once, and a list has all pages", func(f *fixture) {
+		const n = hub.MaxRecords + 1
+
+		notes := hub.Table[int]{Store: f.Backend, Kind: "note"}
+		changes := make([]hub.RecordChange, n)
+
+		for i := range changes {
+			changes[i] = notes.Saving(&hub.Row[int]{Key: []string{"a", "B ", "_"}[i%3] + strconv.Itoa(i), Owner: []string{"ada", "bob"}[i%2], Value: i})
+		}
+
+		f.ok(f.WriteRecords(f.ctx, hub.Event{}, changes...))
+
+		for owner, want := range map[string]int{"": n, "bob": n / 2} {
+			rows, err := notes.List(f.ctx, owner)
+			f.ok(err)
+
+			seen := map[int]bool{}
+			for _, r := range rows {
+				seen[r.Value] = true
+			}
+
+			equal(f, "rows of "+owner, []int{len(rows), len(seen)}, []int{want, want})
+		}
+
+		_, err := f.Records(f.ctx, hub.RecordQuery{Kind: "note"})
+		f.kind(err, hub.Invalid)
 	})
 	each(t, open, "an expired record is missing, and its key is free", func(f *fixture) {
 		notes := hub.Table[int]{Store: f.Backend, Kind: "note"}

@@ -36,3 +36,13 @@ func List(words []string) string {
 		return strings.Join(words[:n-1], ", ") + ", and " + words[n-1]
 	}
 }
+
+// Some is List for at most most words, and counts the others: "a, b, and 3 more".
+func Some(words []string, most int) string {
+	words, more := First(words, most)
+	if more > 0 {
+		words = append(words, Thousands(more)+" more")
+	}
+
+	return List(words)
+}

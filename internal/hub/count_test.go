@@ -13,3 +13,13 @@ func TestCount(t *testing.T) {
 		}
 	}
 }
+
+func TestSome(t *testing.T) {
+	words := []string{"a", "b", "c", "d"}
+
+	for most, want := range map[int]string{1: "a and 3 more", 2: "a, b, and 2 more", 4: "a, b, c, and d"} {
+		if got := Some(words, most); got != want {
+			t.Errorf("%d: %q, want %q", most, got, want)
+		}
+	}
+}

@@ -3,6 +3,8 @@ package hub
 import (
 	"context"
 	"encoding/json"
+	"iter"
+	"slices"
 	"time"
 )
 
@@ -23,16 +25,28 @@ type RecordChange struct {
 	Delete bool
 }
 
-// MaxRecords is how many records a list has at most.
+// MaxRecords limits the kinds of records that requests read as a whole, such as advisories. Who creates one checks it.
 const MaxRecords = 10_000
+
+// RecordQuery asks for one page of records.
+type RecordQuery struct {
+	Kind  string
+	Owner string // "" for all owners
+	After string // key of the last record on the previous page; "" for the first page
+	Limit int
+}
+
+// recordPage is how many records a table reads at once.
+const recordPage = 1000
 
 // Records stores records. Expired ones count as missing.
 type Records interface {
 	// Record returns a record. It fails with NotFound if there is none.
 	Record(ctx context.Context, kind, key string) (*Record, error)
 
-	// Records returns the records of a kind that belong to an owner, or all if owner is "", the oldest first.
-	Records(ctx context.Context, kind, owner string) ([]*Record, error)
+	// Records returns one page, in the order of the keys. A page with fewer than q.Limit records is the last one. Records
+	// that exist during all calls are neither repeated nor omitted.
+	Records(ctx context.Context, q RecordQuery) ([]*Record, error)
 
 	// WriteRecords makes all changes or none, and appends ev if it has an action. A new record fails with Exists if its key is
 	// taken. Others fail with Conflict unless their revision is the stored one, so only one of two callers can use up a record.
@@ -69,21 +83,38 @@ func (t Table[T]) Get(ctx context.Context, key string) (*Row[T], error) {
 	return rowOf[T](r)
 }
 
-// List returns the rows of an owner, or all if owner is "", the oldest first.
-func (t Table[T]) List(ctx context.Context, owner string) ([]*Row[T], error) {
-	records, err := t.Store.Records(ctx, t.Kind, owner)
-	if err != nil {
-		return nil, err
-	}
+// All yields every row of an owner, or of all owners if owner is "", and keeps only one page in memory. It ends after an
+// error.
+func (t Table[T]) All(ctx context.Context, owner string) iter.Seq2[*Row[T], error] {
+	return func(yield func(*Row[T], error) bool) {
+		for q := (RecordQuery{Kind: t.Kind, Owner: owner, Limit: recordPage}); ; {
+			page, err := t.Store.Records(ctx, q)
+			if err != nil {
+				yield(nil, err)
+				return
+			}
 
-	rows := make([]*Row[T], len(records))
-	for i, r := range records {
-		if rows[i], err = rowOf[T](r); err != nil {
-			return nil, err
+			for _, r := range page {
+				if row, err := rowOf[T](r); !yield(row, err) || err != nil {
+					return
+				}
+			}
+
+			if len(page) < q.Limit {
+				return
+			}
+
+			q.After = page[len(page)-1].Key
 		}
 	}
+}
 
-	return rows, nil
+// List returns every row of an owner, or of all owners if owner is "", the oldest first.
+func (t Table[T]) List(ctx context.Context, owner string) ([]*Row[T], error) {
+	rows, err := Collect(t.All(ctx, owner))
+	slices.SortStableFunc(rows, func(a, b *Row[T]) int { return a.CreatedAt.Compare(b.CreatedAt) })
+
+	return rows, err
 }
 
 // Save creates a row, or replaces one that was read before. See Records.WriteRecords.

@@ -47,16 +47,26 @@ func (s *Store) Record(ctx context.Context, kind, key string) (*hub.Record, erro
 }
 
 // Records implements hub.Records.
-func (s *Store) Records(ctx context.Context, kind, owner string) ([]*hub.Record, error) {
-	if !engine.Storable(owner) {
+func (s *Store) Records(ctx context.Context, q hub.RecordQuery) ([]*hub.Record, error) {
+	if q.Limit < 1 {
+		return nil, hub.Errorf(hub.Invalid, "a page of records needs a limit")
+	}
+
+	if !engine.Storable(q.Owner, q.After) {
 		return nil, nil
 	}
 
 	var rows []recordRow
 
-	sel := s.db.Read.NewSelect().Model(&rows).Where("kind = ?", kind).Where(unexpired, s.stamp(0)).Order("created_at", "key").Limit(hub.MaxRecords)
-	if owner != "" {
-		sel.Where("owner = ?", owner)
+	sel := s.db.Read.NewSelect().Model(&rows).Where("kind = ?", q.Kind).Where(unexpired, s.stamp(0)).Limit(int64(q.Limit))
+	if q.After != "" {
+		sel.Where("key > ?", q.After)
+	}
+
+	if q.Owner == "" {
+		sel.Order("key")
+	} else { // with the plain column, SQLite would walk through the whole kind to avoid sorting
+		sel.Where("owner = ?", q.Owner).OrderExpr("key || ''")
 	}
 
 	if err := sel.Scan(ctx); err != nil {
