@@ -192,10 +192,7 @@ func invalidJSON(data []byte, err error) error {
 		return fmt.Errorf("invalid JSON: %v", err)
 	}
 
-	before := data[:min(int(syntax.Offset), len(data))]
-	line, column := 1+bytes.Count(before, []byte("\n")), len(before)-1-bytes.LastIndexByte(before, '\n')
-
-	return fmt.Errorf("invalid JSON on line %d, column %d: %v", line, column, err)
+	return fmt.Errorf("invalid JSON on %s: %v", input.Position(data, int(syntax.Offset)-1), err)
 }
 
 // item is one entry of a file, with its key if the file is a map.

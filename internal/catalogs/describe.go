@@ -10,12 +10,12 @@ import (
 
 var attributeMark = lazyregexp.New(`[A-Za-z][\w-]*="[^"]*"`)
 
-// described returns the description of an mcpm.sh entry. Some descriptions are the first line of a readme, which may be
+// described returns the description of an mcpm.sh entry as plain text. Some descriptions are the first line of a readme, which may be
 // only an image or the attributes of a tag. In that case it returns the description of the first example.
 func (e *Entry) described(in *mcpmEntry) string {
 	text := strings.TrimSpace(in.Description)
 	if text == "" || !onlyMarks(text) {
-		return text
+		return hub.WithoutMarkup(text)
 	}
 
 	for _, x := range in.Examples {
@@ -36,7 +36,7 @@ func onlyMarks(text string) bool {
 		return true
 	}
 
-	left := attributeMark.ReplaceAllString(hub.Plain(text), " ")
+	left := attributeMark.ReplaceAllString(hub.WithoutMarkup(text), " ")
 	if left == text || strings.ContainsFunc(left, func(r rune) bool { return r > unicode.MaxLatin1 && unicode.IsLetter(r) }) {
 		return false // some languages have no spaces between words
 	}

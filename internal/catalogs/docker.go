@@ -123,7 +123,7 @@ func readDocker(source string, data []byte) Entry {
 
 	m := &manifest.Manifest{
 		Name: name.String(), Title: cut(strings.TrimSpace(in.About.Title), manifest.MaxTitle),
-		Description: strings.TrimSpace(in.About.Description), Keywords: e.words("keywords", in.Meta.Tags),
+		Description: hub.WithoutMarkup(in.About.Description), Keywords: e.words("keywords", in.Meta.Tags),
 		Categories: e.words("categories", []string{in.Meta.Category}), Repository: e.repository(in.Source.Project, in.Source.Directory),
 		Version: syntheticVersion(jsonc.Encode(map[string]any{"server": node.Any(), "tools": tools})),
 	}

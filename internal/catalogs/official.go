@@ -2,6 +2,7 @@ package catalogs
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -43,12 +44,8 @@ func readOfficial(source, origin string, data []byte) Entry {
 	}
 
 	name, err := hub.ParseMirrorName(sj.Name)
-	switch {
-	case err != nil:
+	if err = cmp.Or(err, hub.CheckVersion(sj.Version)); err != nil {
 		e.refuse("%v", err)
-		return e
-	case len([]rune(sj.Version)) > hub.MaxVersion:
-		e.refuse("the version has %d characters; at most %d are allowed", len([]rune(sj.Version)), hub.MaxVersion)
 		return e
 	}
 

@@ -9,7 +9,7 @@ import (
 var (
 	imageMark = lazyregexp.New(`!\[([^\]\n]*)\]\([^)\n]*\)`)
 	linkMark  = lazyregexp.New(`\[([^\]\n]*)\]\([^)\n]*\)`)
-	otherMark = lazyregexp.New("\\*\\*|__|`|(?m)^#+ ")
+	otherMark = lazyregexp.New("\\*\\*|`|(?m)^#+ ")
 	htmlMark  = lazyregexp.New(`(?i)</?(a|b|br|center|code|details|div|em|h[1-6]|hr|i|img|kbd|li|ol|p|picture|source|span|strong|sub|summary|sup|table|tbody|td|th|thead|tr|ul)(\s[^<>]*)?/?>|<!--[^<>]*-->`)
 )
 
@@ -25,16 +25,19 @@ func WithoutBidi(s string) string {
 	}, s)
 }
 
-// Plain removes Markdown, HTML, and the characters of WithoutBidi from a description, for lists, terminals and link
-// previews.
-func Plain(s string) string {
+// Plain returns a description, name, or reason as it is shown: with every character that was typed, except those of
+// WithoutBidi and the spaces around it. Such texts are never Markdown or HTML.
+func Plain(s string) string { return strings.TrimSpace(WithoutBidi(s)) }
+
+// WithoutMarkup is Plain for a text that is written in Markdown, in places that cannot show Markdown.
+func WithoutMarkup(s string) string {
 	s = WithoutBidi(s)
 
 	if strings.Contains(s, "](") { // this check is fast, and few descriptions have any markup
 		s = linkMark.ReplaceAllString(imageMark.ReplaceAllString(s, "$1"), "$1")
 	}
 
-	if strings.ContainsAny(s, "`#") || strings.Contains(s, "**") || strings.Contains(s, "__") {
+	if strings.ContainsAny(s, "`#") || strings.Contains(s, "**") {
 		s = otherMark.ReplaceAllString(s, "")
 	}
 

@@ -3,17 +3,33 @@ package hub
 import (
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/Masterminds/semver/v3"
+	"github.com/mcphub/mcphub/internal/input"
 )
 
 // MaxVersion is the maximum length of a version, in characters (official registry schema).
 const MaxVersion = 255
 
+// CheckVersion applies the rules for every version, including those that are not SemVer. With a character that cannot be
+// seen, two versions would look the same forever.
+func CheckVersion(s string) error {
+	if n := utf8.RuneCountInString(s); n > MaxVersion {
+		return Errorf(Invalid, "version %s has %d characters; the maximum is %d", quote(s), n, MaxVersion)
+	}
+
+	if what := input.Unseen(s); what != "" {
+		return Errorf(Invalid, "version %s %s", quote(s), what).WithHint("remove that character")
+	}
+
+	return nil
+}
+
 // ParseVersion parses a version published to this hub: strict SemVer 2.0.0 without a leading "v".
 func ParseVersion(s string) (*semver.Version, error) {
-	if len(s) > MaxVersion {
-		return nil, Errorf(Invalid, "version %s has %d characters; the maximum is %d", quote(s), len(s), MaxVersion)
+	if err := CheckVersion(s); err != nil {
+		return nil, err
 	}
 
 	v, err := semver.StrictNewVersion(s)

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -65,6 +66,8 @@ func (c *checker) version(path, v string) {
 	switch {
 	case utf8.RuneCountInString(v) > hub.MaxVersion:
 		c.schema(path, "version-length", "the version has %d characters; at most %d are allowed", utf8.RuneCountInString(v), hub.MaxVersion)
+	case input.Unseen(v) != "":
+		c.semantic(path, "version-invisible-character", "%s %s; remove that character", jsonc.Quote(v), input.Unseen(v))
 	case v == "latest":
 		c.semantic(path, "reserved-version-string", "\"latest\" is not a version; use an exact version")
 	case LooksLikeRange(v):
