@@ -2,6 +2,7 @@ package catalogs
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -170,7 +171,7 @@ func (m *Mirror) get(ctx context.Context, at *url.URL, header http.Header) (*htt
 		return nil, &retryable{err: errors.Unwrap(err)}
 	case resp.StatusCode == http.StatusTooManyRequests || resp.StatusCode >= 500:
 		resp.Body.Close()
-		return nil, &retryable{after: m.retryAfter(resp.Header.Get("Retry-After")), status: resp.StatusCode, err: fmt.Errorf("it answered %s", resp.Status)}
+		return nil, &retryable{after: m.retryAfter(resp.Header.Get("Retry-After")), status: resp.StatusCode, err: fmt.Errorf("it answered %s", neterr.Describe(resp))}
 	}
 
 	return resp, nil
@@ -197,8 +198,10 @@ func (m *Mirror) fetch(ctx context.Context, at *url.URL, header http.Header, bas
 	case code == http.StatusNotModified && header.Get("If-None-Match") != "":
 		return Page{Unchanged: true, Date: dateOf(resp)}, nil
 	case code != http.StatusOK:
-		return Page{}, hub.Errorf(hub.Unavailable, "%s answered %s", at.Redacted(), resp.Status).
-			WithHint("check that this is a registry URL without /v0.1")
+		_, hint := neterr.Status(resp)
+
+		return Page{}, hub.Errorf(hub.Unavailable, "%s answered %s", at.Redacted(), neterr.Describe(resp)).
+			WithHint("%s", cmp.Or(hint, "check that this is a registry URL without /v0.1"))
 	}
 
 	data, err := safehttp.ReadLimited(resp.Body, maxPageBytes, "a page of "+base.Host)

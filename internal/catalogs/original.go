@@ -10,6 +10,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/digest"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/neterr"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/safehttp"
 )
@@ -130,7 +131,7 @@ func (m *Mirror) file(ctx context.Context, base string, e *Entry, kind string, l
 		defer resp.Body.Close()
 
 		if resp.StatusCode != http.StatusOK {
-			return hub.Errorf(hub.NotFound, "%s answered %s", at.Redacted(), resp.Status)
+			return hub.Errorf(hub.NotFound, "%s answered %s", at.Redacted(), neterr.Describe(resp))
 		}
 
 		if data, err = safehttp.ReadLimited(resp.Body, limit, at.Redacted()); err != nil && hub.KindOf(err) == "" {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/certs"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/neterr"
 )
 
 // Bridge makes a remote server look like a local one: it sends each line from In to the server, and writes each message
@@ -249,7 +250,7 @@ func (b *Bridge) statusError(resp *http.Response) string {
 		b.logOnce("%s rejected your credentials (403)", b.base.Host)
 	}
 
-	return fmt.Sprintf("%s answered %s", b.base.Host, resp.Status)
+	return fmt.Sprintf("%s answered %s", b.base.Host, neterr.Describe(resp))
 }
 
 // trustHint is for servers in a company's network.
@@ -260,6 +261,10 @@ func (b *Bridge) connectionError(err error) string {
 	var broken *unavailableError
 	if errors.As(err, &broken) {
 		return broken.text
+	}
+
+	if reason, hint := neterr.Proxy(err); reason != "" {
+		return fmt.Sprintf("cannot reach %s: %s; %s", b.base.Host, reason, hint)
 	}
 
 	whole := err

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/neterr"
 )
 
 // mcpSession is the session with a streamable HTTP server.
@@ -455,7 +456,7 @@ func (b *Bridge) restart(ctx context.Context, generation int) error {
 		resp, err := b.HTTP.Do(req)
 		if err == nil && resp.StatusCode >= 300 {
 			drain(resp)
-			return nil, errors.New(resp.Status)
+			return nil, errors.New(neterr.Describe(resp))
 		}
 
 		return resp, err

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/neterr"
 	"github.com/mcphub/mcphub/internal/safehttp"
 )
 
@@ -117,7 +118,7 @@ func (s *Service) get(ctx context.Context, address string) ([]byte, error) {
 	defer resp.Body.Close()
 
 	if resp.StatusCode != http.StatusOK {
-		return nil, hub.Errorf(hub.Unavailable, "%s responded with %s", address, resp.Status)
+		return nil, hub.Errorf(hub.Unavailable, "%s responded with %s", address, neterr.Describe(resp))
 	}
 
 	return safehttp.ReadLimited(resp.Body, maxDocument, "the metadata")

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/hub/neterr"
 	"github.com/mcphub/mcphub/internal/safehttp"
 	"golang.org/x/oauth2"
 )
@@ -123,7 +124,7 @@ func getJSON(ctx context.Context, client *http.Client, address string, out any) 
 	defer resp.Body.Close()
 
 	if resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s responded with %s", address, resp.Status)
+		return fmt.Errorf("%s responded with %s", address, neterr.Describe(resp))
 	}
 
 	data, err := safehttp.ReadLimited(resp.Body, maxResponse, address)

@@ -340,6 +340,10 @@ func (c *Client) unreachable(ctx context.Context, err error) error {
 		hint = "if the hub belongs to your company, set NODE_EXTRA_CA_CERTS to the file with the company's certificate"
 	} else if reason, _ := neterr.Certificate(err); reason != "" {
 		why, hint = reason, "check the clock of this machine and the URL, or ask the operator of the hub for a valid certificate"
+	} else if reason, advice := neterr.Proxy(err); reason != "" {
+		why, hint = reason, advice
+	} else if errors.Is(err, http.ErrSchemeMismatch) {
+		why, hint = "it does not use TLS", "write http:// instead of https://, or check the port"
 	}
 
 	return hub.Errorf(hub.Unavailable, "cannot reach the hub at %s: %s", c.base, why).WithHint("%s", hint).WithCause(&UnreachableError{Hub: c.Base(), Err: err})
@@ -409,6 +413,10 @@ func problemOf(resp *http.Response) error {
 	kind := KindOf(resp.StatusCode)
 	if kind == "" {
 		kind = hub.Unavailable
+	}
+
+	if reason, hint := neterr.Status(resp); reason != "" {
+		return hub.Errorf(kind, "%s responded with %s: %s", resp.Request.URL.Host, resp.Status, reason).WithHint("%s", hint)
 	}
 
 	return hub.Errorf(kind, "%s responded with %s", resp.Request.URL.Host, resp.Status).

@@ -82,7 +82,7 @@ func TestClientErrors(t *testing.T) {
 		{"a problem", 404, "application/problem+json", `{"status":404,"kind":"not_found","detail":"no server @a/b","hint":"look elsewhere"}`, "no server @a/b", hub.NotFound},
 		{"a kind the status does not tell", 422, "application/problem+json", `{"kind":"integrity","detail":"other bytes"}`, "other bytes", hub.Integrity},
 		{"the generic registry's form", 404, "application/json", `{"error":"Server not found"}`, "Server not found", hub.NotFound},
-		{"a proxy's page", 403, "text/html", `<h1>no</h1>`, "HOST responded with 403 Forbidden", hub.Forbidden},
+		{"a proxy's page", 403, "text/html", `<h1>no</h1>`, "HOST responded with 403 Forbidden: a proxy or firewall refused the request", hub.Forbidden},
 		{"an internal fault", 500, "application/problem+json", `{"kind":"internal","detail":"the hub failed","requestId":"r7"}`, "the hub failed (request r7)", hub.Unavailable},
 		{"no JSON", 200, "text/html", `<html>`, "BASE sent an invalid response for servers", hub.Unavailable},
 	} {

@@ -87,6 +87,13 @@ func (o *doctorOptions) registry(ctx context.Context, base string) []finding {
 	begun, clock := time.Now(), o.Now()
 
 	resp, err := client.Do(req)
+	if reason, hint := neterr.Proxy(err); reason != "" {
+		f := bad("cannot connect: %s", reason)
+		f[0].Hint = hint
+
+		return f
+	}
+
 	if err != nil {
 		var ue *url.Error
 		if errors.As(err, &ue) {
@@ -117,7 +124,13 @@ func (o *doctorOptions) registry(ctx context.Context, base string) []finding {
 		Parts  map[string]string `json:"parts"`
 	}
 	if json.Unmarshal(data, &ready) != nil || ready.Status != "ready" && ready.Status != "not ready" {
-		return bad("this is not an mcphub (status %s)", resp.Status)
+		f := bad("this is not an mcphub (status %d)", resp.StatusCode)
+		if reason, hint := neterr.Status(resp); reason != "" {
+			f = bad("status %d: %s", resp.StatusCode, reason)
+			f[0].Hint = hint
+		}
+
+		return f
 	}
 
 	f := finding{Name: "hub", Status: fine, Text: fmt.Sprintf("%s, reachable in %d ms", base, took.Milliseconds())}

@@ -9,6 +9,8 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/url"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -27,6 +29,10 @@ func Explain(err error) (reason, hint string) {
 		network net.Error
 	)
 
+	if reason, hint := Proxy(err); reason != "" {
+		return reason, hint
+	}
+
 	switch {
 	case errors.As(err, new(tls.RecordHeaderError)), errors.Is(err, http.ErrSchemeMismatch):
 		return "the server does not use TLS", "check the port and the scheme of the URL"
@@ -42,6 +48,34 @@ func Explain(err error) (reason, hint string) {
 		return "the connection was closed", "check the port and the log of the server"
 	case errors.Is(err, context.DeadlineExceeded), errors.As(err, &network) && network.Timeout():
 		return "timeout", "check the address, the firewall, and the load of the server"
+	}
+
+	return "", ""
+}
+
+// Proxy is like Explain, but only for connections that the proxy of the user's network did not make.
+func Proxy(err error) (reason, hint string) {
+	var (
+		op      *net.OpError
+		request *url.Error
+	)
+
+	if errors.As(err, &op) && op.Op == "proxyconnect" {
+		why, _ := Explain(op.Err)
+		return strings.TrimSuffix("the proxy cannot be reached: "+why, ": "), "check HTTPS_PROXY and HTTP_PROXY, or add the host to NO_PROXY"
+	}
+
+	if !errors.As(err, &request) || request.Err == nil {
+		return "", ""
+	}
+
+	switch request.Err.Error() { // net/http only keeps the text of the status with which a proxy refuses a tunnel
+	case http.StatusText(http.StatusProxyAuthRequired):
+		return "the proxy of your network requires a sign-in", proxySignIn
+	case http.StatusText(http.StatusForbidden):
+		return "the proxy of your network does not allow this host", "ask its administrator to allow the host, or add the host to NO_PROXY"
+	case http.StatusText(http.StatusBadGateway), http.StatusText(http.StatusServiceUnavailable), http.StatusText(http.StatusGatewayTimeout):
+		return "the proxy of your network cannot reach this host", "check the address; if the host is inside your network, add it to NO_PROXY"
 	}
 
 	return "", ""

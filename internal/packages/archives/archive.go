@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/neterr"
 	"github.com/mcphub/mcphub/internal/manifest/mcpb"
 	"github.com/mcphub/mcphub/internal/safehttp"
 )
@@ -58,6 +59,10 @@ func Open(ctx context.Context, c *http.Client, url string, from int64) (body io.
 			return nil, 0, refused
 		}
 
+		if reason, hint := neterr.Proxy(err); reason != "" {
+			return nil, 0, hub.Errorf(hub.Unavailable, "cannot download its archive: %s", reason).WithHint("%s", hint).WithCause(err)
+		}
+
 		return nil, 0, hub.Errorf(hub.Unavailable, "cannot download its archive: %v", err).WithHint("try again; if the problem persists, contact the publisher").WithCause(err)
 	}
 
@@ -87,7 +92,7 @@ func sizeOf(resp *http.Response, from int64) (int64, error) {
 	case resp.StatusCode == http.StatusNotFound || resp.StatusCode == http.StatusGone:
 		return 0, hub.Errorf(hub.NotFound, "its archive %s does not exist (status %d)", at, resp.StatusCode).WithHint("contact the publisher, or use another version")
 	default:
-		return 0, hub.Errorf(hub.Unavailable, "%s responded with status %d", at, resp.StatusCode).WithHint("try again; if the problem persists, contact the publisher")
+		return 0, hub.Errorf(hub.Unavailable, "%s responded with status %s", at, neterr.Describe(resp)).WithHint("try again; if the problem persists, contact the publisher")
 	}
 }
 

@@ -3,6 +3,7 @@
 package fetch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/neterr"
 )
 
 // Client sends requests to registries. It is safe for concurrent use.
@@ -141,6 +143,10 @@ func unreachable(ctx context.Context, at *url.URL, err error) error {
 		return known
 	}
 
+	if reason, hint := neterr.Proxy(err); reason != "" {
+		return hub.Errorf(hub.Unavailable, "cannot reach the registry %s: %s", at.Host, reason).WithHint("%s", hint).WithCause(err)
+	}
+
 	var detail *url.Error
 	if errors.As(err, &detail) {
 		err = detail.Err // without the URL, which may have credentials
@@ -168,6 +174,9 @@ func refused(at *url.URL, res *http.Response) error {
 		return hub.Errorf(hub.Unavailable, "the registry %s does not work at the moment (status %d)", at.Host, code).WithHint("try again later").
 			WithCause(&busyError{after: hub.ParseRetryAfter(res.Header.Get("Retry-After"), time.Now()), cause: cause})
 	default:
-		return hub.Errorf(hub.Unavailable, "the registry answered with status %d for %s", code, what).WithHint("check your registry settings")
+		_, hint := neterr.Status(res)
+
+		return hub.Errorf(hub.Unavailable, "the registry answered the request for %s with %s", what, neterr.Describe(res)).
+			WithHint("%s", cmp.Or(hint, "check your registry settings"))
 	}
 }
