@@ -15,6 +15,7 @@ import (
 	"github.com/mcphub/mcphub/internal/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/digest"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/spf13/cobra"
 )
@@ -81,8 +82,7 @@ func writeBackup(ctx context.Context, d *desk, path string, partial bool) (n con
 	if err != nil {
 		return n, hub.Errorf(hub.Unavailable, "cannot write to the directory of %s: %v", path, err)
 	}
-	defer os.Remove(f.Name())
-	defer f.Close()
+	defer atomicfile.Discard(f)
 
 	zip := gzip.NewWriter(f)
 
@@ -110,11 +110,11 @@ func writeBackup(ctx context.Context, d *desk, path string, partial bool) (n con
 		return n, err
 	}
 
-	if err := errors.Join(out.Close(), zip.Close(), f.Sync(), f.Close()); err != nil {
+	if err := errors.Join(out.Close(), zip.Close()); err != nil {
 		return n, fmt.Errorf("write backup: %w", err)
 	}
 
-	return n, os.Rename(f.Name(), path)
+	return n, atomicfile.Commit(f, path, filepath.Dir(path))
 }
 
 // incomplete is the error of a backup that would lack bundles.
@@ -185,8 +185,7 @@ func addRecords(ctx context.Context, d *desk, out *tar.Writer) error {
 	if err != nil {
 		return err
 	}
-	defer os.Remove(tmp.Name())
-	defer tmp.Close()
+	defer atomicfile.Discard(tmp)
 
 	if err := d.store.Dump(ctx, tmp); err != nil {
 		return err

@@ -119,10 +119,7 @@ func (s *Service) temp() (*os.File, func(), error) {
 
 	f, err := os.CreateTemp(s.Dir, "new-*")
 
-	return f, func() {
-		f.Close()
-		os.Remove(f.Name())
-	}, diskError(err)
+	return f, func() { _ = atomicfile.Discard(f) }, diskError(err)
 }
 
 // tidy removes what has been replaced for more than an hour, and what a crash left.

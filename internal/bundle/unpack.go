@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 )
 
 // Unpack extracts a bundle to dir, which must not exist. It is atomic: files are written to a temporary directory,
@@ -34,7 +35,7 @@ func Unpack(r io.Reader, dir string, limits Limits) (Info, error) {
 	}
 
 	if err == nil {
-		err = os.Rename(tmp, dir)
+		err = atomicfile.Move(tmp, dir)
 	}
 
 	if err != nil {

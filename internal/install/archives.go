@@ -3,13 +3,13 @@ package install
 import (
 	"encoding/base64"
 	"encoding/hex"
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/bundle"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 	"github.com/mcphub/mcphub/internal/manifest/mcpb"
 )
 
@@ -46,7 +46,7 @@ func (h Home) WithArchive(sha256 string, open Download, use func(f *os.File, siz
 
 	if err := receive(tmp, "sha256-"+base64.StdEncoding.EncodeToString(sum), bundle.ArchiveLimits.Packed, open); err != nil {
 		if info, statErr := tmp.Stat(); statErr == nil && info.Size() == 0 {
-			_ = os.Remove(path) // nothing to continue; return the first error
+			_ = atomicfile.Discard(tmp) // nothing to continue; return the first error
 		}
 
 		return err
@@ -58,11 +58,11 @@ func (h Home) WithArchive(sha256 string, open Download, use func(f *os.File, siz
 	}
 
 	if err := use(tmp, info.Size()); err != nil {
-		_ = os.Remove(path) // as above
+		_ = atomicfile.Discard(tmp) // as above
 		return err
 	}
 
-	return errors.Join(tmp.Close(), os.Remove(path))
+	return atomicfile.Discard(tmp)
 }
 
 // Here reports whether the packages of an artifact are needed on a platform. Archives for other systems are locked, but

@@ -16,6 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/bundle"
 	"github.com/mcphub/mcphub/internal/digest"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 )
 
 // HasBundle reports whether a bundle is in the store.
@@ -71,10 +72,10 @@ func (h Home) SaveBundle(a Artifact, open Download) (err error) {
 	}
 
 	if _, err := bundle.Unpack(tmp, dir, bundle.DefaultLimits); err != nil {
-		return errors.Join(err, os.Remove(tmp.Name()))
+		return errors.Join(err, atomicfile.Discard(tmp))
 	}
 
-	return os.Rename(tmp.Name(), dir+".tgz") // marks the directory as complete
+	return atomicfile.Replace(tmp, dir+".tgz") // marks the directory as complete
 }
 
 // partPrefix is the prefix of incomplete downloads.
@@ -94,7 +95,7 @@ func receive(tmp *os.File, integrity string, limit int64, open Download) error {
 	}
 
 	if k := hub.KindOf(err); k == hub.Integrity || k == hub.TooLarge {
-		return errors.Join(err, os.Remove(tmp.Name()))
+		return errors.Join(err, atomicfile.Discard(tmp))
 	}
 
 	return err

@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 	"github.com/rogpeppe/go-internal/lockedfile"
 )
 
@@ -131,7 +132,7 @@ func WriteCache(path string, data []byte) error {
 
 	err := os.WriteFile(temp, data, 0o600)
 	if err == nil {
-		err = os.Rename(temp, path)
+		err = atomicfile.Move(temp, path)
 	}
 
 	if err != nil {
@@ -169,7 +170,7 @@ func place(path string, data []byte, perm fs.FileMode, put func(temp, path strin
 	if err != nil {
 		return err
 	}
-	defer os.Remove(f.Name()) // no effect after renaming
+	defer atomicfile.Discard(f)
 
 	if _, err = f.Write(data); err == nil {
 		err = f.Chmod(perm)

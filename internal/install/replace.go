@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 )
 
 // ErrChanged means that another program changed a file after mcpm read it.
@@ -24,7 +25,7 @@ func ReplaceFile(path string, was, data []byte, perm fs.FileMode) error {
 			}
 
 			if !errors.Is(err, fs.ErrExist) {
-				return os.Rename(temp, path) // the file system does not support hard links
+				return atomicfile.Move(temp, path) // the file system does not support hard links
 			}
 		}
 
@@ -49,7 +50,7 @@ func exchange(temp, path string, was, data []byte) error {
 	for i := range most {
 		err := swap(temp, path)
 		if errors.Is(err, errors.ErrUnsupported) {
-			return os.Rename(temp, path)
+			return atomicfile.Move(temp, path)
 		}
 
 		if err != nil {
@@ -84,7 +85,7 @@ func RemoveFile(path string, was []byte) error {
 
 	temp := path + ".mcpm-removed"
 
-	err := os.Rename(path, temp)
+	err := atomicfile.Move(path, temp)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -105,7 +106,7 @@ func RemoveFile(path string, was []byte) error {
 	}
 
 	if err := os.Link(temp, path); err != nil && !errors.Is(err, fs.ErrExist) { // keep the newer one
-		if err := os.Rename(temp, path); err != nil {
+		if err := atomicfile.Move(temp, path); err != nil {
 			return writeError(path, err)
 		}
 	}

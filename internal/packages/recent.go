@@ -4,13 +4,14 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 )
 
 const (
@@ -98,14 +99,10 @@ func (t Tools) remember(p Package, d *Document) {
 	if err != nil {
 		return
 	}
+	defer atomicfile.Discard(f)
 
-	_, err = f.Write(raw)
-	if err = errors.Join(err, f.Close()); err == nil {
-		err = os.Rename(f.Name(), path)
-	}
-
-	if err != nil {
-		_ = os.Remove(f.Name()) // forgetOld removes leftovers
+	if _, err := f.Write(raw); err == nil {
+		_ = atomicfile.Replace(f, path) // it only saves time
 	}
 }
 

@@ -206,8 +206,7 @@ func (r *Remote) download(ctx context.Context, name string, offered advisory.Fil
 	if err != nil {
 		return writeError(err)
 	}
-	defer os.Remove(packed.Name())
-	defer packed.Close()
+	defer atomicfile.Discard(packed)
 
 	sum := sha256.New()
 	if _, err := io.Copy(io.MultiWriter(packed, sum), io.LimitReader(body, min(offered.Size, advisory.MaxFile))); err != nil {
@@ -249,8 +248,7 @@ func (r *Remote) unpack(packed io.Reader, name string) error {
 	if err != nil {
 		return err
 	}
-	defer os.Remove(f.Name()) // no effect after renaming
-	defer f.Close()
+	defer atomicfile.Discard(f)
 
 	if _, err := io.Copy(f, io.LimitReader(content, advisory.MaxFile)); err != nil {
 		return err

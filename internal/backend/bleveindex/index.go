@@ -18,6 +18,7 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 )
 
 const (
@@ -288,7 +289,7 @@ func (x *Index) swap(fresh *Index) error {
 		return failed("replaced", err)
 	}
 
-	if err := os.Rename(fresh.dir, x.dir); err != nil {
+	if err := atomicfile.Move(fresh.dir, x.dir); err != nil {
 		return failed("replaced", err)
 	}
 

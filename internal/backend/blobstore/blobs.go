@@ -48,8 +48,7 @@ func (s *Store) Write(ctx context.Context, r io.Reader, max int64) (digest strin
 	if err != nil {
 		return "", 0, failed("written", err)
 	}
-	defer os.Remove(f.Name()) // does nothing once it is renamed
-	defer f.Close()
+	defer atomicfile.Discard(f)
 
 	hash := sha256.New()
 	size, err = io.Copy(io.MultiWriter(storage{f}, hash), io.LimitReader(&reader{ctx, r}, max+1))
@@ -241,8 +240,7 @@ func (s *Store) Check(ctx context.Context) error {
 		return failed("written", err)
 	}
 
-	f.Close()
-	os.Remove(f.Name())
+	_ = atomicfile.Discard(f) // the next start removes leftovers
 
 	return nil
 }

@@ -70,38 +70,49 @@ func openLog(path string, into *set) (*logFile, error) {
 	return l, nil
 }
 
-// writeLog writes a set to a new file that replaces path.
-func writeLog(path string, s *set) (*logFile, error) {
+// rewrite replaces the file with one that has only a set. After an error, the old file is still in use.
+func (l *logFile) rewrite(s *set) error {
+	path := l.f.Name()
+
 	f, err := os.CreateTemp(filepath.Dir(path), fileName+".*")
 	if err != nil {
-		return nil, failed("written", err)
+		return failed("written", err)
 	}
+	defer atomicfile.Discard(f)
 
-	l := &logFile{f: f}
 	w := bufio.NewWriterSize(f, 1<<20)
 	w.WriteString(magic) //nolint:errcheck // Flush tells
-	l.size = int64(len(magic))
 
 	var b []byte
 	for e := range s.entries() {
 		b = appendRecord(b[:0], e)
 		w.Write(b) //nolint:errcheck // Flush tells
-		l.size += int64(len(b))
 	}
 
-	err = errors.Join(w.Flush(), f.Sync())
-	if err == nil {
-		err = atomicfile.Rename(f.Name(), path, filepath.Dir(path)) // the file stays open for changes
+	if err := w.Flush(); err != nil {
+		return failed("written", err)
 	}
 
+	_ = l.close() // Windows does not replace an open file; all its changes are on disk
+
+	if err := errors.Join(atomicfile.Commit(f, path, filepath.Dir(path)), l.reopen(path)); err != nil {
+		return failed("written", err)
+	}
+
+	return nil
+}
+
+// reopen continues at the end of the file at path.
+func (l *logFile) reopen(path string) error {
+	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
-		f.Close()
-		os.Remove(f.Name())
-
-		return nil, failed("written", err)
+		return err
 	}
 
-	return l, nil
+	l.f = f
+	l.size, err = f.Seek(0, io.SeekEnd)
+
+	return err
 }
 
 // append appends changes and syncs the file. If that fails, it removes what was written.

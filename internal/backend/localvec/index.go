@@ -223,13 +223,9 @@ func (x *Index) compact() error {
 // replace writes data to a new file and uses it from now on.
 func (x *Index) replace(fresh *set) error {
 	if x.dir != "" {
-		file, err := writeLog(filepath.Join(x.dir, fileName), fresh)
-		if err != nil {
+		if err := x.file.rewrite(fresh); err != nil {
 			return err
 		}
-
-		_ = x.file.close() // it was replaced
-		x.file = file
 	}
 
 	x.data = fresh

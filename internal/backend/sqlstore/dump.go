@@ -148,8 +148,7 @@ func (s *Store) Backup(ctx context.Context, path string) (err error) {
 	if err != nil {
 		return hub.Errorf(hub.Unavailable, "cannot write the backup %q", path).WithCause(err)
 	}
-	defer os.Remove(f.Name()) // no effect after renaming
-	defer f.Close()
+	defer atomicfile.Discard(f)
 
 	if err := s.Dump(ctx, f); err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/bundle"
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages"
@@ -56,14 +57,9 @@ func (o *exportOptions) oci(ctx context.Context, file string) error {
 	if err != nil {
 		return err
 	}
-	defer os.Remove(temp.Name())
+	defer atomicfile.Discard(temp)
 
-	err = images.Archive(img, strings.TrimPrefix(in.Locked.Of(in.Name).String(), "@")+":"+in.Locked.Version, temp)
-	if closed := temp.Close(); err == nil {
-		err = closed
-	}
-
-	if err != nil {
+	if err := images.Archive(img, strings.TrimPrefix(in.Locked.Of(in.Name).String(), "@")+":"+in.Locked.Version, temp); err != nil {
 		return err
 	}
 
@@ -71,7 +67,7 @@ func (o *exportOptions) oci(ctx context.Context, file string) error {
 		return err
 	}
 
-	if err := os.Rename(temp.Name(), file); err != nil {
+	if err := atomicfile.Replace(temp, file); err != nil {
 		return err
 	}
 

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"runtime"
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/bundle"
@@ -78,7 +79,10 @@ func (p *parcel) write() (err error) {
 		return err
 	}
 
-	_ = os.Remove(p.archive.Name()) // the open file stays usable, and is gone when mcpm ends
+	if runtime.GOOS != "windows" {
+		_ = os.Remove(p.archive.Name()) // the open file stays usable, and is gone even if mcpm is killed
+	}
+
 	p.bundle, err = bundle.Write(p.archive, p.project.Dir, p.files, bundle.Options{})
 
 	return err

@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
 	"github.com/mcphub/mcphub/internal/digest"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages/images"
@@ -108,8 +109,7 @@ func (p *parcel) close() {
 	}
 
 	if p.archive != nil {
-		p.archive.Close()
-		os.Remove(p.archive.Name())
+		_ = atomicfile.Discard(p.archive) // the system removes leftovers
 	}
 }
 

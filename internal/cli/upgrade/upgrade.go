@@ -21,6 +21,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/download"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 	"github.com/mcphub/mcphub/internal/resolve"
 	"github.com/mcphub/mcphub/internal/wire"
 	"github.com/spf13/cobra"
@@ -255,7 +256,7 @@ func replace(ctx context.Context, program string, text []byte) error {
 	}
 
 	if runtime.GOOS != "windows" {
-		if err := os.Rename(next, program); err != nil {
+		if err := atomicfile.Move(next, program); err != nil {
 			return cannot(err)
 		}
 
@@ -266,12 +267,12 @@ func replace(ctx context.Context, program string, text []byte) error {
 
 	_ = os.Remove(old)
 
-	if err := os.Rename(program, old); err != nil {
+	if err := atomicfile.Move(program, old); err != nil {
 		return cannot(err)
 	}
 
-	if err := os.Rename(next, program); err != nil {
-		return cannot(errors.Join(err, os.Rename(old, program)))
+	if err := atomicfile.Move(next, program); err != nil {
+		return cannot(errors.Join(err, atomicfile.Move(old, program)))
 	}
 
 	return nil

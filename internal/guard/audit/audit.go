@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 	"github.com/rogpeppe/go-internal/lockedfile"
 )
 
@@ -116,7 +117,7 @@ func (l *Log) open() error {
 		}
 	}
 
-	l.f, err = os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	l.f, err = atomicfile.OpenShared(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
 
 	return err
 }
@@ -133,11 +134,15 @@ func (l *Log) rotate(path string) error {
 		return nil
 	}
 
-	for i := maxFiles - 1; i >= 1; i-- {
-		_ = os.Rename(aside(path, i), aside(path, i+1)) // it may not exist
+	if err := atomicfile.Move(path, aside(path, 0)); err != nil { // first, so that a failure costs no older file
+		return err
 	}
 
-	return os.Rename(path, aside(path, 1))
+	for i := maxFiles - 1; i >= 1; i-- {
+		_ = atomicfile.Move(aside(path, i), aside(path, i+1)) // it may not exist
+	}
+
+	return atomicfile.Move(aside(path, 0), aside(path, 1))
 }
 
 func aside(path string, n int) string { return fmt.Sprintf("%s.%d", path, n) }

@@ -11,6 +11,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 )
 
 // maxLine is the length of the longest line that is read, in bytes. Written lines are shorter.
@@ -25,7 +27,7 @@ func Read(dir string, fn func(Entry) error) error {
 			file = aside(path, i)
 		}
 
-		f, err := os.Open(file)
+		f, err := atomicfile.OpenShared(file, os.O_RDONLY, 0)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
@@ -87,7 +89,7 @@ func Follow(ctx context.Context, dir string, every time.Duration, fn func(Entry)
 
 	defer func() { _ = f.Close() }() // also correct for nil
 
-	if f, _ = os.Open(path); f != nil {
+	if f, _ = atomicfile.OpenShared(path, os.O_RDONLY, 0); f != nil {
 		if _, err := f.Seek(0, io.SeekEnd); err != nil {
 			return err
 		}
@@ -148,7 +150,7 @@ func current(path string, f *os.File, rest []byte) (*os.File, []byte) {
 		_ = f.Close()
 	}
 
-	next, err := os.Open(path)
+	next, err := atomicfile.OpenShared(path, os.O_RDONLY, 0)
 	if err != nil {
 		return nil, nil
 	}

@@ -1,12 +1,18 @@
 // Package atomicfile gives files their final name only when they are complete and on disk. So a reader finds the old file
 // or the new one, never half of it, even after a power failure.
+//
+// Windows neither renames nor removes a file that is open, so all renames, and all removals of a file that was opened, go
+// through this package. layout_test.go checks that.
 package atomicfile
 
 import (
 	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime"
+	"syscall"
+	"time"
 )
 
 // Commit writes a temporary file to disk, closes it, and renames it to path. After an error, path is unchanged. See Rename
@@ -19,10 +25,69 @@ func Commit(f *os.File, path, root string) error {
 	return Rename(f.Name(), path, root)
 }
 
-// Rename renames a file, and writes its new directory to disk, together with those above it up to root, which may be new,
+// Replace is like Commit for a file that can be created again. It does not wait for the disk.
+func Replace(f *os.File, path string) error {
+	if err := f.Close(); err != nil {
+		return err
+	}
+
+	return Move(f.Name(), path)
+}
+
+// Discard closes and removes a file. It does nothing after Commit or Replace, so it can be deferred.
+func Discard(f *os.File) error {
+	_ = f.Close() // its content is not needed
+
+	if err := patiently(func() error { return os.Remove(f.Name()) }); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+
+	return nil
+}
+
+// Move renames a file or directory in which the caller has nothing open. It does not wait for the disk.
+func Move(from, to string) error {
+	return patiently(func() error { return os.Rename(from, to) })
+}
+
+// OpenShared is os.OpenFile for a file that stays open while other processes may rename it, such as a log.
+func OpenShared(path string, flag int, perm fs.FileMode) (*os.File, error) {
+	if runtime.GOOS != "windows" {
+		return os.OpenFile(path, flag, perm)
+	}
+
+	dir, err := os.OpenRoot(filepath.Dir(path)) // only its files are opened with FILE_SHARE_DELETE
+	if err != nil {
+		return nil, err
+	}
+	defer dir.Close()
+
+	return dir.OpenFile(filepath.Base(path), flag, perm)
+}
+
+// Errors of Windows for a file that another process has open.
+const (
+	accessDenied     = syscall.Errno(5)
+	sharingViolation = syscall.Errno(32)
+)
+
+// patiently repeats a change for about a second while Windows refuses it. Virus scanners open every new file for a moment,
+// and so do other processes that read it.
+func patiently(change func() error) error {
+	for pause := time.Millisecond; ; pause *= 2 {
+		err := change()
+		if runtime.GOOS != "windows" || pause > time.Second/2 || !errors.Is(err, accessDenied) && !errors.Is(err, sharingViolation) {
+			return err
+		}
+
+		time.Sleep(pause)
+	}
+}
+
+// Rename is like Move, and writes the new directory to disk, together with those above it up to root, which may be new,
 // too.
 func Rename(from, to, root string) error {
-	if err := os.Rename(from, to); err != nil {
+	if err := Move(from, to); err != nil {
 		return err
 	}
 

@@ -14,6 +14,7 @@ import (
 	"sync"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 )
 
 // Builder assembles a tree from archives of the store. It is safe for concurrent use.
@@ -126,7 +127,7 @@ func (b *Builder) adopt(dir string, p *Pack) (bool, error) {
 		return false, err
 	}
 
-	if err := os.Rename(p.dir, b.path(dir)); err != nil {
+	if err := atomicfile.Move(p.dir, b.path(dir)); err != nil {
 		return false, nil //nolint:nilerr // links do it too
 	}
 

@@ -18,6 +18,7 @@ import (
 	"sync"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 )
 
 // Pack is an unpacked archive. Trees link to its files, so a second tree with the same archive needs neither a download nor
@@ -187,7 +188,7 @@ func (p *Pack) Keep() error {
 		return err
 	}
 
-	err := os.Rename(p.dir, to)
+	err := atomicfile.Move(p.dir, to)
 	if errors.Is(err, fs.ErrExist) {
 		return nil // another process was faster
 	}
@@ -316,7 +317,7 @@ func write(to string, exec bool, r io.Reader, hash crypto.Hash) (file, error) {
 
 	f, h := file{exec: exec}, hash.New()
 
-	_ = os.Remove(to)
+	_ = os.Remove(to) // an earlier file of the archive with this name
 
 	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {

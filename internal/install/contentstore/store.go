@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 )
 
 // Store keeps files and trees under a directory:
@@ -129,7 +130,7 @@ func (s Store) move(id, dir string) error {
 		return err
 	}
 
-	return os.Rename(dir, s.treePath(id))
+	return atomicfile.Move(dir, s.treePath(id))
 }
 
 // list completes a tree.
@@ -147,18 +148,18 @@ func writeIndex(path string, x *index, sync bool) error {
 	if err != nil {
 		return err
 	}
-	defer os.Remove(f.Name()) // no effect after renaming
+	defer atomicfile.Discard(f)
 
 	_, err = f.Write(x.bytes())
 	if err == nil && sync {
 		err = f.Sync()
 	}
 
-	if err = errors.Join(err, f.Close()); err != nil {
+	if err != nil {
 		return err
 	}
 
-	return os.Rename(f.Name(), path)
+	return atomicfile.Replace(f, path)
 }
 
 // Remove removes a tree. GC removes the files in "files".
@@ -239,7 +240,7 @@ func (s Store) share(p string, f file) error {
 			return nil //nolint:nilerr // no hard links: each tree has its own copies
 		}
 
-		return os.Rename(next, kept)
+		return atomicfile.Move(next, kept)
 	}
 
 	next := p + ".mcpm-link"
@@ -247,7 +248,7 @@ func (s Store) share(p string, f file) error {
 		return os.Chmod(p, f.mode())
 	}
 
-	return os.Rename(next, p)
+	return atomicfile.Move(next, p)
 }
 
 // sameFile reports whether the content of a stored file matches its name.

@@ -44,10 +44,10 @@ func (w *Witness) save(file string, data []byte) error {
 	if err != nil {
 		return err
 	}
-	defer os.Remove(f.Name())
+	defer atomicfile.Discard(f)
 
 	if _, err := f.Write(data); err != nil {
-		return errors.Join(err, f.Close())
+		return err
 	}
 
 	return atomicfile.Commit(f, file, w.Dir)

@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 
+	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 	"github.com/mcphub/mcphub/internal/packages/inflate"
 )
 
@@ -116,6 +117,6 @@ func (a *Archive) Close() {
 	}
 
 	if a.temp != nil {
-		_ = errors.Join(a.temp.Close(), os.Remove(a.temp.Name())) // the system removes leftovers
+		_ = atomicfile.Discard(a.temp) // the system removes leftovers
 	}
 }

@@ -19,6 +19,7 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 	"github.com/mcphub/mcphub/internal/packages/inflate"
 )
 
@@ -177,12 +178,12 @@ func save(path string, k *kept) {
 		_, err = f.Write(k.raw)
 	}
 
-	if err = errors.Join(err, f.Close()); err == nil {
-		err = os.Rename(next, path)
+	if err == nil {
+		err = atomicfile.Replace(f, path)
 	}
 
 	if err != nil {
-		_ = os.Remove(next) // the cleanup of the cache removes leftovers
+		_ = atomicfile.Discard(f) // the cleanup of the cache removes leftovers
 	}
 }
 

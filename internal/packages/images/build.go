@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 	"github.com/mcphub/mcphub/internal/bundle"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/sandbox/engine"
 )
@@ -43,7 +44,7 @@ func Build(ctx context.Context, client *engine.Client, r Recipe, told func(strin
 		return nil, nil, err
 	}
 
-	done = func() { file.Close(); os.Remove(file.Name()) }
+	done = func() { _ = atomicfile.Discard(file) }
 	if img, err = saved(ctx, client, called, file, r); err != nil {
 		done()
 		return nil, nil, err

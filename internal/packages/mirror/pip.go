@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 )
 
 // pipVersion is the last version of pip that asks for HTML pages. Their links have hashes, so its log has everything
@@ -40,7 +42,7 @@ func (c *pypiCache) startPip(ctx context.Context, dir string) (string, error) {
 		}
 
 		// Another mirror may have been faster.
-		if err := os.Rename(temp, dir); err != nil && !errors.Is(err, os.ErrExist) {
+		if err := atomicfile.Move(temp, dir); err != nil && !errors.Is(err, os.ErrExist) {
 			return "", err
 		}
 	}

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 )
 
 // pypiCache has a page for each project in pages, and wheels and source distributions in files.
@@ -247,18 +249,13 @@ func writeFile(path string, text []byte) error {
 	if err != nil {
 		return err
 	}
-	defer os.Remove(f.Name())
+	defer atomicfile.Discard(f)
 
 	if _, err := f.Write(text); err != nil {
-		f.Close()
 		return err
 	}
 
-	if err := f.Close(); err != nil {
-		return err
-	}
-
-	return os.Rename(f.Name(), path)
+	return atomicfile.Replace(f, path)
 }
 
 // moveFiles moves what pip has downloaded, and returns the names of the projects.
@@ -271,7 +268,7 @@ func moveFiles(from, to string) ([]string, error) {
 	var names []string
 
 	for _, e := range entries {
-		if err := os.Rename(filepath.Join(from, e.Name()), filepath.Join(to, e.Name())); err != nil {
+		if err := atomicfile.Move(filepath.Join(from, e.Name()), filepath.Join(to, e.Name())); err != nil {
 			return nil, err
 		}
 

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 	"github.com/mcphub/mcphub/internal/packages/build"
 )
@@ -46,12 +47,12 @@ func (e *Engine) run(ctx context.Context, s *scripted, b *contentstore.Builder) 
 	}
 
 	home, original, bin := filepath.Join(b.Dir(), filepath.FromSlash(s.at)), filepath.Join(b.Dir(), ".original"), filepath.Join(dir, "bin")
-	if err := os.Rename(home, original); err != nil {
+	if err := atomicfile.Move(home, original); err != nil {
 		return nil, err
 	}
 
 	defer func() {
-		if back := errors.Join(os.RemoveAll(home), os.Rename(original, home)); err == nil {
+		if back := errors.Join(os.RemoveAll(home), atomicfile.Move(original, home)); err == nil {
 			err = back
 		}
 	}()

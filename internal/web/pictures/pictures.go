@@ -4,11 +4,9 @@
 package pictures
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"io"
 	"net/http"
 	"os"
@@ -21,6 +19,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 )
 
 // Limits of pictures.
@@ -243,13 +242,12 @@ func (s *Store) store(name string, p *Picture) {
 		return
 	}
 
-	_, err = io.Copy(f, bytes.NewReader(body))
-	if err = errors.Join(err, f.Close()); err == nil {
-		err = os.Rename(f.Name(), filepath.Join(s.Dir, name))
+	if _, err = f.Write(body); err == nil {
+		err = atomicfile.Replace(f, filepath.Join(s.Dir, name))
 	}
 
 	if err != nil {
-		_ = os.Remove(f.Name()) // the next prune removes what is left
+		_ = atomicfile.Discard(f) // the next prune removes what is left
 		return
 	}
 

@@ -68,10 +68,10 @@ func (d *Dir) PutContent(_ context.Context, p string, content []byte) error {
 	if err != nil {
 		return failed(p, err)
 	}
-	defer os.Remove(tmp.Name()) // does nothing once it is renamed
+	defer atomicfile.Discard(tmp)
 
 	if _, err := tmp.Write(content); err != nil {
-		return failed(p, errors.Join(err, tmp.Close()))
+		return failed(p, err)
 	}
 
 	return failed(p, atomicfile.Commit(tmp, file, filepath.Dir(file)))
@@ -277,17 +277,9 @@ func (w *fileWriter) Cancel(context.Context) error {
 		return errClosed
 	}
 
-	w.canceled = true
-	if !w.closed {
-		w.closed = true
-		w.file.Close() // its content is not needed
-	}
+	w.canceled, w.closed = true, true
 
-	if err := os.Remove(w.file.Name()); !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-
-	return nil
+	return atomicfile.Discard(w.file)
 }
 
 // Commit syncs the data to disk.

@@ -1,0 +1,103 @@
+package mcphub
+
+import (
+	"go/ast"
+	"go/types"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// The tests in this file keep new code from bypassing the one place that solves a problem. Where the problem does not
+// exist, a comment at the end of the line says why.
+
+// function is a function of the programs, with the calls in it.
+type function struct {
+	source
+	decl  *ast.FuncDecl
+	calls []*ast.CallExpr
+}
+
+// functions returns the functions below some directories, without tests and generated code.
+func functions(t *testing.T, dirs ...string) (all []function) {
+	for _, s := range readSources(t) {
+		if s.test || s.generated || !slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(s.path, dir+"/") }) {
+			continue
+		}
+
+		for _, decl := range s.file.Decls {
+			d, ok := decl.(*ast.FuncDecl)
+			if !ok {
+				continue
+			}
+
+			f := function{source: s, decl: d}
+
+			for node := range ast.Preorder(d) {
+				if call, ok := node.(*ast.CallExpr); ok {
+					f.calls = append(f.calls, call)
+				}
+			}
+
+			all = append(all, f)
+		}
+	}
+
+	return all
+}
+
+// callsOf returns the calls of functions with one of some names, such as "os.Open".
+func (f function) callsOf(names ...string) []*ast.CallExpr {
+	return slices.DeleteFunc(slices.Clone(f.calls), func(c *ast.CallExpr) bool { return !slices.Contains(names, types.ExprString(c.Fun)) })
+}
+
+// explained reports whether a comment follows a node on its line.
+func (f function) explained(node ast.Node) bool {
+	line := f.fset.Position(node.End()).Line
+
+	return slices.ContainsFunc(f.file.Comments, func(c *ast.CommentGroup) bool { return f.fset.Position(c.Pos()).Line == line })
+}
+
+func (f function) report(t *testing.T, node ast.Node, advice string) {
+	t.Helper()
+	t.Errorf("%s:%d: %s", f.path, f.fset.Position(node.Pos()).Line, advice)
+}
+
+// Windows neither renames nor removes an open file.
+func TestNoOpenFileIsRenamedOrRemoved(t *testing.T) {
+	for _, f := range functions(t, "cmd", "internal") {
+		if f.dir == "internal/hub/atomicfile" || strings.HasSuffix(f.path, "_linux.go") || strings.HasSuffix(f.path, "_unix.go") {
+			continue
+		}
+
+		for _, c := range f.callsOf("os.Rename") {
+			f.report(t, c, "use atomicfile.Replace for a file that was opened, and atomicfile.Move for others")
+		}
+
+		opened := map[string]bool{}
+		for _, c := range f.callsOf("os.Open", "os.OpenFile", "os.Create", "os.OpenRoot") {
+			opened[types.ExprString(c.Args[0])] = true
+		}
+
+		for _, c := range f.callsOf("os.Remove", "os.RemoveAll", "atomicfile.Move", "atomicfile.Rename") {
+			path := types.ExprString(c.Args[0])
+			if (opened[path] || strings.HasSuffix(path, ".Name()")) && !f.explained(c) {
+				f.report(t, c, path+" may still be open: use atomicfile.Discard, Replace, or Commit")
+			}
+		}
+	}
+}
+
+// A bare status such as 413 or 502 does not tell users that a proxy sent it, or what to do.
+func TestStatusesAreExplained(t *testing.T) {
+	for _, f := range functions(t, "cmd", "internal") {
+		for _, c := range f.callsOf("hub.Errorf", "fmt.Errorf", "fmt.Sprintf", "errors.New") {
+			bare := slices.ContainsFunc(c.Args, func(arg ast.Expr) bool {
+				return slices.Contains([]string{"resp.Status", "res.Status"}, types.ExprString(arg))
+			})
+			if bare && len(f.callsOf("neterr.Status")) == 0 && !strings.HasPrefix(f.dir, "internal/sandbox") { // it imports nothing of this module
+				f.report(t, c, "use neterr.Describe or neterr.Status")
+			}
+		}
+	}
+}
