@@ -62,11 +62,25 @@ func Main(ctx context.Context, env *app.Env, args []string) int {
 	defer a.Close()
 
 	root := newRoot(a)
-	root.SetArgs(args)
 
-	if c, _, err := root.Find(args); err == nil && slices.Contains([]string{"install", "update", "migrate"}, c.Name()) {
+	c, _, err := root.Find(args)
+	if err == nil && slices.Contains([]string{"install", "update", "migrate"}, c.Name()) {
 		defer debug.SetGCPercent(debug.SetGCPercent(400)) // saves a tenth of their time, for some more memory
 	}
+
+	if err == nil && c.Name() == "install" {
+		separated, ours, err := installcmd.Separate(c, args)
+		if err != nil {
+			app.Report(env.IO, err, slices.Contains(args, "--json"))
+			return app.CodeOf(err)
+		}
+
+		args = separated
+
+		installcmd.TellFlags(a, ours)
+	}
+
+	root.SetArgs(args)
 
 	started := false
 	markStart(root, &started)

@@ -14,36 +14,100 @@ import (
 // name that applications use, and converts values that are not strings to JSON. It fails with Invalid if the entry is
 // not an object, or if its command or arguments have the wrong type.
 func Parse(h Host, value json.RawMessage) (Entry, error) {
-	var all map[string]json.RawMessage
+	e, _, err := ParseAll(h, value)
+	return e, err
+}
+
+// ParseAll is like Parse, and also returns the sorted names of the members that the Entry does not represent. Members
+// that only say how the entry starts, or that have no effect, such as an empty list, are not among them.
+func ParseAll(h Host, value json.RawMessage) (e Entry, unread []string, err error) {
+	var all members
 	if err := json.Unmarshal(value, &all); err != nil {
-		return Entry{}, hub.Errorf(hub.Invalid, "an entry is not an object")
+		return Entry{}, nil, hub.Errorf(hub.Invalid, "an entry is not an object")
 	}
 
-	e := Entry{Env: texts(all[cmp.Or(h.shape.env, "env")])}
-	if len(e.Env) == 0 {
-		e.Env = texts(all["env"])
+	if e, err = all.entry(h); err != nil {
+		return Entry{}, nil, err
+	}
+
+	for name, raw := range all {
+		if !slices.Contains([]string{"name", "type", "transport", "transportType", h.shape.kind}, name) && !Idle(name, raw) {
+			unread = append(unread, name)
+		}
+	}
+
+	slices.Sort(unread)
+
+	return e, unread, nil
+}
+
+// Idle reports whether a member of an entry means the same as if it were missing.
+func Idle(name string, raw json.RawMessage) bool {
+	switch text := strings.Join(strings.Fields(string(raw)), ""); {
+	case name == "enabled":
+		return text == "true"
+	case name == "disabled" || name == "trust":
+		return text == "false"
+	case name == "tools": // an empty list allows none
+		return text == `["*"]`
+	case name == "source":
+		return text == `"custom"`
+	default:
+		return slices.Contains([]string{"null", `""`, "[]", "{}"}, text)
+	}
+}
+
+// members are those members of an entry that were not read yet.
+type members map[string]json.RawMessage
+
+// take removes a member and returns it, or nil.
+func (all members) take(name string) json.RawMessage {
+	defer delete(all, name)
+	return all[name]
+}
+
+// takeTexts removes a member if it is an object, and returns its values.
+func (all members) takeTexts(name string) map[string]string {
+	out := texts(all[name])
+	if out != nil {
+		delete(all, name)
+	}
+
+	return out
+}
+
+func (all members) entry(h Host) (Entry, error) {
+	e := Entry{Env: all.takeTexts(cmp.Or(h.shape.env, "env"))}
+	if len(e.Env) == 0 && all["env"] != nil {
+		e.Env = all.takeTexts("env")
 	}
 
 	name, under, nested := strings.Cut(cmp.Or(h.shape.headers, "headers"), ".")
-	e.Headers = texts(all[name])
 
-	if nested {
-		var outer map[string]json.RawMessage
+	var outer members
+	if !nested {
+		e.Headers = all.takeTexts(name)
+	} else if json.Unmarshal(all[name], &outer) == nil {
+		e.Headers = outer.takeTexts(under)
 
-		_ = json.Unmarshal(all[name], &outer) // no object, no members
-		e.Headers = texts(outer[under])
+		delete(all, name)
+
+		for inner, raw := range outer {
+			all[name+"."+inner] = raw
+		}
 	}
 
 	e.Headers = withReferences(e.Headers, h.shape, all)
 	for _, name := range addresses(h) {
 		if json.Unmarshal(all[name], &e.URL) == nil && e.URL != "" {
+			delete(all, name)
 			return e, nil
 		}
 	}
 
-	command := all[cmp.Or(h.shape.command, "command")]
+	command := all.take(cmp.Or(h.shape.command, "command"))
 	if command == nil {
-		command = all["command"]
+		command = all.take("command")
 	}
 
 	if command == nil {
@@ -62,7 +126,7 @@ func Parse(h Host, value json.RawMessage) (Entry, error) {
 		return Entry{}, hub.Errorf(hub.Invalid, "the command of an entry is not a string")
 	}
 
-	if raw := all["args"]; raw != nil && json.Unmarshal(raw, &e.Args) != nil {
+	if raw := all.take("args"); raw != nil && json.Unmarshal(raw, &e.Args) != nil {
 		return Entry{}, hub.Errorf(hub.Invalid, "the arguments of an entry are not a list of strings")
 	}
 
@@ -70,17 +134,17 @@ func Parse(h Host, value json.RawMessage) (Entry, error) {
 }
 
 // withReferences adds headers whose values come from environment variables, as references to them.
-func withReferences(headers map[string]string, s shape, all map[string]json.RawMessage) map[string]string {
+func withReferences(headers map[string]string, s shape, all members) map[string]string {
 	references := map[string]string{}
 
 	if s.fromEnv != "" {
-		for name, variable := range texts(all[s.fromEnv]) {
+		for name, variable := range all.takeTexts(s.fromEnv) {
 			references[name] = "${" + variable + "}"
 		}
 	}
 
 	var variable string
-	if s.bearer != "" && json.Unmarshal(all[s.bearer], &variable) == nil && variable != "" {
+	if s.bearer != "" && json.Unmarshal(all.take(s.bearer), &variable) == nil && variable != "" {
 		references["Authorization"] = "Bearer ${" + variable + "}"
 	}
 
@@ -134,7 +198,8 @@ var general = []string{
 }
 
 // Replaced returns the parts of a user's entry that are kept when mcpm's entry replaces it: whether it is enabled,
-// timeouts and the like, and the variables that keep accepts. The command or URL is removed.
+// timeouts and the like, the variables that keep accepts, and where the application gets others from. The command or URL is
+// removed.
 func Replaced(h Host, value json.RawMessage, keep func(variable string) bool) (json.RawMessage, error) {
 	var all map[string]json.RawMessage
 	if err := json.Unmarshal(value, &all); err != nil {
@@ -149,7 +214,7 @@ func Replaced(h Host, value json.RawMessage, keep func(variable string) bool) (j
 		maps.DeleteFunc(all, func(name string, _ json.RawMessage) bool { return !slices.Contains(general, name) })
 	}
 
-	for _, name := range []string{"command", cmp.Or(h.shape.command, "command"), "args", "type", "transport", cmp.Or(h.shape.kind, "type"), "env", env, "envFile", "env_keys", "cwd"} {
+	for _, name := range []string{"command", cmp.Or(h.shape.command, "command"), "args", "type", "transport", cmp.Or(h.shape.kind, "type"), "env", env, "cwd"} {
 		delete(all, name)
 	}
 

@@ -35,8 +35,8 @@ var refused = []struct{ name, host, text, want string }{
 	{"yaml for json", "cursor", "mcpServers:\n  db: 1\n", `not JSON: line 1, column 1: invalid literal: mcpServers`},
 
 	{"name taken", "goose", "extensions:\n  db:\n    cmd: x\n", `"db" already exists`},
-	{"broken", "goose", "extensions: [\n", `not YAML: line 1: sequence end token ']' not found`},
-	{"key twice", "goose", "extensions: {}\nextensions: {}\n", `not YAML: line 2: mapping key "extensions" already defined at [1:1]`},
+	{"broken", "goose", "extensions: [\n", `not YAML: line 1, column 13: sequence end token ']' not found`},
+	{"key twice", "goose", "extensions: {}\nextensions: {}\n", `not YAML: line 2, column 1: mapping key "extensions" already defined at [1:1]`},
 	{"list for a mapping", "goose", "extensions:\n  - x\n", `"extensions" is not a mapping`},
 	{"text for a mapping", "goose", "extensions: none\n", `"extensions" is not a mapping`},
 	{"braces", "goose", "extensions: {a: {cmd: x}}\n", `cannot edit "extensions": it uses { } or [ ]`},

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/mcphub/mcphub/internal/hosts"
 	"github.com/mcphub/mcphub/internal/hub"
@@ -148,6 +149,55 @@ func (r *Registrar) Narrow(p Project, servers []hub.Name, hosts []string) {
 	}
 }
 
+// Widen adds applications to those that a server is limited to. A server without a limit stays so.
+func (r *Registrar) Widen(p Project, server hub.Name, hosts []string) error {
+	rec, err := r.readRecord()
+	if err != nil {
+		return err
+	}
+
+	if only := rec.Only[p.valuesKey()][server]; len(only) > 0 {
+		all := slices.DeleteFunc(slices.Concat(only, hosts), func(id string) bool { return id == nowhere })
+		r.Narrow(p, []hub.Name{server}, slices.Compact(slices.Sorted(slices.Values(all))))
+	}
+
+	return nil
+}
+
+// Selection has the applications that servers are limited to, by the directory of their project and by server.
+type Selection map[string]map[hub.Name][]string
+
+// Selection returns the limits for the servers of a project, and of the members of its workspace.
+func (h Home) Selection(p Project) (Selection, error) {
+	rec, err := (&Registrar{Home: h}).readRecord()
+	if err != nil {
+		return nil, err
+	}
+
+	out := Selection{}
+
+	for dir, servers := range rec.Only {
+		if dir == p.valuesKey() || !p.Global && strings.HasPrefix(dir, p.Dir+string(os.PathSeparator)) && ProjectAt(dir).Root == p.Dir {
+			out[dir] = servers
+		}
+	}
+
+	return out, nil
+}
+
+// Select limits servers of a project as in an earlier selection.
+func (r *Registrar) Select(p Project, servers []hub.Name, was Selection) {
+	for _, name := range servers {
+		r.Narrow(p, []hub.Name{name}, was[p.valuesKey()][name])
+	}
+}
+
+// Save records the limits from Narrow without editing files.
+func (r *Registrar) Save() error {
+	_, err := r.edit(func(*hostrecord.Record, hosts.Host, string, *hostrecord.File) ([]Change, error) { return nil, nil })
+	return err
+}
+
 // nowhere is a placeholder for servers without any application. No application has this name.
 const nowhere = "none"
 
@@ -160,9 +210,8 @@ func (r *Registrar) Withhold(p Project, servers []hub.Name) error {
 	}
 
 	r.Narrow(p, slices.DeleteFunc(slices.Clone(servers), func(n hub.Name) bool { return len(in[n]) > 0 }), []string{nowhere})
-	_, err = r.edit(func(*hostrecord.Record, hosts.Host, string, *hostrecord.File) ([]Change, error) { return nil, nil })
 
-	return err
+	return r.Save()
 }
 
 // wanted returns the servers for a file. There are none if the application is excluded, if the user changed the path of

@@ -13,7 +13,9 @@ import (
 
 	"github.com/mcphub/mcphub/internal/digest"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/manifest"
+	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/manifest/workspace"
 	"github.com/mcphub/mcphub/internal/trust"
 )
@@ -44,6 +46,7 @@ type Locked struct {
 	Dependencies map[string]string     `json:"dependencies,omitempty"`
 	Dev          bool                  `json:"dev,omitempty"`       // only required by devDependencies
 	Described    json.RawMessage       `json:"described,omitempty"` // packages without a hub only: the canonical mcp.json, which mcpm wrote
+	Options      *manifest.Options     `json:"options,omitempty"`   // as in mcp.json when it was locked
 	Members      []string              `json:"members,omitempty"`   // members of a workspace whose mcp.json requires it: sorted directories, "." for the root
 	Log          *trust.Proof          `json:"log,omitempty"`       // that the version is in the transparency log of Registry; nil if it has none
 
@@ -138,31 +141,67 @@ func ReadLockfile(path string) (*Lockfile, error) {
 	}
 
 	l, err := ParseLockfile(data)
-	if err != nil {
-		e := hub.Errorf(hub.KindOf(err), "%s: %s", path, err.Error())
-		e.Hint = "restore it from version control, or delete it and run mcpm install"
 
-		var told *hub.Error
-		if errors.As(err, &told) && told.Hint != "" {
-			e.Hint = told.Hint
-		}
+	return l, inLockfile(path, err)
+}
 
-		return nil, e
+// inLockfile adds the file to an error. The hint is not to delete it: lockfiles of earlier releases are the only place
+// with the arguments of servers.
+func inLockfile(path string, err error) error {
+	if err == nil {
+		return nil
 	}
 
-	return l, nil
+	e := hub.Errorf(hub.KindOf(err), "%s: %s", path, err.Error())
+	e.Hint = "correct it, or restore it from version control"
+
+	var told *hub.Error
+	if errors.As(err, &told) && told.Hint != "" {
+		e.Hint = told.Hint
+	}
+
+	return e
+}
+
+// syntaxError names the position of a mistake in the JSON of a lockfile.
+func syntaxError(text []byte, err error) error {
+	syntax, ok := errors.AsType[*json.SyntaxError](err)
+	if len(bytes.TrimSpace(text)) == 0 {
+		return hub.Errorf(hub.Invalid, "it is empty")
+	} else if !ok {
+		return hub.Errorf(hub.Invalid, "line 1, column 1: it is not a JSON object")
+	}
+
+	return hub.Errorf(hub.Invalid, "%s: not JSON: %v", position(text, int(syntax.Offset)-1), err)
+}
+
+func position(text []byte, offset int) string {
+	before := text[:min(max(offset, 0), len(text))]
+
+	return fmt.Sprintf("line %d, column %d", 1+bytes.Count(before, []byte("\n")), len(before)-bytes.LastIndexByte(before, '\n'))
+}
+
+// entryError names the position of an invalid entry.
+func entryError(text, entry []byte, name hub.Name, err error) error {
+	return hub.Errorf(hub.Invalid, "%s: servers.%s: %s", position(text, bytes.Index(text, entry)), name, err.Error())
 }
 
 // ParseLockfile parses a lockfile. It fails with Invalid and the location if it is damaged, and with Conflict if it
 // contains merge conflict markers or was written by a newer mcpm.
 func ParseLockfile(data []byte) (*Lockfile, error) {
-	if bytes.Contains(data, []byte("\n<<<<<<< ")) || bytes.HasPrefix(data, []byte("<<<<<<< ")) {
-		return nil, hub.Errorf(hub.Conflict, "it contains merge conflict markers (<<<<<<<)")
+	data, err := input.Text(data)
+	if err != nil {
+		return nil, hub.Errorf(hub.Invalid, "it %v", err).WithHint(input.SaveAsUTF8)
+	}
+
+	if line := jsonc.ConflictLine(data); line > 0 {
+		return nil, hub.Errorf(hub.Conflict, "line %d, column 1: it contains merge conflict markers (<<<<<<<)", line).
+			WithHint("resolve the conflicts in mcp.json, if it has any. Then mcpm install merges the lockfile")
 	}
 
 	var top map[string]json.RawMessage
 	if err := json.Unmarshal(data, &top); err != nil {
-		return nil, hub.Errorf(hub.Invalid, "not JSON: %v", err)
+		return nil, syntaxError(data, err)
 	}
 
 	var version int
@@ -187,7 +226,7 @@ func ParseLockfile(data []byte) (*Lockfile, error) {
 	for key, raw := range servers {
 		name, err := hub.ParseLocalName(key)
 		if err != nil {
-			return nil, hub.Errorf(hub.Invalid, "servers: %s", err.Error())
+			return nil, hub.Errorf(hub.Invalid, "%s: servers: %s", position(data, bytes.Index(data, raw)), err.Error())
 		}
 
 		if l.Servers[name] != nil {
@@ -196,15 +235,15 @@ func ParseLockfile(data []byte) (*Lockfile, error) {
 
 		entry, err := parseLocked(raw)
 		if err != nil {
-			return nil, hub.Errorf(hub.Invalid, "servers.%s: %s", name, err.Error())
+			return nil, entryError(data, raw, name, err)
 		}
 
 		if err := entry.checkName(name); err != nil {
-			return nil, hub.Errorf(hub.Invalid, "servers.%s: %s", name, err.Error())
+			return nil, entryError(data, raw, name, err)
 		}
 
 		if err := workspace.CheckDirs(entry.Members); err != nil {
-			return nil, hub.Errorf(hub.Invalid, "servers.%s: %s", name, err.Error())
+			return nil, entryError(data, raw, name, err)
 		}
 
 		l.Servers[name] = entry

@@ -78,19 +78,19 @@ func TestParseLockfileRefuses(t *testing.T) {
 		name, text, want string
 		kind             hub.Kind
 	}{
-		{"empty", ``, `not JSON: unexpected end of JSON input`, hub.Invalid},
-		{"a merge", "{\n<<<<<<< HEAD\n", `it contains merge conflict markers (<<<<<<<)`, hub.Conflict},
+		{"empty", ``, `it is empty`, hub.Invalid},
+		{"a merge", "{\n<<<<<<< HEAD\n", `line 2, column 1: it contains merge conflict markers (<<<<<<<)`, hub.Conflict},
 		{"no version", `{}`, `lockfileVersion is missing or not a number`, hub.Invalid},
 		{"version as text", `{"lockfileVersion": "1"}`, `lockfileVersion is missing or not a number`, hub.Invalid},
 		{"newer", `{"lockfileVersion": 2}`, `lockfileVersion is 2; this mcpm supports 1`, hub.Conflict},
 		{"list", `{"lockfileVersion": 1, "servers": []}`, `servers is not an object`, hub.Invalid},
-		{"bad name", `{"lockfileVersion": 1, "servers": {"../x": {}}}`, `servers: server name "../x": use namespace/name with letters, digits, '.', '_' and '-', up to 200 characters`, hub.Invalid},
+		{"bad name", `{"lockfileVersion": 1, "servers": {"../x": {}}}`, `line 1, column 44: servers: server name "../x": use namespace/name with letters, digits, '.', '_' and '-', up to 200 characters`, hub.Invalid},
 		{"twice", `{"lockfileVersion": 1, "servers": {"@acme/db": {"version": "1.0.0", "manifest": "` + manifestDigest + `"}, "acme/db": {"version": "1.0.0", "manifest": "` + manifestDigest + `"}}}`, `servers: duplicate entry @acme/db`, hub.Invalid},
-		{"no version of it", entry(``), `servers.@acme/db: version "" is not a version`, hub.Invalid},
-		{"path in version", entry(`"version": "../../etc"`), `servers.@acme/db: version "../../etc" is not a version`, hub.Invalid},
-		{"bad digest", entry(`"version": "1.0.0", "manifest": "sha256:../../x"`), `servers.@acme/db: manifest "sha256:../../x" is not sha256: and 64 hex digits`, hub.Invalid},
-		{"weak integrity", entry(`"version": "1.0.0", "manifest": "` + manifestDigest + `", "artifacts": [{"type": "bundle", "integrity": "md5-x"}]`), `servers.@acme/db: artifacts[0].integrity "md5-x" is not sha512-...`, hub.Invalid},
-		{"a member outside", entry(`"version": "1.0.0", "manifest": "` + manifestDigest + `", "members": ["../x"]`), `servers.@acme/db: members[0] "../x" is not a workspace directory`, hub.Invalid},
+		{"no version of it", entry(``), `line 1, column 48: servers.@acme/db: version "" is not a version`, hub.Invalid},
+		{"path in version", entry(`"version": "../../etc"`), `line 1, column 48: servers.@acme/db: version "../../etc" is not a version`, hub.Invalid},
+		{"bad digest", entry(`"version": "1.0.0", "manifest": "sha256:../../x"`), `line 1, column 48: servers.@acme/db: manifest "sha256:../../x" is not sha256: and 64 hex digits`, hub.Invalid},
+		{"weak integrity", entry(`"version": "1.0.0", "manifest": "` + manifestDigest + `", "artifacts": [{"type": "bundle", "integrity": "md5-x"}]`), `line 1, column 48: servers.@acme/db: artifacts[0].integrity "md5-x" is not sha512-...`, hub.Invalid},
+		{"a member outside", entry(`"version": "1.0.0", "manifest": "` + manifestDigest + `", "members": ["../x"]`), `line 1, column 48: servers.@acme/db: members[0] "../x" is not a workspace directory`, hub.Invalid},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			_, err := install.ParseLockfile([]byte(tt.text))

@@ -131,7 +131,7 @@ func (h Home) sweep(freed *contentstore.Freed, dir string, keep func(id string) 
 			continue
 		}
 
-		if err := os.RemoveAll(path); err != nil {
+		if err := h.removeBundleDir(path); err != nil { // a directory comes before its archive; other files have none
 			return err
 		}
 	}

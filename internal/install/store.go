@@ -3,7 +3,6 @@ package install
 import (
 	"encoding/base64"
 	"encoding/hex"
-	"errors"
 	"os"
 	"strings"
 
@@ -113,5 +112,9 @@ func (h Home) RemoveBundle(a Artifact) error {
 		return err
 	}
 
-	return diskError(errors.Join(os.RemoveAll(dir+".tgz"), os.RemoveAll(dir)))
+	if err := h.removeBundleDir(dir); err != nil {
+		return diskError(err)
+	}
+
+	return diskError(os.RemoveAll(dir + ".tgz"))
 }

@@ -11,7 +11,9 @@ import (
 )
 
 // Trees returns the part of the store with npm and PyPI packages.
-func (h Home) Trees() contentstore.Store { return contentstore.Store{Dir: h.path("store", "packages")} }
+func (h Home) Trees() contentstore.Store {
+	return contentstore.Store{Dir: h.path("store", "packages"), Saved: h.SavedDir()}
+}
 
 // ID returns the name of a tree in the store, from its content and platform.
 func (t *Tree) ID(platform string) string {

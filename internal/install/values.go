@@ -16,6 +16,8 @@ type Value struct {
 	Plain  bool   // Text is set, even if it is ""
 	Kept   string // where the secret is stored; "" for plain values
 	InArgs bool   // the user allows this secret as an argument of the server
+	Entry  bool   // it came with the entry of the server, so the environment does not replace it
+	Shared bool   // it is from the options in mcp.json; not stored
 	Global bool   // set for all projects, although requested for one; not stored
 }
 
@@ -25,16 +27,17 @@ func (v Value) Set() bool { return v.Plain || v.Kept != "" }
 type valueObject struct {
 	Kept   string  `json:"kept,omitempty"`
 	InArgs bool    `json:"inArgs,omitempty"`
+	Entry  bool    `json:"entry,omitempty"`
 	Text   *string `json:"value,omitempty"`
 }
 
 // MarshalJSON implements json.Marshaler.
 func (v Value) MarshalJSON() ([]byte, error) {
-	if v.Plain && v.Kept == "" && !v.InArgs {
+	if v.Plain && v.Kept == "" && !v.InArgs && !v.Entry {
 		return json.Marshal(v.Text)
 	}
 
-	o := valueObject{Kept: v.Kept, InArgs: v.InArgs}
+	o := valueObject{Kept: v.Kept, InArgs: v.InArgs, Entry: v.Entry}
 	if v.Plain && v.Kept == "" {
 		o.Text = &v.Text
 	}
@@ -54,7 +57,7 @@ func (v *Value) UnmarshalJSON(data []byte) error {
 		return err
 	}
 
-	v.Kept, v.InArgs = o.Kept, o.InArgs
+	v.Kept, v.InArgs, v.Entry = o.Kept, o.InArgs, o.Entry
 	if o.Text != nil {
 		v.Text, v.Plain = *o.Text, true
 	}

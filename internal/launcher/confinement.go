@@ -126,11 +126,16 @@ func (ln *Launcher) closed(in *Installed) func([]sandbox.Mount) {
 	}
 }
 
-// lost reports files that a server saved in a temporary directory.
-func (ln *Launcher) lost(in *Installed) func([]string) {
+// lost reports files that a server saved in its own home directory, which kept contains.
+func (ln *Launcher) lost(in *Installed, kept string) func([]string) {
 	return func(names []string) {
 		for i, name := range names {
 			names[i] = report.Clean(name)
+		}
+
+		if kept != "" {
+			ln.Report.Notef("mcpm: %s saved %s in its own home directory, %s\n", in.Name, hub.List(names), filepath.Join(kept, sandbox.KeptHome))
+			return
 		}
 
 		ln.Report.Warnf("%s saved %s in its temporary home, which is now deleted", in.Name, hub.List(names))

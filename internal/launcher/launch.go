@@ -3,8 +3,6 @@ package launcher
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"maps"
 	"os/exec"
@@ -50,6 +48,7 @@ type Options struct {
 
 	Values map[string]string // replace stored ones
 	InArgs []string          // further secrets that may be in arguments
+	Chosen *manifest.Options // of a server that is being installed; they replace those of Locked
 }
 
 // files returns the locked files that the server starts from, or nil.
@@ -66,8 +65,9 @@ type Launched struct {
 	options Options
 }
 
-// Launch prepares the start of a server. Values come from the environment (not for remote servers), else from mcpm
-// config, else from the defaults in the manifest. They are passed in environment variables or headers. A secret in an
+// Launch prepares the start of a server. Values come from the server's entry, else from the environment (not for remote
+// servers), else from mcpm config, else from the defaults in the manifest.
+// They are passed in environment variables or headers. A secret in an
 // argument is refused, unless mcpm config allowed it.
 func (ln *Launcher) Launch(ctx context.Context, p install.Project, name hub.Name, m *manifest.Manifest, o Options) (*Launched, error) {
 	s, err := ln.Settings()
@@ -95,6 +95,13 @@ func (ln *Launcher) Launch(ctx context.Context, p install.Project, name hub.Name
 		return nil, err
 	}
 
+	workspace := ln.workspaceOf(p, o)
+
+	stored, chosen, err := ln.withOptions(p, m, inputs, stored, o)
+	if err != nil {
+		return nil, err
+	}
+
 	stored = o.over(stored)
 
 	vars, err := ln.valuesOf(ctx, p, name, inputs, stored, o)
@@ -107,7 +114,6 @@ func (ln *Launcher) Launch(ctx context.Context, p install.Project, name hub.Name
 		return nil, err
 	}
 
-	workspace := ln.workspaceOf(p, o)
 	browser := ln.chooseBrowser(inputs, vars, o.Confined)
 	ln.addPlaces(vars, inputs, spec, workspace, o.Bundle)
 
@@ -126,7 +132,7 @@ func (ln *Launcher) Launch(ctx context.Context, p install.Project, name hub.Name
 	}
 
 	out.Server = &gateway.Server{
-		Command: l.Command, Args: slices.Concat(l.Args, values.List(stored, values.Arguments), o.Args), Dir: l.Dir, Env: ln.serverEnv(l.Env, o.Bundle != ""),
+		Command: l.Command, Args: slices.Concat(l.Args, chosen, values.List(stored, values.Arguments), o.Args), Dir: l.Dir, Env: ln.serverEnv(l.Env, o.Bundle != ""),
 		Transport: l.Transport, URL: l.URL, Headers: l.Headers, AllowHTTP: o.AllowHTTP,
 	}
 	if err := cmp.Or(ln.useLocked(spec, out.Server, o), ln.useDependencies(tree, out.Server, o)); err != nil {
@@ -145,7 +151,7 @@ func (ln *Launcher) Launch(ctx context.Context, p install.Project, name hub.Name
 		at := sandboxpolicy.Machine{Home: ln.UserHome, Getenv: ln.Getenv, Runtime: s.DockerRuntime, Workspace: workspace, Bundle: o.Bundle, LookPath: exec.LookPath, Values: vars,
 			Config: "mcpm config" + p.Flag() + " " + name.String(), Allow: "mcpm allow" + p.Flag() + " " + name.String()}
 
-		if err := ln.confine(ctx, at, m, out.Server, l.Env, o); err != nil {
+		if err := ln.confine(ctx, ln.withData(at, p, name, m, o), m, out.Server, l.Env, o); err != nil {
 			return nil, err
 		}
 	}
@@ -186,7 +192,7 @@ func (o Options) over(stored map[string]install.Value) map[string]install.Value 
 	maps.Copy(all, stored)
 
 	for name, text := range o.Values {
-		all[name] = install.Value{Text: text, Plain: true, InArgs: all[name].InArgs || slices.Contains(o.InArgs, name)}
+		all[name] = install.Value{Text: text, Plain: true, Entry: true, InArgs: all[name].InArgs || slices.Contains(o.InArgs, name)}
 	}
 
 	return all
@@ -214,12 +220,6 @@ func placeDefaults(inputs []values.Input, vars map[string]string, workspace stri
 	}
 }
 
-// privateDir returns where a server keeps files that it saves with relative paths, if it may not write to the project.
-func privateDir(h install.Home, workspace, name string) string {
-	sum := sha256.Sum256([]byte(workspace + "\x00" + name))
-	return filepath.Join(h.Dir, "work", hub.Nickname(name)+"-"+hex.EncodeToString(sum[:6]))
-}
-
 // confine adds the sandbox or container.
 func (ln *Launcher) confine(ctx context.Context, at sandboxpolicy.Machine, m *manifest.Manifest, s *gateway.Server, set map[string]string, o Options) error {
 	h, err := ln.Home()
@@ -228,9 +228,6 @@ func (ln *Launcher) confine(ctx context.Context, at sandboxpolicy.Machine, m *ma
 	}
 
 	at.Store = h.Dir
-	if !o.Fleeting {
-		at.Private = privateDir(h, at.Workspace, m.Name)
-	}
 
 	if o.Image != nil {
 		return at.ConfineUnpacked(m, s, o.Image)
@@ -285,8 +282,8 @@ func (ln *Launcher) stored(ctx context.Context, p install.Project, name hub.Name
 	return h.Values(p, name)
 }
 
-// valuesOf returns the values of a server's inputs. Those in the environment take precedence. It only reads secrets
-// that are needed.
+// valuesOf returns the values of a server's inputs. Those in the environment take precedence, except over values
+// that came with the server's entry. It only reads secrets that are needed.
 func (ln *Launcher) valuesOf(ctx context.Context, p install.Project, name hub.Name, inputs []values.Input, stored map[string]install.Value, o Options) (map[string]string, error) {
 	given, needed := map[string]string{}, map[string]install.Value{}
 
@@ -297,9 +294,13 @@ func (ln *Launcher) valuesOf(ctx context.Context, p install.Project, name hub.Na
 	}
 
 	for _, in := range inputs {
+		if in.FromEnv && !o.Peek && unfilled.MatchString(ln.Getenv(in.Name)) {
+			ln.Report.Warnf("%s is ignored for %s: it contains a reference that your AI application did not fill in", report.Clean(in.Name), name)
+		}
+
 		v := ln.Given(in.Name)
 		switch {
-		case v != "" && in.FromEnv:
+		case v != "" && in.FromEnv && !(stored[in.Name].Entry && stored[in.Name].Set()):
 			given[in.Name] = v
 			delete(needed, in.Name)
 		case stored[in.Name].Kept != "" && o.Peek:
@@ -390,9 +391,9 @@ func secretInArgs(inputs []values.Input, vars map[string]string, stored map[stri
 func remote(spec manifest.ServerSpec) bool { return spec.URL != "" || spec.Remote != nil }
 
 // Given returns the value of an input in the environment, or "". It ignores variables of mcpm, because a manifest could
-// ask for MCPM_TOKEN and send it anywhere.
+// ask for MCPM_TOKEN and send it anywhere, and references that an AI application did not fill in.
 func (ln *Launcher) Given(input string) string {
-	if strings.HasPrefix(input, "MCPM_") {
+	if strings.HasPrefix(input, "MCPM_") || unfilled.MatchString(ln.Getenv(input)) {
 		return ""
 	}
 

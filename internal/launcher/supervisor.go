@@ -64,7 +64,7 @@ func (ln *Launcher) Supervise(in *Installed, l *Launched) *Supervisor {
 
 func (sv *Supervisor) watch(s *gateway.Server) {
 	s.Sandbox.Permits = sv.permits
-	s.Sandbox.Denied, s.Sandbox.Closed, s.Sandbox.Lost = sv.ln.denied(sv.in), sv.ln.closed(sv.in), sv.ln.lost(sv.in)
+	s.Sandbox.Denied, s.Sandbox.Closed, s.Sandbox.Lost = sv.ln.denied(sv.in), sv.ln.closed(sv.in), sv.ln.lost(sv.in, s.Sandbox.Keep)
 }
 
 // stored returns what the user has allowed with mcpm allow, or nothing if that cannot be read.

@@ -50,7 +50,7 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 		}
 	}
 
-	o := Options{Bundle: in.Bundle, Locked: in.Locked, Confined: c.On, Contained: c.Container, Grants: c.Grants, Values: a.Values, InArgs: a.InArgs, Peek: true}
+	o := Options{Bundle: in.Bundle, Locked: in.Locked, Confined: c.On, Contained: c.Container, Grants: c.Grants, Values: a.Values, InArgs: a.InArgs, Peek: true, Chosen: in.Locked.Options}
 
 	l, err := ln.Launch(ctx, in.Project, in.Name, in.Manifest, o)
 	if err != nil || len(l.Missing) > 0 || remote(l.Spec) {

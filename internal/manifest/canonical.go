@@ -9,7 +9,8 @@ import (
 
 // Canonical returns the manifest as compact JSON with sorted keys. This form is stored, signed and hashed. Parsing and
 // encoding it again returns the same bytes. It escapes <, > and &, so that the bytes stay the same when embedded in
-// another JSON document. Comments, unknown fields and x- fields are not included.
+// another JSON document. Comments, unknown fields, x- fields, and the options of
+// dependencies are not included.
 func (m *Manifest) Canonical() []byte {
 	first := jsonc.Encode(m.normal())
 
@@ -29,6 +30,7 @@ func (m *Manifest) Canonical() []byte {
 // normal returns a copy in which each capability has the type of its list.
 func (m *Manifest) normal() *Manifest {
 	c := *m
+	c.Options = nil
 
 	c.Servers = make(map[string]ServerSpec, len(m.Servers))
 	for k, s := range m.Servers {

@@ -108,14 +108,18 @@ func (f *filler) uvx(l *Launched, p *model.Package) {
 
 	from, rest, found := takeOption(p.RuntimeArguments, "--from")
 
-	extras := ""
-	if parts := pypiRE.FindStringSubmatch(from); parts != nil && sameProject(parts[1], p.Identifier) {
-		extras = parts[2]
+	project, _, _ := strings.Cut(p.Identifier, "[") // the identifier may have the extras, too
+
+	spec := p.Identifier
+
+	if parts := pypiRE.FindStringSubmatch(from); parts != nil && sameProject(parts[1], project) {
+		if parts[2] != "" {
+			spec = project + parts[2]
+		}
 	} else if from != "" {
 		f.fail("the runtime arguments make uvx run %s instead of the package %s", jsonc.Quote(from), jsonc.Quote(p.Identifier))
 	}
 
-	spec := p.Identifier + extras
 	if p.Version != "" {
 		spec += "==" + p.Version
 	}

@@ -34,6 +34,7 @@ type Manifest struct {
 	Dependencies    map[string]string     `json:"dependencies,omitempty"`
 	DevDependencies map[string]string     `json:"devDependencies,omitempty"`
 	Overrides       map[string]string     `json:"overrides,omitempty"`
+	Options         map[string]*Options   `json:"options,omitempty"` // by dependency; never published
 	Workspaces      []string              `json:"workspaces,omitempty"`
 
 	// PublisherMeta is the publisher's object in _meta of server.json.

@@ -183,14 +183,18 @@ func (s *Server) bridge(args []string) {
 		return
 	}
 
-	for i := 1; i+1 < len(args); i++ {
-		if args[i] != "--header" {
-			continue
+	for i := 1; i < len(args); i++ {
+		if args[i] == "--header" && i+1 < len(args) {
+			if name, value, ok := strings.Cut(args[i+1], ":"); ok {
+				s.Headers[strings.TrimSpace(name)] = strings.TrimSpace(value)
+				i++
+
+				continue
+			}
 		}
 
-		name, value, ok := strings.Cut(args[i+1], ":")
-		if ok {
-			s.Headers[strings.TrimSpace(name)] = strings.TrimSpace(value)
+		if option, _, _ := strings.Cut(args[i], "="); strings.HasPrefix(option, "-") {
+			s.Unread = append(s.Unread, option)
 		}
 	}
 

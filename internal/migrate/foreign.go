@@ -14,7 +14,9 @@ import (
 	"github.com/goccy/go-yaml/token"
 	"github.com/mcphub/mcphub/internal/hosts"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/input/yamldepth"
+	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -71,15 +73,30 @@ func Read(format Format, text []byte) ([]Server, error) {
 	return out, nil
 }
 
+var (
+	quotedKey    = lazyregexp.New(`"\s*:`)
+	yamlPosition = lazyregexp.New(`^\[(\d+):(\d+)\]`)
+)
+
 // AsJSON converts JSON, with or without comments, or YAML to JSON. It rejects YAML aliases, since nested ones can exhaust memory.
 func AsJSON(text []byte) (json.RawMessage, error) {
 	if len(text) > MaxFile {
 		return nil, hub.Errorf(hub.TooLarge, "the file has %d bytes; the limit is %d", len(text), MaxFile)
 	}
 
-	if t := bytes.TrimSpace(bytes.TrimPrefix(text, []byte("\uFEFF"))); len(t) > 0 && (t[0] == '{' || t[0] == '[') {
-		if node, err := jsonc.Parse("the file", t, true); err == nil {
+	text, err := input.Text(text)
+	if err != nil {
+		return nil, hub.Errorf(hub.Invalid, "the file %v", err).WithHint(input.SaveAsUTF8)
+	}
+
+	if t := bytes.TrimSpace(text); len(t) > 0 && (t[0] == '{' || t[0] == '[' || t[0] == '/') {
+		node, err := jsonc.Parse("the file", text, true)
+		if err == nil {
 			return json.Marshal(node.Any())
+		}
+
+		if quotedKey.MatchString(string(t)) { // YAML would read some mistakes as something else
+			return nil, err
 		}
 	}
 
@@ -96,7 +113,7 @@ func AsJSON(text []byte) (json.RawMessage, error) {
 	var v any
 	if err := yaml.Unmarshal(text, &v); err != nil {
 		first, _, _ := strings.Cut(err.Error(), "\n")
-		return nil, hub.Errorf(hub.Invalid, "neither JSON nor YAML: %s", first)
+		return nil, hub.Errorf(hub.Invalid, "neither JSON nor YAML: %s", yamlPosition.ReplaceAllString(first, "line $1, column $2:"))
 	}
 
 	raw, err := json.Marshal(v)
@@ -122,9 +139,10 @@ type mcpmEntry struct {
 	Tags    []string       `json:"profile_tags"`
 }
 
-func (m mcpmEntry) server(key string) Server {
+func mcpmServer(key string, e entry[mcpmEntry]) Server {
+	m := e.fields
 	s := fromEntry(key, hosts.Entry{Command: m.Command, Args: m.Args, Env: texts(m.Env), URL: m.URL, Headers: texts(m.Headers)})
-	s.Groups = m.Tags
+	s.Groups, s.Unread = m.Tags, append(e.unread, s.Unread...)
 
 	return s
 }
@@ -145,14 +163,14 @@ func texts(all map[string]any) map[string]string {
 }
 
 func mcpmServers(raw json.RawMessage) ([]Server, error) {
-	var all map[string]mcpmEntry
+	var all map[string]entry[mcpmEntry]
 	if err := json.Unmarshal(raw, &all); err != nil {
 		return nil, err
 	}
 
 	var out []Server
 	for key, e := range all {
-		out = append(out, e.server(key))
+		out = append(out, mcpmServer(key, e))
 	}
 
 	return out, nil
@@ -160,7 +178,7 @@ func mcpmServers(raw json.RawMessage) ([]Server, error) {
 
 // mcpmProfiles parses profiles that contain their servers. Servers in several profiles are returned once.
 func mcpmProfiles(raw json.RawMessage) ([]Server, error) {
-	var all map[string][]mcpmEntry
+	var all map[string][]entry[mcpmEntry]
 	if err := json.Unmarshal(raw, &all); err != nil {
 		return nil, err
 	}
@@ -169,11 +187,12 @@ func mcpmProfiles(raw json.RawMessage) ([]Server, error) {
 
 	for _, profile := range slices.Sorted(maps.Keys(all)) {
 		for _, e := range all[profile] {
-			s := e.server(e.Name)
+			s := mcpmServer(e.fields.Name, e)
 			s.Groups = []string{profile}
 
 			i := slices.IndexFunc(out, func(o Server) bool {
-				return o.Key == s.Key && o.Command == s.Command && slices.Equal(o.Args, s.Args) && o.Identifier == s.Identifier && maps.Equal(o.Env, s.Env)
+				return o.Key == s.Key && o.Command == s.Command && slices.Equal(o.Args, s.Args) && o.Identifier == s.Identifier && maps.Equal(o.Env, s.Env) &&
+					maps.Equal(o.Headers, s.Headers) && o.Query == s.Query && slices.Equal(o.Unread, s.Unread)
 			})
 			if i >= 0 {
 				out[i].Groups = append(out[i].Groups, profile)
@@ -190,12 +209,12 @@ func mcpmProfiles(raw json.RawMessage) ([]Server, error) {
 func getmcpm(raw json.RawMessage) ([]Server, error) {
 	var file struct {
 		Version string `json:"version"`
-		Servers map[string]struct {
+		Servers map[string]entry[struct {
 			Version  string         `json:"version"`
 			URL      string         `json:"url"`
 			Profiles []string       `json:"profiles"`
 			Env      map[string]any `json:"env"`
-		} `json:"servers"`
+		}] `json:"servers"`
 	}
 	if err := json.Unmarshal(raw, &file); err != nil {
 		return nil, err
@@ -207,8 +226,10 @@ func getmcpm(raw json.RawMessage) ([]Server, error) {
 
 	var out []Server
 
-	for key, e := range file.Servers {
-		s := Server{Key: key, Groups: e.Profiles, Env: map[string]string{}, Headers: map[string]string{}}
+	for key, all := range file.Servers {
+		e := all.fields
+
+		s := Server{Key: key, Unread: all.unread, Groups: e.Profiles, Env: map[string]string{}, Headers: map[string]string{}}
 		if e.URL != "" {
 			s.reach(e.URL)
 		} else {
@@ -239,7 +260,7 @@ func (s *Server) named(name, version string) {
 func dockerProfile(raw json.RawMessage) ([]Server, error) {
 	var file struct {
 		Name    string `json:"name"`
-		Servers []struct {
+		Servers []entry[struct {
 			Type   string         `json:"type"`
 			Image  string         `json:"image"`
 			Source string         `json:"source"`
@@ -252,7 +273,7 @@ func dockerProfile(raw json.RawMessage) ([]Server, error) {
 					} `json:"secrets"`
 				} `json:"server"`
 			} `json:"snapshot"`
-		} `json:"servers"`
+		}] `json:"servers"`
 	}
 	if err := json.Unmarshal(raw, &file); err != nil {
 		return nil, err
@@ -264,8 +285,10 @@ func dockerProfile(raw json.RawMessage) ([]Server, error) {
 
 	var out []Server
 
-	for _, e := range file.Servers {
-		s := Server{Key: e.Snap.Server.Name, Env: map[string]string{}, Headers: map[string]string{}}
+	for _, all := range file.Servers {
+		e := all.fields
+
+		s := Server{Key: e.Snap.Server.Name, Unread: all.unread, Env: map[string]string{}, Headers: map[string]string{}}
 		if file.Name != "" {
 			s.Groups = []string{file.Name}
 		}
@@ -338,7 +361,7 @@ func (s *Server) fromRegistryURL(address string) {
 
 func dockerRegistry(raw json.RawMessage) ([]Server, error) {
 	var file struct {
-		Registry map[string]any `json:"registry"`
+		Registry map[string]*entry[struct{}] `json:"registry"`
 	}
 	if err := json.Unmarshal(raw, &file); err != nil {
 		return nil, err
@@ -346,8 +369,12 @@ func dockerRegistry(raw json.RawMessage) ([]Server, error) {
 
 	var out []Server
 
-	for key := range file.Registry {
+	for key, e := range file.Registry {
 		s := Server{Key: key, Env: map[string]string{}, Headers: map[string]string{}}
+		if e != nil {
+			s.Unread = e.unread
+		}
+
 		s.named("com.docker.mcp/"+key, "")
 		out = append(out, s)
 	}
@@ -356,7 +383,7 @@ func dockerRegistry(raw json.RawMessage) ([]Server, error) {
 }
 
 func toolHive(raw json.RawMessage) ([]Server, error) {
-	var file struct {
+	var all entry[struct {
 		Name     string            `json:"name"`
 		Schema   string            `json:"schema_version"`
 		Image    string            `json:"image"`
@@ -367,34 +394,39 @@ func toolHive(raw json.RawMessage) ([]Server, error) {
 		Secrets  []string          `json:"secrets"`
 		Volumes  []string          `json:"volumes"`
 		Group    string            `json:"group"`
-	}
-	if err := json.Unmarshal(raw, &file); err != nil {
+	}]
+	if err := json.Unmarshal(raw, &all); err != nil {
 		return nil, err
 	}
 
+	file := all.fields
 	if file.Schema == "" || file.Name == "" {
 		return nil, hub.Errorf(hub.Invalid, "it has no schema_version or no name")
 	}
 
 	args := file.Args
 
-	entry := hosts.Entry{Env: file.Env, URL: file.URL}
+	e := hosts.Entry{Env: file.Env, URL: file.URL}
 	switch scheme, rest, _ := strings.Cut(file.Image, "://"); {
 	case file.URL != "":
 	case scheme == "npx":
-		entry.Command, entry.Args = "npx", append([]string{"-y", rest}, args...)
+		e.Command, e.Args = "npx", append([]string{"-y", rest}, args...)
 	case scheme == "uvx":
-		entry.Command, entry.Args = "uvx", append([]string{rest}, args...)
+		e.Command, e.Args = "uvx", append([]string{rest}, args...)
 	case rest == "" && file.Image != "":
 		options := []string{"run", "-i", "--rm"}
 		for _, v := range file.Volumes {
 			options = append(options, "-v", v)
 		}
 
-		entry.Command, entry.Args = "docker", append(append(options, file.Image), args...)
+		e.Command, e.Args = "docker", append(append(options, file.Image), args...)
 	}
 
-	s := fromEntry(file.Name, entry)
+	s := fromEntry(file.Name, e)
+	if s.Unread = append(all.unread, s.Unread...); len(file.Volumes) > 0 && e.Command != "docker" {
+		s.Unread = append(s.Unread, "volumes")
+	}
+
 	if scheme, _, ok := strings.Cut(file.Image, "://"); ok && s.Why != "" {
 		s.Why = "ToolHive builds it from " + scheme + "://, which is not supported"
 	}

@@ -48,6 +48,7 @@ type Server struct {
 	Headers   map[string]string
 	Query     string   // query of the URL, stored separately because it may contain keys
 	Elsewhere []string // names of values that the other tool stores
+	Unread    []string // the fields and options of the entry that are in none of the above
 	Ours      bool     // an entry of mcpm; Identifier is the server's name
 }
 
@@ -68,13 +69,15 @@ func FromHost(h hosts.Host, text []byte) ([]Server, error) {
 	var out []Server
 
 	for _, key := range slices.Sorted(maps.Keys(entries)) {
-		e, err := hosts.Parse(h, entries[key])
+		e, unread, err := hosts.ParseAll(h, entries[key])
 		if err != nil {
 			out = append(out, Server{Key: key, Why: "its entry does not have the format that " + h.Name + " uses"})
 			continue
 		}
 
-		out = append(out, fromEntry(key, e))
+		s := fromEntry(key, e)
+		s.Unread = append(unread, s.Unread...)
+		out = append(out, s)
 	}
 
 	return out, nil

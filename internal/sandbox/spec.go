@@ -17,6 +17,9 @@ import (
 // Nobody is the user and group ID of the process if mcpm runs as root.
 const Nobody = 65534
 
+// KeptHome is the name of the home directory in Spec.Keep.
+const KeptHome = "home"
+
 // Spec describes a process and its permissions.
 type Spec struct {
 	Command string   // absolute path of the program; in a container, any program of the image, or "" for its default
@@ -24,6 +27,10 @@ type Spec struct {
 	Dir     string   // absolute; the default is Home, in a container that of the image
 	Env     []string // complete: nothing is inherited from the parent
 	Home    string   // absolute path of an empty directory, unless Mounts put something into it; not for containers
+
+	// Keep, if set, is a directory of this machine that keeps the files in Home, /tmp, and /var/tmp. Without it, they are
+	// deleted when the process ends. Not for containers.
+	Keep string
 
 	// Container, if set, runs the process in a container with the files of its image instead of the system's.
 	Container *Container
@@ -53,7 +60,7 @@ type Spec struct {
 	// the process has another user ID, and not every file system can map the owner of files.
 	Closed func([]Mount) `json:"-"`
 
-	// Lost, if set, is called at the end with the files in the home directory, which is deleted. Only on Linux and
+	// Lost, if set, is called at the end with the files in the home directory that are not in that of the user. Only on Linux and
 	// without a container.
 	Lost func(names []string) `json:"-"`
 

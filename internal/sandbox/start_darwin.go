@@ -44,6 +44,10 @@ func Start(s *Spec, in, out, errs *os.File) (*Process, error) {
 		},
 		Home: spec.Home, Rules: rules, Denied: spec.Denied, Permits: spec.Permits,
 	}
+	if spec.Keep != "" {
+		box.Kept = spec.Keep + "/" + KeptHome
+	}
+
 	for _, m := range spec.Mounts {
 		if m.Write {
 			box.Profile.Write = append(box.Profile.Write, m.Path)

@@ -163,6 +163,10 @@ func Start(s *Spec, in, out, errs *os.File) (*Process, error) {
 		return startContainer(&st, rules, in, out, errs)
 	}
 
+	if err := prepareKept(&st); err != nil {
+		return nil, err
+	}
+
 	p, err := startWithNamespaces(&st, rules, in, out, errs)
 	if !errors.Is(err, ErrUnsupported) || bwrap.Find() == "" || st.Trace || st.Root != "" {
 		return p, err

@@ -12,7 +12,7 @@ import (
 // Files that are checked, and files that are reported.
 const maxScanned, maxReported = 200, 5
 
-// unsavedFiles lists what the process leaves in its home directory, which is deleted. Hidden files are not reported,
+// unsavedFiles lists what the process leaves in its own home directory, where users do not look. Hidden files are not reported,
 // since programs create them for themselves.
 func unsavedFiles(st *setup) []string {
 	kept := func(path string) bool { // it is a granted path, or contains one

@@ -29,3 +29,30 @@ func TestLost(t *testing.T) {
 		}
 	}
 }
+
+// TestKeep: the next process finds the files of the last one. Links that it left do not lead mounts elsewhere.
+func TestKeep(t *testing.T) {
+	p, keep, outside := newPlace(t), t.TempDir(), t.TempDir()
+
+	start := func(script string, mounts ...sandbox.Mount) string {
+		s := shell(script)
+		s.Home, s.Keep, s.Mounts, s.Env = p.home, keep, mounts, append(s.Env[:1], "HOME="+p.home)
+
+		out, _, err := run(t, s)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		return out
+	}
+
+	start(`echo a > ~/.a; echo b > /tmp/b; ln -s /old` + outside + ` ~/work`)
+
+	if out := start(`cat ~/.a /tmp/b; echo c > ~/work/c; cat ~/work/c`, sandbox.Mount{Path: p.granted, Write: true}); out != "a\nb\nc\n" {
+		t.Errorf("got %q", out)
+	}
+
+	if moved, _ := filepath.Glob(filepath.Join(keep, sandbox.KeptHome, "work.moved-*")); len(moved) != 1 {
+		t.Errorf("the link in the way became %q", moved)
+	}
+}

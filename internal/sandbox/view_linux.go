@@ -127,14 +127,16 @@ func open(root int, path string) (int, error) {
 }
 
 // bind mounts a path of the old root at the same place, with everything below it.
-func (v *view) bind(path string, attributes uint64) error {
+func (v *view) bind(path string, attributes uint64) error { return v.bindAt(path, path, attributes) }
+
+func (v *view) bindAt(path, at string, attributes uint64) error {
 	from, err := open(v.from, path)
 	if err != nil {
 		return &os.PathError{Op: "grant", Path: path, Err: err}
 	}
 	defer unix.Close(from)
 
-	return v.attach(from, path, attributes)
+	return v.attach(from, at, attributes)
 }
 
 // attach mounts an open file or directory at a path of the new root.
@@ -179,18 +181,25 @@ func (v *view) target(from int, path string) (int, error) {
 		return -1, err
 	}
 
-	if err := os.MkdirAll(filepath.Dir(newRoot+path), 0o755); err != nil {
+	// Another process of the server may change a kept directory meanwhile, so its links must not lead to the old root.
+	root, err := os.OpenRoot(newRoot)
+	if err != nil {
+		return -1, err
+	}
+	defer root.Close()
+
+	if err := root.MkdirAll("."+filepath.Dir(path), 0o755); err != nil {
 		return -1, err
 	}
 
-	var err error
+	var file *os.File
 	if stat.Mode&unix.S_IFMT == unix.S_IFDIR {
-		err = os.Mkdir(newRoot+path, 0o755)
-	} else {
-		err = os.WriteFile(newRoot+path, nil, 0o444)
+		err = root.Mkdir("."+path, 0o755)
+	} else if file, err = root.OpenFile("."+path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o444); err == nil {
+		err = file.Close()
 	}
 
-	if err != nil {
+	if err != nil && !errors.Is(err, os.ErrExist) {
 		return -1, err
 	}
 
@@ -273,9 +282,18 @@ func settings(st *setup) map[string]string {
 	}
 }
 
-// mountScratch creates the writable directories. They share one in-memory file system and its size limit.
+// mountScratch creates the writable directories. Those that are not kept share one in-memory file system and its size
+// limit.
 func (v *view) mountScratch(st *setup) error {
 	for i, dir := range []string{"/tmp", "/var/tmp", "/run", "/dev/shm", st.Home} {
+		if kept := st.keptPlaces()[dir]; kept != "" {
+			if err := v.bindAt(kept, dir, writable); err != nil {
+				return err
+			}
+
+			continue
+		}
+
 		own := fmt.Sprintf("%s/%d", scratch, i)
 		if err := os.Mkdir(own, 0o700); err != nil {
 			return err
@@ -330,6 +348,10 @@ func (v *view) mountGrants(st *setup) error {
 	}
 
 	for _, l := range st.Links {
+		if dir, _ := st.keptPlace(l.At); dir != "" {
+			continue // see prepareKept
+		}
+
 		if _, err := os.Lstat(newRoot + l.At); err == nil {
 			continue // its directory is mounted
 		}

@@ -113,7 +113,7 @@ func (d *draft) start(words []string, depth int) error {
 	}
 
 	if addsServer(words) {
-		return d.agent(words[2], words[3:], depth)
+		return d.agent(migrate.Program(words[0]), words[2], words[3:], depth)
 	}
 
 	name, args := migrate.Unwrap(words[0], words[1:])
@@ -149,7 +149,10 @@ func (d *draft) unwrapServer(depth int) error {
 			return hub.Errorf(hub.Invalid, "%s is a program to test servers, not a server", shown(d.ID)).WithHint(examples)
 		}
 
-		d.agentValues(given)
+		if d.agentValues(given); d.Transport != "" {
+			d.skip("--transport")
+		}
+
 		d.Server = Server{Name: d.Name}
 
 		return d.start(words, depth+1)
@@ -160,6 +163,7 @@ func (d *draft) unwrapServer(depth int) error {
 			return hub.Errorf(hub.Invalid, "%s is the Smithery CLI, not a server", shown(d.ID)).WithHint("mcpm install npm:PACKAGE")
 		}
 
+		d.skip(slices.DeleteFunc(slices.Clone(d.Args[2:]), func(w string) bool { return !strings.HasPrefix(w, "-") })...)
 		d.remote(migrate.SmitheryAddress(d.Args[1]))
 	case d.Type == model.RegistryTypeNPM && (d.ID == "mcp-remote" || d.ID == "supergateway") || d.Type == model.RegistryTypePyPI && d.ID == "mcp-proxy":
 		return d.bridge()
@@ -187,7 +191,7 @@ func (d *draft) remote(address string) {
 // bridgeOptions are options of mcp-remote, mcp-proxy and supergateway. The last two name the URL with an option, too.
 var bridgeOptions = options{
 	valued: words("--header -H --headers --transport --sse --streamableHttp --outputTransport --port --host --resource --auth-timeout --ignore-tool --static-oauth-client-metadata --static-oauth-client-info --logLevel --oauth2Bearer"),
-	plain:  words("--allow-http --debug --silent --enable-proxy --insecure --no-browser"),
+	flags:  words("--allow-http --debug --silent --enable-proxy --insecure --no-browser"),
 }
 
 // bridge reads the URL and headers of programs that make remote servers local.
@@ -205,14 +209,16 @@ func (d *draft) bridge() error {
 			return err
 		}
 
-		for _, o := range given {
+		d.use(given, func(o option) bool {
 			switch o.name {
 			case "--header", "-H":
-				d.header(o.value)
+				return d.header(o.value)
 			case "--headers": // of mcp-proxy: a name and a value
 				if len(rest) > 0 {
 					d.headers[o.value] = rest[0]
 					rest = rest[1:]
+				} else {
+					return false
 				}
 			case "--transport":
 				d.Transport = transport(o.value)
@@ -220,8 +226,12 @@ func (d *draft) bridge() error {
 				address, d.Transport = o.value, transport(strings.TrimLeft(o.name, "-"))
 			case "--oauth2Bearer":
 				d.headers["Authorization"] = "Bearer " + o.value
+			default:
+				return false
 			}
-		}
+
+			return true
+		})
 
 		if len(rest) == 0 {
 			break
@@ -229,6 +239,8 @@ func (d *draft) bridge() error {
 
 		if address == "" {
 			address = rest[0]
+		} else {
+			d.skip("the words after the URL")
 		}
 
 		used = rest[1:]
@@ -249,11 +261,14 @@ func (d *draft) bridge() error {
 
 var headerRE = lazyregexp.New(`^\s*([A-Za-z0-9_-]+)\s*[:=]\s*(.*)$`)
 
-// header reads "Name: value" or "Name=value".
-func (d *draft) header(s string) {
-	if m := headerRE.FindStringSubmatch(s); m != nil {
+// header reads "Name: value" or "Name=value", and reports whether the text has this form.
+func (d *draft) header(s string) bool {
+	m := headerRE.FindStringSubmatch(s)
+	if m != nil {
 		d.headers[m[1]] = m[2]
 	}
+
+	return m != nil
 }
 
 // shell reads the command behind -c.
@@ -267,7 +282,9 @@ func (d *draft) shell(args []string) error {
 		return local("sh", nil)
 	}
 
-	d.Args = lines[0]
+	if d.Args = lines[0]; len(commandLines(args[1])) > 1 {
+		d.skip("the other commands of the shell")
+	}
 
 	return nil
 }

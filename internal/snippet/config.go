@@ -3,6 +3,7 @@ package snippet
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"slices"
 	"strings"
 
@@ -50,8 +51,8 @@ func configuration(text string, document bool) ([]Server, error) {
 	}
 
 	var (
-		out    []Server
-		failed error
+		out, broken []Server
+		failed      error
 	)
 
 	found, err := objects(text)
@@ -61,6 +62,12 @@ func configuration(text string, document bool) ([]Server, error) {
 
 	for _, object := range found {
 		all, err := servers(object, document)
+		if hub.KindOf(err) == hub.Malformed {
+			if err = (&mistake{err, unkeyed(text, object)}); !document && entryRE.MatchString(object) {
+				broken = append(broken, Server{Name: "a part of the text", Problem: err})
+			}
+		}
+
 		if failed == nil {
 			failed = err
 		}
@@ -70,11 +77,26 @@ func configuration(text string, document bool) ([]Server, error) {
 		}
 	}
 
+	if m, ok := errors.AsType[*mistake](err); ok && !document && entryRE.MatchString(m.part) {
+		broken = append(broken, Server{Name: "a part of the text", Problem: err})
+	}
+
 	if len(out) > 0 {
-		return out, nil
+		return append(out, broken...), nil
 	}
 
 	return nil, cmp.Or(failed, err)
+}
+
+var entryRE = lazyregexp.New(`"(?:command|url)"\s*:`)
+
+// unkeyed returns an object as it is in the text, without the key that objects put in front of it.
+func unkeyed(text, object string) string {
+	if _, inner, ok := strings.Cut(object, `": `); ok && !strings.Contains(text, object) {
+		return strings.TrimSuffix(inner, "}")
+	}
+
+	return object
 }
 
 var (
@@ -129,7 +151,8 @@ func objects(text string) ([]string, error) {
 	}
 
 	if depth > 0 {
-		return out, hub.Errorf(hub.Malformed, "the JSON is not complete: %d closing braces are missing", depth).WithHint("copy it up to its last brace")
+		err := hub.Errorf(hub.Malformed, "the JSON is not complete: %d closing braces are missing", depth).WithHint("copy it up to its last brace")
+		return out, &mistake{err, text[start:]}
 	}
 
 	return out, nil
@@ -332,22 +355,21 @@ func visible(r rune) rune {
 }
 
 func (d *draft) entry(n *jsonc.Node) error {
-	if old := n.Get("command"); old != nil && old.Kind == jsonc.Object { // Zed: {"command": {"path": "npx", "args": [...]}}
+	if old := n.Get("command"); old != nil && old.Get("path") != nil { // Zed: {"command": {"path": "npx", "args": [...]}}
 		flat := *old
-		flat.Members = append(slices.Clone(old.Members), jsonc.Member{Name: "command", Value: old.Get("path")})
+		flat.Members = slices.DeleteFunc(slices.Concat(n.Members, old.Members), func(m jsonc.Member) bool { return m.Name == "command" || m.Name == "path" })
+		flat.Members = append(flat.Members, jsonc.Member{Name: "command", Value: old.Get("path")})
 		n = &flat
 	}
 
-	e, err := hosts.Parse(hostOf(n), json.RawMessage(n.JSON()))
+	e, unread, err := hosts.ParseAll(hostOf(n), json.RawMessage(n.JSON()))
 	if err != nil {
 		return err
 	}
 
-	for _, list := range []string{"env_keys", "env_vars"} { // variables of the user's environment
-		if names := n.Get(list); names != nil {
-			for _, item := range names.Items {
-				d.env[item.Text] = ""
-			}
+	for _, name := range unread {
+		if !d.field(name, n.Get(name)) {
+			d.skip(name)
 		}
 	}
 
@@ -380,6 +402,30 @@ func (d *draft) entry(n *jsonc.Node) error {
 	}
 
 	return d.start(words, 0)
+}
+
+// field reads a member of an entry that only some applications have, and reports whether it could.
+func (d *draft) field(name string, value *jsonc.Node) bool {
+	switch {
+	case value == nil:
+		return false
+	case (name == "env_keys" || name == "env_vars") && value.Kind == jsonc.Array: // variables of the user's environment
+		for _, item := range value.Items {
+			if item.Kind != jsonc.String {
+				return false
+			}
+
+			d.env[item.Text] = ""
+		}
+	case (name == "envFile" || name == "env_file") && value.Kind == jsonc.String:
+		d.envFiles = append(d.envFiles, value.Text)
+	case name == "cwd" && value.Kind == jsonc.String:
+		d.dir = value.Text
+	default:
+		return name == "inputs"
+	}
+
+	return true
 }
 
 // understood returns the error of the first server if none can be installed.

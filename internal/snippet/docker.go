@@ -1,6 +1,7 @@
 package snippet
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/hub"
@@ -12,7 +13,8 @@ import (
 // dockerOptions are the options of docker run that have no value or do not matter. All others have a value.
 var dockerOptions = options{
 	valued: words("-e -v -p -u -w -h -l -m"), // values may follow without a space
-	plain:  words("-i --interactive --rm -t --tty -it -ti -d --detach -dit -itd -di -id --init -q --quiet --pull --name -a --attach --sig-proxy"),
+	flags:  words("-d --detach -dit -itd -di -id --sig-proxy"),
+	plain:  words("-i --interactive --rm -t --tty -it -ti --init -q --quiet"),
 	any:    true,
 }
 
@@ -51,11 +53,7 @@ func (d *draft) docker(args []string) error {
 			return err
 		}
 
-		for _, o := range given {
-			if err := d.dockerOption(o); err != nil {
-				return err
-			}
-		}
+		d.use(given, d.dockerOption)
 
 		rest = rest[n:]
 	}
@@ -71,22 +69,23 @@ func (d *draft) docker(args []string) error {
 
 // takesValue reports whether the next word is the value of an option of docker run.
 func takesValue(word string) bool {
-	switch word {
-	case "--pull", "--name", "-a", "--attach":
-		return true
-	}
-
-	for _, plain := range dockerOptions.plain {
-		if word == plain {
-			return false
-		}
+	if slices.Contains(dockerOptions.plain, word) || slices.Contains(dockerOptions.flags, word) {
+		return false
 	}
 
 	return len(word) == 2 || strings.HasPrefix(word, "--")
 }
 
-func (d *draft) dockerOption(o option) error {
+func (d *draft) dockerOption(o option) bool {
+	if slices.Contains(dockerOptions.flags, o.name) {
+		return false
+	}
+
 	switch o.name {
+	case "--pull", "--name", "-a", "--attach":
+		return false
+	case "--env-file":
+		d.envFiles = append(d.envFiles, o.value)
 	case "-e", "--env":
 		name, value, _ := strings.Cut(strings.TrimSpace(o.value), "=")
 		if strings.HasPrefix(name, "${") { // "-e ${TOKEN}" means "-e TOKEN"
@@ -97,7 +96,7 @@ func (d *draft) dockerOption(o option) error {
 			d.env[name] = value
 		}
 	case "-v", "--volume":
-		d.Mounts = append(d.Mounts, volume(o.value))
+		d.Mounts = append(d.Mounts, Volume(o.value))
 	case "--mount":
 		m, ok := mount(o.value)
 		if !ok {
@@ -112,13 +111,13 @@ func (d *draft) dockerOption(o option) error {
 		d.Options = append(d.Options, o.name+"="+o.value)
 	}
 
-	return nil
+	return true
 }
 
 var modesRE = lazyregexp.New(`^(?:ro|rw|[zZ]|cached|delegated|consistent|r?(?:shared|slave|private)|nocopy)(?:,\w+)*$`)
 
-// volume reads SOURCE:TARGET[:MODES]. The source may be a Windows path, which contains a colon.
-func volume(s string) Mount {
+// Volume reads SOURCE:TARGET[:MODES]. The source may be a Windows path, which contains a colon.
+func Volume(s string) Mount {
 	m := Mount{}
 
 	if i := strings.LastIndexByte(s, ':'); i >= 0 && modesRE.MatchString(s[i+1:]) {

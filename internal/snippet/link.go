@@ -3,7 +3,9 @@ package snippet
 import (
 	"encoding/base64"
 	"encoding/json"
+	"maps"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/hub"
@@ -44,9 +46,23 @@ func installLink(s string, depth int) ([]Server, error) {
 		return values[name][0]
 	}
 
+	// others adds the parameters that are not among used to the unused parts of the first server.
+	others := func(used string) func([]Server, error) ([]Server, error) {
+		return func(all []Server, err error) ([]Server, error) {
+			d := draft{}
+			d.skip(slices.DeleteFunc(slices.Sorted(maps.Keys(values)), func(name string) bool { return name == "" || slices.Contains(words(used), name) })...)
+
+			if len(all) > 0 {
+				all[0].Unused = append(all[0].Unused, d.unused...)
+			}
+
+			return all, err
+		}
+	}
+
 	switch {
 	case get("config") != "":
-		return linkConfig(get("name"), get("config"), get("inputs"))
+		return others("name config inputs quality")(linkConfig(get("name"), get("config"), get("inputs")))
 	case get("cmd") != "": // Goose
 		env := map[string]string{}
 
@@ -55,11 +71,11 @@ func installLink(s string, depth int) ([]Server, error) {
 			env[name] = ""
 		}
 
-		return linkEntry(get("name"), map[string]any{"command": get("cmd"), "args": values["arg"], "env": env})
+		return others("id name cmd arg env")(linkEntry(get("name"), map[string]any{"command": get("cmd"), "args": values["arg"], "env": env}))
 	case link(get("url")) && depth < 3:
 		return installLink(get("url"), depth+1)
 	case isWeb(get("url")) && !strings.Contains(s, "/redirect?"):
-		return linkEntry(get("name"), map[string]any{"url": get("url"), "type": get("type")})
+		return others("id name url type")(linkEntry(get("name"), map[string]any{"url": get("url"), "type": get("type")}))
 	}
 
 	return nil, hub.Errorf(hub.Invalid, "the link %s has no configuration of a server", shown(s)).WithHint("copy the whole link")

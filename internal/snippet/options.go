@@ -11,6 +11,7 @@ import (
 // the package.
 type options struct {
 	valued []string
+	flags  []string // without a value
 	plain  []string // the program works the same for mcpm without them
 	any    bool     // others have a value
 }
@@ -37,6 +38,7 @@ func (o options) read(name string, args []string) (given []option, rest []string
 		switch {
 		case slices.Contains(o.plain, flag):
 			continue
+		case slices.Contains(o.flags, flag):
 		case !o.any && !slices.Contains(o.valued, flag):
 			return nil, nil, hub.Errorf(hub.Invalid, "%s has the option %s, which is not supported", name, shown(flag)).
 				WithHint("remove the option if the server works without it")

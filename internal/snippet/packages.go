@@ -1,6 +1,7 @@
 package snippet
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -11,8 +12,8 @@ import (
 
 var npmOptions = options{
 	valued: words("-p --package --registry --cache --loglevel --userconfig --prefix"),
-	plain: words("-y --yes -q --quiet -s --silent --no-install --prefer-online --prefer-offline --offline --ignore-existing --verbose --bun -b " +
-		"-g --global --save -S --save-dev -D --legacy-peer-deps --no-fund --no-audit -f --force"),
+	flags:  words("--no-install --prefer-online --prefer-offline --offline --ignore-existing --verbose --bun -b -g --global --save-dev -D --legacy-peer-deps -f --force"),
+	plain:  words("-y --yes -q --quiet -s --silent --save -S --no-fund --no-audit"),
 }
 
 // npx reads the arguments of npx and programs like it.
@@ -24,19 +25,23 @@ func (d *draft) npx(args []string) error {
 
 	spec := ""
 
-	for _, o := range given {
+	d.use(given, func(o option) bool {
 		switch {
 		case o.name == "--registry":
-			if err := checkURL(o.value); err != nil {
-				return err
-			}
-
-			d.Registry = o.value
+			d.Registry, err = o.value, cmp.Or(err, checkURL(o.value))
 		case (o.name == "-p" || o.name == "--package") && spec != "":
-			return hub.Errorf(hub.Invalid, "the command has two packages, %s and %s", shown(spec), shown(o.value)).WithHint("mcpm install npm:PACKAGE")
+			err = hub.Errorf(hub.Invalid, "the command has two packages, %s and %s", shown(spec), shown(o.value)).WithHint("mcpm install npm:PACKAGE")
 		case o.name == "-p" || o.name == "--package":
 			spec = o.value
+		default:
+			return false
 		}
+
+		return true
+	})
+
+	if err != nil {
+		return err
 	}
 
 	if len(rest) > 0 && rest[0] == "--" {
@@ -91,6 +96,7 @@ func (d *draft) onlyPackage(hint string) error {
 		}
 	}
 
+	d.skip(d.Args...)
 	d.Args = nil
 
 	return nil
@@ -103,6 +109,7 @@ func (d *draft) deno(args []string) error {
 		return local("deno", nil)
 	}
 
+	d.skip(args[1:i]...)
 	d.Args = args[i+1:]
 
 	return d.npmPackage(args[i][len("npm:"):])
@@ -142,9 +149,10 @@ func (d *draft) npmPackage(spec string) error {
 }
 
 var uvOptions = options{
-	valued: words("--from --spec --with -w -p --python --default-index --index-url -i --prerelease --python-preference --link-mode --cache-dir --refresh-package --color"),
-	plain: words("-q --quiet -v --verbose --isolated --refresh --no-cache -n --native-tls --offline --no-progress --upgrade -U --no-config " +
+	valued: words("--from --spec --with -w -p --python --default-index --index-url -i --prerelease --python-preference --link-mode --cache-dir --refresh-package --color --directory --env-file"),
+	flags: words("-v --verbose --refresh --no-cache -n --native-tls --offline --upgrade -U --no-config " +
 		"--managed-python --no-managed-python --reinstall --force --user --break-system-packages --include-deps"),
+	plain: words("-q --quiet --isolated --no-progress"),
 }
 
 // uvx reads the arguments of uvx and pipx run.
@@ -156,7 +164,7 @@ func (d *draft) uvx(args []string) error {
 
 	spec := ""
 
-	for _, o := range given {
+	d.use(given, func(o option) bool {
 		switch o.name {
 		case "--from", "--spec":
 			spec = o.value
@@ -165,15 +173,21 @@ func (d *draft) uvx(args []string) error {
 		case "-p", "--python":
 			d.Python = o.value
 		case "--default-index", "--index-url", "-i":
-			if err := checkURL(o.value); err != nil {
-				return err
-			}
-
-			d.Registry = o.value
+			d.Registry, err = o.value, cmp.Or(err, checkURL(o.value))
+		case "--directory":
+			d.dir = o.value
+		case "--env-file":
+			d.envFiles = append(d.envFiles, o.value)
+		default:
+			return false
 		}
-	}
+
+		return true
+	})
 
 	switch {
+	case err != nil:
+		return err
 	case len(rest) == 0:
 		return noPackage("uvx", "pypi:PACKAGE")
 	case spec == "":

@@ -34,12 +34,14 @@ func (in *Input) split(value string) {
 		in.Prefix, value = scheme+" ", strings.TrimSpace(rest)
 	case schemes[strings.ToLower(value)]:
 		in.Prefix, value = value+" ", ""
-	case value != in.Name && !Placeholder(value):
+	case value != in.Name && !Placeholder(value), !in.Header && inPlace(value):
 		in.Value = value
 		return
 	}
 
-	if !migrate.Reference(value) && value != in.Name {
+	if migrate.Reference(value) {
+		in.Refers = value
+	} else if value != in.Name {
 		in.Example = value
 	}
 }

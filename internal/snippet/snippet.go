@@ -52,6 +52,9 @@ type Server struct {
 	Options   []string // OCI: other options that change what the container may do: "--network=host"
 	Transport string   // remote: model.TransportTypeStreamableHTTP or SSE, "" if unknown
 	Inputs    []Input  // environment variables, and headers of remote servers; sorted by name
+	EnvFiles  []string // files with further variables
+	Dir       string   // working directory, to which relative paths refer
+	Unused    []string // the fields and options that are in none of the above
 	Part      int      // code block of the text, from 0; servers of different parts are often ways to install the same one
 	Problem   error    // why this server of a configuration with several cannot be installed; Type is then ""
 }
@@ -69,8 +72,10 @@ type Input struct {
 	Value   string // "" if the snippet has only a placeholder
 	Example string // the placeholder, such as "YOUR_API_KEY" or "https://your-company.example"; "" for none
 	Prefix  string // what precedes the value that the user enters: "Bearer " in "Bearer YOUR_TOKEN"
+	Refers  string // the reference in place of the value, such as "${env:TOKEN}"; "" for none
 	Secret  bool   // by its name, its form, or the snippet
 	Header  bool
+	Private bool // it is from a file of the user, and is not shared even if it is no secret
 }
 
 // Parse reads the arguments of mcpm install: one command in several words, or one or more packages, links and texts.
@@ -168,6 +173,16 @@ func ParseText(text []byte) ([]Server, error) {
 	}
 
 	out, err := read(s)
+	if m, ok := errors.AsType[*mistake](err); ok {
+		err = m.in(clean.Replace(string(decoded)))
+	}
+
+	for i := range out {
+		if m, ok := errors.AsType[*mistake](out[i].Problem); ok {
+			out[i].Problem = m.in(clean.Replace(string(decoded)))
+		}
+	}
+
 	if err != nil {
 		return nil, hinted(err)
 	}
@@ -223,6 +238,9 @@ func archive(s string) bool {
 	return strings.HasSuffix(lower, ".mcpb") || strings.HasSuffix(lower, ".dxt")
 }
 
+// OtherCommand is among the unused parts of a server if the text starts the same package again in another way.
+const OtherCommand = "another command for the same package"
+
 // add appends servers, except those that all already has. With names, the same package may occur with another name.
 func add(all, more []Server, names bool) []Server {
 	identity := func(s Server) string {
@@ -234,14 +252,19 @@ func add(all, more []Server, names bool) []Server {
 		return id
 	}
 
-	known := map[string]bool{}
-	for _, s := range all {
-		known[identity(s)] = true
+	known := map[string]int{}
+	for i, s := range all {
+		known[identity(s)] = i
 	}
 
 	for _, s := range more {
-		if !known[identity(s)] {
+		i, ok := known[identity(s)]
+
+		switch {
+		case !ok:
 			all = append(all, s)
+		case names && !slices.Contains(all[i].Unused, OtherCommand) && !(slices.Equal(s.Args, all[i].Args) && slices.Equal(s.Inputs, all[i].Inputs)):
+			all[i].Unused = append(all[i].Unused, OtherCommand)
 		}
 	}
 
@@ -254,6 +277,9 @@ type draft struct {
 	env       map[string]string
 	headers   map[string]string
 	passwords map[string]bool // inputs of VS Code that are passwords
+	unused    []string
+	envFiles  []string
+	dir       string
 }
 
 func newDraft() *draft {
@@ -262,8 +288,8 @@ func newDraft() *draft {
 
 // finish returns the server with its inputs. It rejects text that would change how a terminal shows the rest.
 func (d *draft) finish() (Server, error) {
-	words := append([]string{d.Name, d.ID, d.Version, d.Command, d.Path, d.Python}, d.Args...)
-	for _, more := range [][]string{d.With, d.Options, slices.Collect(maps.Keys(d.env)), slices.Collect(maps.Values(d.env)), slices.Collect(maps.Keys(d.headers)), slices.Collect(maps.Values(d.headers))} {
+	words := append([]string{d.Name, d.ID, d.Version, d.Command, d.Path, d.Python, d.dir}, d.Args...)
+	for _, more := range [][]string{d.With, d.Options, d.envFiles, d.unused, slices.Collect(maps.Keys(d.env)), slices.Collect(maps.Values(d.env)), slices.Collect(maps.Keys(d.headers)), slices.Collect(maps.Values(d.headers))} {
 		words = append(words, more...)
 	}
 
@@ -294,6 +320,8 @@ func (d *draft) finish() (Server, error) {
 	if len(d.Args) == 0 {
 		d.Args = nil
 	}
+
+	d.Unused, d.EnvFiles, d.Dir = append(d.Unused, d.unused...), append(d.EnvFiles, d.envFiles...), cmp.Or(d.dir, d.Dir)
 
 	slices.SortFunc(d.Inputs, func(a, b Input) int { return cmp.Or(strings.Compare(a.Name, b.Name), boolCompare(a.Header, b.Header)) })
 

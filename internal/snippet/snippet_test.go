@@ -218,7 +218,7 @@ func TestText(t *testing.T) {
 		"hello world":               `error: no server found in "hello world"`,
 		"npx is needed.":            `error: no server found in "npx is needed."`,
 		"node index.js":             `error: "node" is a local program, not a package`,
-		`{"a": {"command": "npx", `: "error: the JSON is not complete: 2 closing braces are missing",
+		`{"a": {"command": "npx", `: "error: the JSON line 1, column 25: unexpected end of file",
 		`{"name": "scrape", "arguments": {"url": "https://x.example/a"}}`:   `error: no server found in "{\"name\": \"scrape\", \"arguments\": {\"url\": \"https://x.example/a\"}}"`,
 		`{"a": {"command": "npx", "args": ["a\u001b[2J"]}}`:                 `error: "a\x1b[2J" is not an npm package`,
 		`{"a": {"command": "npx", "args": ["a", "\u001b[2J"]}}`:             `error: "\x1b[2J" contains control characters`,
@@ -250,7 +250,7 @@ func TestDocument(t *testing.T) {
 		{readme("npm install -g pnpm", "npx db", broken), "npm db"},
 		{readme("npm install -g db", answer), "npm db"},
 		{readme("git clone https://github.com/acme/db\ncd db && npm run build", answer), "git https://github.com/acme/db"},
-		{readme(answer, broken), `error: the JSON line 1, column 10: invalid literal: ...`},
+		{readme(answer, broken), `error: the JSON line 12, column 10: invalid literal: ...`},
 		{readme(entry, strings.Replace(entry, `"command": "npx"`, `"url": "http://localhost:1/mcp"`, 1)), "db: npm db"},
 		{readme("make", `{"servers": {"db": {"url": "https://acme.example/db"}}}`), "db: remote https://acme.example/db"},
 	} {

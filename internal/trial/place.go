@@ -1,11 +1,13 @@
 package trial
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/snippet"
@@ -20,15 +22,26 @@ type Place struct {
 
 var (
 	pathRE   = lazyregexp.New(`^(?:[/~]|\.\.?(?:$|[/\\])|[A-Za-z]:[/\\]|path/)`)
-	hereRE   = lazyregexp.New(`^(?:\$\{(?:workspaceFolder|workspaceRoot|PWD)\}|\$\(pwd\)|\$PWD\b)`)
-	homeRE   = lazyregexp.New(`^(?:\$\{(?:userHome|HOME)\}|\$HOME|~)(/|$)`)
+	hereRE   = lazyregexp.New(`^(?:\$\{(?:workspace|workspaceFolder|workspaceRoot|PWD)\}|\$\(pwd\)|\$PWD\b)`)
+	homeRE   = lazyregexp.New(`^(?:\$\{(?:userHome|HOME|env:HOME)\}|\$HOME|~)(/|$)`)
 	localURL = lazyregexp.New(`^(?:sqlite3?|duckdb|file):/{2,4}`)
 )
+
+// Absolute is the path that a shell or an editor would make of a word.
+func (at Place) Absolute(word string) string { return at.absolute(word) }
+
+func (at Place) places() install.Places {
+	return install.Places{Workspace: cmp.Or(at.Workspace, at.Dir), Home: at.Home}
+}
 
 // absolute returns the path that a shell or an editor would make of a word.
 func (at Place) absolute(word string) string {
 	if front := homeRE.FindString(word); front != "" {
 		return filepath.Join(at.Home, word[len(front):])
+	}
+
+	if front := hereRE.FindString(word); strings.HasPrefix(front, "${workspace") {
+		return filepath.Join(at.places().Workspace, word[len(front):])
 	}
 
 	if word = hereRE.ReplaceAllString(word, "."); filepath.IsAbs(word) {
@@ -38,11 +51,13 @@ func (at Place) absolute(word string) string {
 	return filepath.Join(at.Dir, word)
 }
 
-// PathIn returns the absolute path in a word, and the start of a URL before it. The path, or the directory for a new
-// file, must exist.
+// PathIn returns the absolute path in a word, and the start of a URL before it. The path or its directory must
+// exist, unless it is in the project, the home directory, or the temporary directory.
 func (at Place) PathIn(word string) (scheme, path string, ok bool) {
 	if scheme = strings.TrimSuffix(localURL.FindString(word), "/"); scheme != "" {
-		word = word[len(scheme):]
+		if word = word[len(scheme):]; strings.HasPrefix(word, "/$") { // file://${workspace}
+			scheme, word = scheme+"/", word[1:]
+		}
 	}
 
 	marked := pathRE.MatchString(word) || hereRE.MatchString(word) || homeRE.MatchString(word) || needsDirectory(word)
@@ -56,9 +71,19 @@ func (at Place) PathIn(word string) (scheme, path string, ok bool) {
 	}
 
 	parent := filepath.Dir(path)
-	_, err := os.Stat(parent)
 
-	return scheme, path, err == nil && marked && parent != filepath.Dir(parent) && !snippet.Placeholder(filepath.Base(path))
+	_, err := os.Stat(parent)
+	if err == nil {
+		return scheme, path, marked && parent != filepath.Dir(parent) && !snippet.Placeholder(filepath.Base(path))
+	}
+
+	for _, dir := range []string{at.Workspace, at.Home, os.TempDir()} {
+		if rel, err := filepath.Rel(dir, path); dir != "" && err == nil && filepath.IsLocal(rel) {
+			return scheme, path, marked && !snippet.Placeholder("/"+filepath.ToSlash(rel))
+		}
+	}
+
+	return scheme, path, false
 }
 
 // needsDirectory reports whether a file is a database, which needs journals next to it, or is usually created by the server.
@@ -67,13 +92,18 @@ func needsDirectory(path string) bool {
 }
 
 // needed returns what a server must be able to change to use a path. It is "" for the system, and for a new file
-// directly in the home directory, which the user has not named.
+// directly in the home directory, which the user has not named: the server's own home directory keeps that. A new path
+// without an extension is taken for a directory, which is created at the start.
 func (at Place) needed(path string) string {
 	parent := filepath.Dir(path)
 	_, err := os.Stat(path)
 
 	switch {
-	case parent == path || sandboxpolicy.System(path) || strings.HasPrefix(path, "/dev/") || err != nil && parent == at.Home:
+	case parent == path || sandboxpolicy.System(path) || strings.HasPrefix(path, "/dev/"):
+		return ""
+	case err != nil && !sandboxpolicy.LikeFile(path) && (parent == at.Home || !strings.HasPrefix(at.portable(path), "${workspace}")):
+		return path
+	case err != nil && parent == at.Home:
 		return ""
 	case err != nil || needsDirectory(path) && parent != at.Home:
 		return parent

@@ -21,13 +21,15 @@ import (
 // Request is a package as the user asked for it. Its draft ends up in the lockfile, which others get, so it has no
 // secrets, and paths in it are relative to the project or the home directory where possible.
 type Request struct {
-	Draft  *manifest.Manifest
-	Given  map[string]string // values of its settings
-	InArgs []string          // secret settings that the user wrote as arguments
-	Custom bool              // it has more than a name, so it replaces what is installed
+	Draft   *manifest.Manifest
+	Given   map[string]string // values of its settings
+	InArgs  []string          // secret settings that the user wrote as arguments
+	Options *manifest.Options // what mcp.json gets; empty if the user only named the package
+	Unused  []string          // what the package cannot be given
 
-	at    Place
-	names []string // of its settings
+	written bool // it is from the options in a project's mcp.json, which may be untrusted
+	at      Place
+	names   []string // of its settings
 }
 
 // NewRequest converts a server from a README. The draft has permissions for the files and hosts that the text names.
@@ -37,10 +39,23 @@ func NewRequest(s snippet.Server, at Place) (*Request, error) {
 		return nil, err
 	}
 
-	r := &Request{Given: map[string]string{}, Custom: len(s.Args)+len(s.Inputs)+len(s.Mounts)+len(s.With) > 0 || strings.Contains(s.ID, "?"), at: at}
+	r := &Request{Given: map[string]string{}, at: at}
 	if r.Draft, err = Draft(name, ""); err != nil {
 		return nil, err
 	}
+
+	if s.Dir != "" {
+		r.at.Dir = at.absolute(s.Dir)
+	}
+
+	s.Inputs = slices.DeleteFunc(slices.Clone(s.Inputs), func(in snippet.Input) bool {
+		misplaced := in.Header != (s.Type == snippet.Remote) // variables are not sent to remote servers
+		if misplaced {
+			r.Unused = append(r.Unused, map[bool]string{true: "the header ", false: "the variable "}[in.Header]+in.Name)
+		}
+
+		return misplaced
+	})
 
 	for _, in := range s.Inputs {
 		if r.names = append(r.names, in.Name); in.Value != "" {
@@ -56,7 +71,44 @@ func NewRequest(s snippet.Server, at Place) (*Request, error) {
 		r.variables(spec.Package, s)
 	}
 
+	shared := r.shared(s.Inputs)
+	if r.Options = OptionsOf(r.Draft, shared); s.Type == snippet.Git {
+		r.ofRepository(s, shared)
+	}
+
 	return r, nil
+}
+
+// shared returns the texts for mcp.json of the variables and headers that are no secrets.
+func (r *Request) shared(inputs []snippet.Input) map[string]string {
+	out := map[string]string{}
+
+	for _, in := range inputs {
+		if variable, ok := snippet.Variable(in.Refers); ok && !in.Header {
+			out[in.Name] = reference(variable)
+		} else if text, ok := r.at.Share(in.Name, r.Given[in.Name]); ok && text != "" && !in.Secret && !in.Private {
+			out[in.Name] = text
+		}
+	}
+
+	return out
+}
+
+// ofRepository sets the options of a server whose repository says how it starts.
+func (r *Request) ofRepository(s snippet.Server, shared map[string]string) {
+	if r.Options.Values = shared; slices.ContainsFunc(s.Args, func(word string) bool { _, ok := r.at.Share(word, word); return !ok || snippet.Placeholder(word) }) {
+		r.Unused = append(r.Unused, "its arguments")
+	} else {
+		r.Options.Args = s.Args
+	}
+
+	for name, given := range map[string]bool{"--with": len(s.With) > 0, "--python": s.Python != "", "its registry": s.Registry != "", "the name of its program": s.Command != ""} {
+		if given {
+			r.Unused = append(r.Unused, name)
+		}
+	}
+
+	slices.Sort(r.Unused)
 }
 
 func nameOf(s snippet.Server, at Place) (hub.Name, error) {
@@ -119,14 +171,7 @@ func (r *Request) runtime(p *model.Package, s snippet.Server) {
 	}
 
 	for _, m := range s.Mounts {
-		access, suffix := "write", ""
-		if m.ReadOnly {
-			access, suffix = "read", ":ro"
-		}
-
-		value := r.value("", m.Source, access)
-		value.Value += ":" + m.Target + suffix
-		named("-v", value)
+		named("-v", r.mount(m))
 	}
 
 	for _, option := range s.Options {
@@ -134,10 +179,25 @@ func (r *Request) runtime(p *model.Package, s snippet.Server) {
 		named(name, fixed(value))
 	}
 
-	if s.Command != "" && s.Type != model.RegistryTypeOCI {
+	if s.Command != "" && s.Type == model.RegistryTypeOCI {
+		named("--entrypoint", fixed(s.Command))
+	} else if s.Command != "" {
 		named(map[string]string{model.RegistryTypeNPM: "--package", model.RegistryTypePyPI: "--from"}[s.Type], fixed(s.ID+s.Extras))
 		p.RuntimeArguments = append(p.RuntimeArguments, model.Argument{Type: model.ArgumentTypePositional, InputWithVariables: fixed(s.Command)})
 	}
+}
+
+// mount converts a directory that a container sees.
+func (r *Request) mount(m snippet.Mount) model.InputWithVariables {
+	access, suffix := "write", ""
+	if m.ReadOnly {
+		access, suffix = "read", ":ro"
+	}
+
+	value := r.value("", m.Source, access)
+	value.Value += ":" + m.Target + suffix
+
+	return value
 }
 
 func fixed(value string) model.InputWithVariables {
@@ -203,6 +263,10 @@ func optionIn(args []string, name string) string {
 
 // value converts one value in a command. Placeholders and secrets become settings.
 func (r *Request) value(option, word, access string) model.InputWithVariables {
+	if r.written && manifest.Personal(word) {
+		return r.template(word)
+	}
+
 	if scheme, path, ok := r.at.PathIn(word); ok && access != "" {
 		if needed := r.at.needed(path); needed != "" {
 			r.allowPath(r.at.portable(needed), access)
@@ -220,9 +284,13 @@ func (r *Request) value(option, word, access string) model.InputWithVariables {
 	}
 
 	asked, secret := snippet.Placeholder(word), isSecret(strings.TrimLeft(option, "-"), word)
-	if !asked && !secret {
+	if r.written || !asked && !secret {
 		for _, rule := range sandboxpolicy.HostsIn(word) {
 			r.allowHost(rule)
+		}
+
+		if r.written {
+			return r.template(word)
 		}
 
 		return fixed(word)
@@ -290,19 +358,25 @@ func (r *Request) allowSetting(name string, in *model.Input, example, access str
 	}
 }
 
+// allowValue allows the path that the value of a variable names.
+func (r *Request) allowValue(value, access string) {
+	if _, path, ok := r.at.PathIn(value); ok && access != "" {
+		if needed := r.at.needed(path); needed != "" {
+			r.allowPath(r.at.portable(needed), access)
+		}
+	}
+}
+
 // variables adds the environment variables.
 func (r *Request) variables(p *model.Package, s snippet.Server) {
 	for _, in := range s.Inputs {
 		kv := model.KeyValueInput{Name: in.Name}
 		kv.IsSecret, kv.Placeholder, kv.IsRequired = in.Secret || isSecret("", cmp.Or(in.Value, in.Example)), in.Example, in.Value == ""
 
-		if scheme, path, ok := r.at.PathIn(in.Value); ok && accessOf(s) != "" {
+		if scheme, path, ok := r.at.PathIn(in.Value); ok && (accessOf(s) != "" || migrate.Reference(in.Value)) {
 			if _, err := os.Stat(path); err == nil || !kv.IsSecret {
 				r.Given[in.Name] = scheme + path
-			}
-
-			if needed := r.at.needed(path); needed != "" {
-				r.allowPath(r.at.portable(needed), "write")
+				r.allowValue(in.Value, accessOf(s))
 			}
 		}
 

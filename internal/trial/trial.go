@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 
@@ -179,11 +180,11 @@ func (t *Trial) start(ctx context.Context, name hub.Name, m *manifest.Manifest, 
 	}
 
 	tried := *ready
-	tried.Permissions = t.before(m) // until the user agrees
+	tried.Permissions = t.existing(t.before(m)) // until the user agrees
 
 	first, err := t.once(ctx, name, &tried, e)
 	if err == nil && first.report == nil && first.needs.Subprocess && len(first.missing) == 0 { // such as git
-		tried.Permissions = widest(t.before(m), manifest.Permissions{Subprocess: true})
+		tried.Permissions = widest(t.existing(t.before(m)), manifest.Permissions{Subprocess: true})
 		first, err = t.once(ctx, name, &tried, e)
 	}
 
@@ -212,7 +213,7 @@ func (t *Trial) start(ctx context.Context, name hub.Name, m *manifest.Manifest, 
 
 // asked reports whether the description of a package comes from the user, and not from the files of a project, which may
 // be untrusted.
-func (t *Trial) asked() bool { return t.Request != nil }
+func (t *Trial) asked() bool { return t.Request != nil && !t.Request.written }
 
 // before returns the permissions of a server before the user agrees: to read files that the user named.
 func (t *Trial) before(m *manifest.Manifest) *manifest.Permissions {
@@ -221,6 +222,18 @@ func (t *Trial) before(m *manifest.Manifest) *manifest.Permissions {
 	}
 
 	return readOnly(m.Permissions)
+}
+
+// existing removes the permissions for new directories, which are only created after the user agrees.
+func (t *Trial) existing(p *manifest.Permissions) *manifest.Permissions {
+	if p != nil {
+		p.Filesystem = slices.DeleteFunc(p.Filesystem, func(f manifest.PathPermission) bool {
+			_, err := os.Stat(t.Request.at.absolute(f.Path))
+			return err != nil && !manifest.Personal(f.Path)
+		})
+	}
+
+	return p
 }
 
 // getenv returns the variables for a server. The files of a project cannot ask for any.

@@ -96,7 +96,7 @@ func (st *Store) Set(ctx context.Context, p install.Project, name hub.Name, set 
 	values := map[string]install.Value{}
 
 	for _, k := range slices.Sorted(maps.Keys(set)) {
-		value := install.Value{Text: set[k], Plain: true, InArgs: before[k].InArgs}
+		value := install.Value{Text: set[k], Plain: true, InArgs: before[k].InArgs, Entry: before[k].Entry}
 		if slices.Contains(secrets, k) {
 			kept, err := v.Put(ctx, secretKey(p, name, k), set[k])
 			if err != nil {
@@ -104,7 +104,7 @@ func (st *Store) Set(ctx context.Context, p install.Project, name hub.Name, set 
 			}
 
 			out.Kept[k] = kept
-			value = install.Value{Kept: string(kept.Place), InArgs: before[k].InArgs}
+			value = install.Value{Kept: string(kept.Place), InArgs: before[k].InArgs, Entry: before[k].Entry}
 		}
 
 		values[k] = value
@@ -124,6 +124,20 @@ func (st *Store) Set(ctx context.Context, p install.Project, name hub.Name, set 
 
 // AllowInArgs records that secrets may be in the command line of their server.
 func AllowInArgs(h install.Home, p install.Project, name hub.Name, inputs []string) error {
+	return mark(h, p, name, inputs, func(v *install.Value) { v.InArgs = true })
+}
+
+// FromEntry records that values came with the entry of their server. Like the variables of an entry in an AI application,
+// they take precedence over the environment.
+func FromEntry(h install.Home, p install.Project, name hub.Name, inputs []string) error {
+	return mark(h, p, name, inputs, func(v *install.Value) { v.Entry = true })
+}
+
+func mark(h install.Home, p install.Project, name hub.Name, inputs []string, change func(*install.Value)) error {
+	if len(inputs) == 0 {
+		return nil
+	}
+
 	own, err := h.OwnValues(p, name)
 	if err != nil {
 		return err
@@ -133,7 +147,7 @@ func AllowInArgs(h install.Home, p install.Project, name hub.Name, inputs []stri
 
 	for _, k := range inputs {
 		v := own[k]
-		v.InArgs = true
+		change(&v)
 		set[k] = v
 	}
 

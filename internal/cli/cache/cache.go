@@ -347,6 +347,10 @@ func sweep(a *app.App, everything, dry bool) error {
 		return err
 	}
 
+	if launcher.HasFiles(h.SavedDir()) {
+		a.IO.Notef("Files that servers saved next to their code were moved to %s.\n", h.SavedDir())
+	}
+
 	freed.Bytes += compiled
 	if a.JSON {
 		app.PrintJSON(a.IO, map[string]any{"packages": freed.Trees, "files": freed.Files, "bytes": freed.Bytes, "dryRun": dry})

@@ -3,6 +3,7 @@ package ci
 
 import (
 	"context"
+	"errors"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
@@ -82,7 +83,7 @@ func (o *ciOptions) run(ctx context.Context) error {
 		}
 	}
 
-	if err := o.remember(scope.Owner); err != nil {
+	if err := o.remember(scope.Owner, lock); err != nil {
 		return err
 	}
 
@@ -154,11 +155,11 @@ func locals(scope *workspaces.Selection) ([]map[hub.Name]string, error) {
 	return out, nil
 }
 
-func (o *ciOptions) remember(p install.Project) error {
+func (o *ciOptions) remember(p install.Project, lock *install.Lockfile) error {
 	h, err := o.Store()
 	if err != nil {
 		return err
 	}
 
-	return h.Remember(p)
+	return errors.Join(h.AcceptOptions(lock), h.Remember(p))
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/resolve"
+	"github.com/mcphub/mcphub/internal/trial"
 )
 
 // drift compares mcp.json files with their lockfile.
@@ -86,6 +87,12 @@ func (d *drift) visit(part *workspaces.Part, from string, deps map[string]string
 
 		if r, err := resolve.ParseRange(rng); err != nil || r.Tag() == "" && !r.Fits(e.Version, nil) {
 			d.say("%s requires %s %s, but the lockfile has %s", from, name, rng, e.Version)
+		}
+
+		if part != nil {
+			if o := part.Manifest.Options[name.String()]; o != nil && !o.Equal(trial.Locked(e)) {
+				d.say("%s has other options for %s than the lockfile", from, name)
+			}
 		}
 
 		if part != nil && part.Member != "" && !slices.Contains(e.Members, part.Member) {

@@ -40,7 +40,8 @@ func NewConfig(a *app.App) *cobra.Command {
 		Short: "Set the values that a server needs",
 		Long: "Stores values for an installed server, such as paths, addresses, and tokens. Without a flag, it asks for\n" +
 			"them; without a terminal, it lists them. Values for a project take precedence over those for all projects\n" +
-			"(-g). Environment variables take precedence over both, except for remote servers.\n\n" +
+			"(-g). Environment variables take precedence over both, except for remote servers and for values that\n" +
+			"came with a pasted or migrated entry.\n\n" +
 			"Secrets go to the system keychain or, without one, to an encrypted file under MCPM_HOME. Other values go\n" +
 			"to config.json there. mcpm never writes them to mcp.json, the lockfile, or the files of AI applications. See mcpm\n" +
 			"help secrets.",
@@ -206,6 +207,11 @@ func (o *configOptions) read(s *server) error {
 	h, err := o.Store()
 	if err == nil {
 		s.stored, err = h.Values(s.project, s.name)
+	}
+
+	if lock, e := install.ReadLock(s.project); err == nil && e == nil && lock.Servers[s.name] != nil { // finding the server reports the error
+		at := install.Places{Workspace: s.project.Dir, Home: o.Env.UserHome}
+		s.stored = at.WithOptions(s.stored, lock.Servers[s.name].Options)
 	}
 
 	return err

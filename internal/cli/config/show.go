@@ -46,7 +46,11 @@ func (o *configOptions) state(s *server, in values.Input) inputJSON {
 		value, out.Set, out.From, out.Kept, out.Global = v.Text, true, "config", v.Kept, v.Global || s.project.Global
 	}
 
-	if given := o.Launcher().Given(in.Name); given != "" && in.FromEnv {
+	if v.Shared {
+		out.From = install.ManifestFile
+	}
+
+	if given := o.Launcher().Given(in.Name); given != "" && in.FromEnv && !(v.Entry && v.Set()) {
 		value, out.Set, out.From, out.Kept, out.Global = given, true, "environment", "", false
 	}
 

@@ -208,6 +208,8 @@ func (o *configOptions) told(s *server, before map[string]install.Value, set map
 
 	for _, k := range unset {
 		switch was := before[k]; {
+		case was.Shared:
+			o.IO.Notef("%s is set in mcp.json. Remove it from \"options\" there, and run mcpm install%s.\n", k, s.flag)
 		case was.Global && !s.project.Global:
 			o.IO.Notef("%s has no value for this project. To delete the one for all projects: mcpm config -g %s --unset %s\n", k, s.name, k)
 		case was == (install.Value{}):

@@ -53,6 +53,7 @@ func (o *doctorOptions) probes() []probe {
 		{"sandbox", shortly, o.sandbox},
 		{"hosts", shortly, o.hosts},
 		{"store", longer, o.store},
+		{"options", shortly, o.options},
 		{"secrets", longer, o.overwritten},
 		{"PATH", shortly, o.path},
 		{"privacy", shortly, o.told},

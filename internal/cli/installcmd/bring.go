@@ -2,6 +2,7 @@ package installcmd
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
@@ -100,6 +101,20 @@ func Keep(ctx context.Context, a *app.App, p install.Project, name hub.Name, giv
 	in.Project = p
 
 	return keep(ctx, a, in, given, secret)
+}
+
+// KeepEntry is like Keep for the values in the entry of an AI application. As there, the environment does not replace them.
+func KeepEntry(ctx context.Context, a *app.App, p install.Project, name hub.Name, given map[string]string, secret func(name, value string) bool) error {
+	h, err := a.Store()
+	if err != nil {
+		return err
+	}
+
+	if err := Keep(ctx, a, p, name, given, secret); err != nil {
+		return err
+	}
+
+	return values.FromEntry(h, p, name, slices.Collect(maps.Keys(given)))
 }
 
 func keep(ctx context.Context, a *app.App, in *launcher.Installed, given map[string]string, secret func(name, value string) bool) error {

@@ -19,6 +19,7 @@ import (
 // setup has the values of a server that is being installed. They are stored once it is.
 type setup struct {
 	values map[string]string
+	given  []string // the values that came with the entry
 	inArgs []string // secrets that the user wrote as arguments
 }
 
@@ -50,8 +51,10 @@ func (o *apply) configure(ctx context.Context, a *app.App, pl *plan, st step) er
 		return err
 	}
 
+	chosen := install.Places{}.WithOptions(nil, pl.next.Servers[st.ID()].Options)
+
 	open = slices.DeleteFunc(open, func(s launcher.Setting) bool {
-		return given[s.Name] != "" || !s.Needed && !o.everySetting || st.previous != nil && !s.Required
+		return chosen[s.Name].Set() || given[s.Name] != "" || !s.Needed && !o.everySetting || st.previous != nil && !s.Required
 	})
 
 	if !o.asks(a) {
@@ -138,7 +141,11 @@ func (pl *plan) keepSetups(ctx context.Context, a *app.App, h install.Home) erro
 
 		secret := func(name, value string) bool { return name != values.Arguments && migrate.Secret(name, value) }
 
-		var err error
+		err := pl.leaveShared(ctx, a, h, id, s)
+		if err != nil {
+			return err
+		}
+
 		if i := slices.IndexFunc(pl.steps, func(st step) bool { return st.ID() == id }); i >= 0 && len(s.values) > 0 {
 			err = keep(ctx, a, &launcher.Installed{Name: id, Project: p, Manifest: pl.steps[i].new.Manifest}, s.values, secret)
 		} else {
@@ -146,6 +153,10 @@ func (pl *plan) keepSetups(ctx context.Context, a *app.App, h install.Home) erro
 		}
 
 		if err != nil {
+			return err
+		}
+
+		if err := values.FromEntry(h, p, id, s.given); err != nil {
 			return err
 		}
 
@@ -161,4 +172,42 @@ func (pl *plan) keepSetups(ctx context.Context, a *app.App, h install.Home) erro
 	}
 
 	return nil
+}
+
+// leaveShared takes the values that mcp.json has out of a setup. It names stored values that the entry replaces, which
+// are left from a server that was uninstalled.
+func (pl *plan) leaveShared(ctx context.Context, a *app.App, h install.Home, id hub.Name, s *setup) error {
+	if len(s.given) == 0 {
+		return nil
+	}
+
+	p := pl.of(id).Project
+	shared := install.Places{}.WithOptions(nil, pl.next.Servers[id].Options)
+
+	own, err := h.OwnValues(p, id)
+	if err != nil {
+		return err
+	}
+
+	before, _ := a.Values().Reveal(ctx, p, id, own) // what cannot be read counts as different
+
+	var unset []string
+
+	for _, name := range s.given {
+		if own[name].Set() && before[name] != s.values[name] {
+			a.IO.Warnf("this replaces the value of %s that was stored for an earlier %s", report.Clean(name), id)
+		}
+
+		if shared[name].Set() {
+			if delete(s.values, name); own[name].Set() {
+				unset = append(unset, name)
+			}
+		}
+	}
+
+	if s.given = slices.DeleteFunc(s.given, func(name string) bool { return shared[name].Set() }); len(unset) > 0 {
+		_, err = a.Values().Set(ctx, p, id, nil, nil, unset)
+	}
+
+	return err
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -25,6 +26,8 @@ import (
 // execute shows a plan, asks, downloads, and then writes the lockfile, mcp.json, and the files of AI applications, in
 // this order. Until the first write, an interruption changes nothing. Each write is atomic.
 func (o *apply) execute(ctx context.Context, a *app.App, pl *plan) error {
+	pl.tellOptions(a)
+
 	if err := o.consent(ctx, a, pl); err != nil {
 		return err
 	}
@@ -66,13 +69,21 @@ func (o *apply) execute(ctx context.Context, a *app.App, pl *plan) error {
 		return err
 	}
 
-	if old, err := pl.lock.Bytes(); err != nil || string(old) != string(lock) || len(pl.lock.Servers) == 0 || len(pl.strays) > 0 {
+	if pl.generation, err = log.Current(); err != nil {
+		return err
+	}
+
+	if old, err := pl.lock.Bytes(); err != nil || string(old) != string(lock) || len(pl.lock.Servers) == 0 || len(pl.strays) > 0 || pl.merged {
 		if err := install.WriteFile(pl.owner.Lock(), lock, 0o644); err != nil {
 			return err
 		}
 	}
 
-	for _, pt := range pl.on {
+	for _, pt := range pl.parts {
+		if !slices.Contains(pl.on, pt) && len(pt.options) == 0 {
+			continue
+		}
+
 		if err := pt.save(); err != nil {
 			return err
 		}
@@ -85,6 +96,7 @@ func (o *apply) execute(ctx context.Context, a *app.App, pl *plan) error {
 	var writes errgroup.Group // each waits for the disk
 
 	writes.Go(func() error { return h.Remember(pl.owner) })
+	writes.Go(func() error { return h.AcceptOptions(pl.next) })
 
 	_, err = log.Note(pl.owner, a.Now(), o.why(pl))
 	if err = cmp.Or(err, writes.Wait()); err != nil {
@@ -219,6 +231,12 @@ func (o *apply) report(ctx context.Context, a *app.App, pl *plan, begun time.Tim
 	changes, err := o.hostFiles(a, pl)
 	if err != nil {
 		return err
+	}
+
+	if h, err := a.Store(); err == nil && !o.dryRun { // execute has reported the error
+		if err := history.Of(h, pl.owner).Finish(pl.owner, a.Now(), o.why(pl), pl.generation); err != nil {
+			return err
+		}
 	}
 
 	seconds := (a.Now().Sub(begun) - o.waited).Seconds()

@@ -202,7 +202,7 @@ func (pl *plan) relock(ctx context.Context, a *app.App, want Wanted) error {
 			continue
 		}
 
-		f, err := pl.version(ctx, c, pl.lock.Servers[id])
+		f, err := pl.version(ctx, c, pl.lock.Servers[id], nil)
 		if err != nil {
 			return err
 		}

@@ -179,7 +179,7 @@ func tellMissing(ctx context.Context, a *app.App, pl *plan) {
 	for _, st := range pl.steps {
 		p := pl.of(st.ID()).Project
 
-		l, err := a.Launcher().Launch(ctx, p, st.ID(), st.new.Manifest, launcher.Options{Bundle: ".", Peek: true})
+		l, err := a.Launcher().Launch(ctx, p, st.ID(), st.new.Manifest, launcher.Options{Bundle: ".", Peek: true, Chosen: pl.next.Servers[st.ID()].Options})
 		if err != nil || len(l.Missing) == 0 {
 			continue
 		}

@@ -22,7 +22,7 @@ const lookupTime = 3 * time.Second
 // described returns the server on the hub that runs a package with tested permissions, and the values of the package for
 // it. It returns "" if there is none, if the user prefers the package, or if it would start differently.
 func (o *installOptions) described(ctx context.Context, l *onhub.Lookup, s snippet.Server) (hub.Name, *trial.Request, error) {
-	if o.direct || o.Offline {
+	if o.direct || o.Offline || len(s.With)+len(s.Mounts)+len(s.Options) > 0 || s.Python+s.Registry+s.Command+s.Dir != "" { // the hub's entry has none of these
 		return "", nil, nil
 	}
 
@@ -63,7 +63,11 @@ func (o *installOptions) described(ctx context.Context, l *onhub.Lookup, s snipp
 		return "", nil, nil
 	}
 
-	r := &trial.Request{Given: given}
+	r := o.requestFor(k.Manifest, key, s, given)
+
+	if there, err := o.occupant(context.WithoutCancel(ctx), k.Name, r); err != nil || there.differs(k.Name, r, false) { // a second instance needs a name of its own
+		return "", nil, err
+	}
 
 	for _, in := range values.InputsOf(k.Manifest, k.Manifest.Servers[key]) {
 		if in.Secret && !in.FromEnv && s.Type != snippet.Remote && (in.Required || given[in.Name] != "") { // as in the user's command
@@ -84,11 +88,33 @@ func (o *installOptions) described(ctx context.Context, l *onhub.Lookup, s snipp
 	return k.Name, r, nil
 }
 
+// requestFor returns the request for a server of the hub with the values of a text.
+func (o *installOptions) requestFor(m *manifest.Manifest, key string, s snippet.Server, given map[string]string) *trial.Request {
+	r := &trial.Request{Given: given, Options: &manifest.Options{Values: map[string]string{}}}
+	inputs := values.InputsOf(m, m.Servers[key])
+
+	for _, in := range inputs {
+		private := slices.ContainsFunc(s.Inputs, func(x snippet.Input) bool { return x.Name == in.Name && (x.Secret || x.Private) })
+		if text, ok := o.place().Share(in.Name, given[in.Name]); ok && text != "" && !in.Secret && !private {
+			r.Options.Values[in.Name] = text
+		}
+	}
+
+	for _, in := range s.Inputs {
+		sent := in.Header == (s.Type == snippet.Remote)
+		if !sent || in.Value == "" && !in.Header && !slices.ContainsFunc(inputs, func(x values.Input) bool { return x.Name == in.Name }) {
+			r.Unused = append(r.Unused, in.Name)
+		}
+	}
+
+	return r
+}
+
 // placeValues makes paths absolute, and removes placeholders, for which the user is asked. It returns false if the entry
 // does not declare a value.
 func (o *installOptions) placeValues(m *manifest.Manifest, key string, given map[string]string) bool {
 	inputs := values.InputsOf(m, m.Servers[key])
-	at := trial.Place{Dir: o.Dir, Home: o.Env.UserHome}
+	at := o.place()
 
 	for name, text := range given {
 		i := slices.IndexFunc(inputs, func(in values.Input) bool { return in.Name == name })

@@ -19,8 +19,9 @@ import (
 // part is one mcp.json of a plan. All files of a workspace are resolved together, but only the selected ones change.
 type part struct {
 	*workspaces.Part
-	edits []edit
-	local map[hub.Name]string // the directories of workspace members that are used as servers
+	edits   []edit
+	options map[hub.Name]*manifest.Options // to write; empty ones are removed
+	local   map[hub.Name]string            // the directories of workspace members that are used as servers
 }
 
 // edit adds, changes, or removes a dependency in mcp.json. Without a range, it removes it.
@@ -123,12 +124,21 @@ func (pt *part) newText(text []byte) ([]byte, error) {
 	for _, e := range pt.edits {
 		var err error
 		if e.Range == "" {
-			text, err = manifest.RemoveDependency(text, e.ID().String())
+			if text, err = manifest.RemoveDependency(text, e.ID().String()); err == nil {
+				text, err = manifest.SetOptions(text, e.ID().String(), nil)
+			}
 		} else {
 			text, err = manifest.SetDependency(text, e.ID().String(), e.Spec.Value(), e.dev)
 		}
 
 		if err != nil {
+			return nil, err
+		}
+	}
+
+	for _, id := range slices.Sorted(maps.Keys(pt.options)) {
+		var err error
+		if text, err = manifest.SetOptions(text, id.String(), pt.options[id]); err != nil {
 			return nil, err
 		}
 	}
@@ -187,8 +197,7 @@ func (pl *plan) foldIn() error {
 
 		for id, e := range lock.Servers {
 			have := pl.lock.Servers[id]
-			if have == nil || pl.folded[id] && (pl.taking(id, e) > pl.taking(id, have) ||
-				pl.taking(id, e) == pl.taking(id, have) && newer(e.Version, have.Version)) {
+			if have == nil || pl.folded[id] && pl.better(id, e, have) {
 				pl.lock.Servers[id], pl.folded[id] = e, true
 			}
 		}
@@ -232,6 +241,15 @@ func (pl *plan) dropStrays() error {
 }
 
 func (pl *plan) tellStrays(a *app.App, dryRun bool) {
+	done := "Merged"
+	if dryRun {
+		done = "Would merge"
+	}
+
+	if pl.merged {
+		a.IO.Notef("%s both sides of the conflicts in %s.\n", done, install.LockFile)
+	}
+
 	if len(pl.strays) == 0 {
 		return
 	}
@@ -239,11 +257,6 @@ func (pl *plan) tellStrays(a *app.App, dryRun bool) {
 	var files []string
 	for _, s := range pl.strays {
 		files = append(files, s.Member+"/"+install.LockFile)
-	}
-
-	done := "Merged"
-	if dryRun {
-		done = "Would merge"
 	}
 
 	a.IO.Notef("%s\n", a.IO.Wrap(fmt.Sprintf("%s %s into the %s of the workspace.", done, hub.List(files), install.LockFile), 0))

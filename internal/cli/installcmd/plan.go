@@ -39,7 +39,14 @@ type plan struct {
 	strays []*workspaces.Part // members with their own lockfile
 	folded map[hub.Name]bool
 
-	removing bool // it is an uninstall
+	merged   bool                           // the lockfile has merge conflicts
+	mixed    map[hub.Name]bool              // entries in which a merge combined lines of both sides
+	moved    []hub.Name                     // servers whose options were only in the lockfile
+	replaced map[hub.Name]*manifest.Options // the earlier options of servers that get others
+	place    func(install.Project) trial.Place
+
+	generation int  // of the history before the change
+	removing   bool // it is an uninstall
 
 	requests map[hub.Name]*trial.Request
 	setups   map[hub.Name]*setup
@@ -58,7 +65,7 @@ type step struct {
 
 // newPlan reads the selected mcp.json files, and those that share their lockfile.
 func newPlan(a *app.App, scope *workspaces.Selection, command string) (*plan, error) {
-	lock, err := install.ReadLockfile(scope.Owner.Lock())
+	lock, theirs, err := install.ReadLockfileSides(scope.Owner.Lock())
 	if err != nil {
 		return nil, err
 	}
@@ -73,12 +80,14 @@ func newPlan(a *app.App, scope *workspaces.Selection, command string) (*plan, er
 	}
 
 	pl := &plan{scope: scope, owner: scope.Owner, lock: lock, provider: a.Versions(lock), folded: map[hub.Name]bool{}, setups: map[hub.Name]*setup{}}
+	pl.mixed, pl.replaced = map[hub.Name]bool{}, map[hub.Name]*manifest.Options{}
+	pl.place = func(p install.Project) trial.Place { return place(a, p) }
 	pl.provider.Command = command
 	pl.trial = a.Trial(scope.Owner, lock)
 	pl.provider.Unlisted = pl.trial
 
 	for _, p := range scope.All {
-		pt := &part{Part: p}
+		pt := &part{Part: p, options: map[hub.Name]*manifest.Options{}}
 
 		pl.parts = append(pl.parts, pt)
 		if slices.Contains(scope.Selected, p) {
@@ -96,6 +105,8 @@ func newPlan(a *app.App, scope *workspaces.Selection, command string) (*plan, er
 	for _, w := range warnings {
 		a.IO.Warnf("%s", report.Clean(w))
 	}
+
+	pl.merge(theirs)
 
 	return pl, pl.foldIn()
 }
@@ -315,9 +326,9 @@ func (pl *plan) compare(ctx context.Context) error {
 	for _, c := range pl.solution {
 		id := c.ID()
 
-		old := pl.lock.Servers[id]
-		if r := pl.requests[id]; old != nil && old.Of(id) != c.Name || r != nil && r.Custom { // the alias was for another server or command
-			old = nil
+		old, options, err := pl.reusable(c)
+		if err != nil {
+			return err
 		}
 
 		lacking := ""
@@ -330,6 +341,8 @@ func (pl *plan) compare(ctx context.Context) error {
 				return err
 			}
 
+			pl.next.Servers[id].Options = options
+
 			continue
 		}
 
@@ -337,7 +350,7 @@ func (pl *plan) compare(ctx context.Context) error {
 			return launcher.Lost(id, c.Version, lacking)
 		}
 
-		f, err := pl.version(ctx, c, old)
+		f, err := pl.version(ctx, c, old, options)
 		if err != nil {
 			return err
 		}
@@ -347,7 +360,7 @@ func (pl *plan) compare(ctx context.Context) error {
 			return err
 		}
 
-		e.Members = asking[id]
+		e.Members, e.Options = asking[id], options
 		if e.Dev = c.Dev; c.Alias != "" {
 			e.Name = c.Name.String()
 		}
@@ -371,6 +384,25 @@ func (pl *plan) compare(ctx context.Context) error {
 	}
 
 	return nil
+}
+
+// reusable returns the locked entry of a server, and the options that it gets. The entry is nil if it has to be made again.
+func (pl *plan) reusable(c resolve.Choice) (*install.Locked, *manifest.Options, error) {
+	old := pl.lock.Servers[c.ID()]
+	if old != nil && old.Of(c.ID()) != c.Name { // the alias was for another server
+		old = nil
+	}
+
+	options, changed, err := pl.optionsFor(c.ID(), c.Name)
+	if changed && trial.Described(c.Name) || pl.mixed[c.ID()] {
+		old = nil
+	}
+
+	if options == nil && trial.Described(c.Name) && (old == nil || old.Options != nil) {
+		options = &manifest.Options{} // tells it from an entry of an earlier release, see trial.Locked
+	}
+
+	return old, options, err
 }
 
 // entry returns the lockfile entry of a version that may be installed. old is the earlier entry, or nil.

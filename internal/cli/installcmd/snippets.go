@@ -1,10 +1,11 @@
 package installcmd
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"io"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -51,10 +52,14 @@ func (o *installOptions) asked(ctx context.Context) ([]app.Ref, map[hub.Name]*tr
 	o.args = nil
 
 	for _, s := range all {
+		s = o.withEnvFiles(s, o.place())
+
 		ref, r, err := o.refOf(ctx, l, s, all)
 		if err != nil {
 			return nil, nil, err
 		}
+
+		o.tellUnused(ref.Name, s, r)
 
 		if requests[ref.Name] != nil {
 			return nil, nil, app.Usage("two servers would be called %s", ref.Name).WithHint("name them in JSON: mcpm install '{\"mcpServers\": {\"NAME\": ...}}'")
@@ -120,12 +125,7 @@ func (o *installOptions) refOf(ctx context.Context, l *onhub.Lookup, s snippet.S
 		}
 	}
 
-	at := trial.Place{Dir: o.Dir, Home: o.Env.UserHome}
-	if !o.global {
-		at.Workspace = install.FindProject(o.Dir).Dir
-	}
-
-	r, err := trial.NewRequest(s, at)
+	r, err := trial.NewRequest(s, o.place())
 	if err != nil {
 		return app.Ref{}, nil, err
 	}
@@ -140,7 +140,19 @@ func (o *installOptions) refOf(ctx context.Context, l *onhub.Lookup, s snippet.S
 		ref.Name = hub.Name(alias)
 	}
 
+	if err == nil {
+		ref.Name, err = o.freeName(ctx, ref, r, s.Name != "")
+	}
+
 	return ref, r, err
+}
+
+// place returns the directories that paths in the arguments refer to.
+func (o *installOptions) place() trial.Place {
+	p := install.FindProject(o.Dir)
+	p.Global = o.global
+
+	return place(o.App, p)
 }
 
 // snippets returns the servers in the arguments, in a file, or in standard input. It returns nil if the arguments are
@@ -161,8 +173,18 @@ func (o *installOptions) snippets() ([]snippet.Server, error) {
 				file = filepath.Join(o.Dir, file)
 			}
 
-			if text, err := os.ReadFile(file); err == nil {
-				return snippet.ParseText(text)
+			text, err := install.ReadFile(file, snippet.MaxText)
+			if err != nil {
+				return nil, err
+			}
+
+			if text != nil {
+				all, err := snippet.ParseText(text)
+				if e, ok := errors.AsType[*hub.Error](err); ok {
+					e.Message = o.args[0] + ": " + e.Message
+				}
+
+				return all, err
 			}
 		}
 	}
@@ -183,16 +205,17 @@ func (pl *plan) know(requests map[hub.Name]*trial.Request) {
 		s.inArgs = r.InArgs
 
 		maps.Copy(s.values, r.Given)
+		s.given = slices.Sorted(maps.Keys(r.Given))
 	}
 }
 
 // version returns a version of a server. A package without a hub is described for each name in the project, since each
 // has its own arguments. old is its entry in the lockfile, or nil.
-func (pl *plan) version(ctx context.Context, c resolve.Choice, old *install.Locked) (*versions.Fetched, error) {
+func (pl *plan) version(ctx context.Context, c resolve.Choice, old *install.Locked, options *manifest.Options) (*versions.Fetched, error) {
 	switch kind, _ := c.Name.Package(); {
 	case kind != "" && old != nil && old.Version == c.Version:
 		return versions.FromLock(old)
-	case kind == "" || kind == hub.GitPackage || pl.provider.Offline && pl.requests[c.ID()] == nil:
+	case kind == "" || kind == hub.GitPackage || pl.provider.Offline && pl.requests[c.ID()] == nil && options.Empty():
 		return pl.provider.Fetch(ctx, c.Name, c.Version)
 	}
 
@@ -200,7 +223,15 @@ func (pl *plan) version(ctx context.Context, c resolve.Choice, old *install.Lock
 	t.Known = nil
 
 	if old == nil {
-		t.Request = pl.requests[c.ID()]
+		if t.Request = pl.requests[c.ID()]; !options.Empty() && (t.Request == nil || t.Request.Options.Empty()) {
+			at := pl.place(pl.of(c.ID()).Project)
+			at.Dir = cmp.Or(at.Workspace, at.Dir)
+
+			var err error
+			if t.Request, err = trial.FromOptions(c.Name, options, at); err != nil {
+				return nil, err
+			}
+		}
 	} else if before, err := versions.FromLock(old); err == nil { // a damaged one is described again
 		t.Known = func(hub.Name) *manifest.Manifest { return before.Manifest }
 	}

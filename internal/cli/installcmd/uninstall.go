@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
+	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/spf13/cobra"
 )
 
@@ -93,6 +94,10 @@ func (o *uninstallOptions) run(ctx context.Context) error {
 	for _, pt := range pl.on {
 		for _, e := range pt.edits {
 			keptValues(o.App, pt.Project, e.ID())
+
+			for _, dir := range launcher.Saved(o.turn.Home, pt.Project, e.ID(), e.Name) {
+				o.IO.Notef("The files that %s saved were kept in %s\n", e.ID(), dir)
+			}
 		}
 	}
 

@@ -39,7 +39,7 @@ func (o *options) bring(ctx context.Context, p install.Project, mapped []*item) 
 	}
 
 	for _, n := range names(mapped) {
-		if err := installcmd.Keep(ctx, o.App, p, n, values[n], migrate.Secret); err != nil {
+		if err := installcmd.KeepEntry(ctx, o.App, p, n, values[n], migrate.Secret); err != nil {
 			return err
 		}
 	}
@@ -88,7 +88,11 @@ func (o *options) replace(ctx context.Context, reg *install.Registrar, p install
 	}
 
 	for n, ids := range in {
-		if !anywhere[n] && !here(mapped, n) {
+		if here(mapped, n) { // an earlier import limited it to its applications
+			if err := reg.Widen(p, n, ids); err != nil {
+				return nil, err
+			}
+		} else if !anywhere[n] {
 			reg.Narrow(p, []hub.Name{n}, ids)
 		}
 	}

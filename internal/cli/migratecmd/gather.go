@@ -1,6 +1,7 @@
 package migratecmd
 
 import (
+	"bytes"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/hosts"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/migrate"
 	"github.com/mcphub/mcphub/internal/report"
@@ -105,6 +107,10 @@ func (o *options) file(from string) ([]*source, error) {
 			WithHint("tools: mcpm.sh, getmcpm, Docker, and ToolHive. For AI applications, run mcpm hosts list")
 	}
 
+	if text, err = input.Text(text); err != nil {
+		return nil, hub.Errorf(hub.Invalid, "%s %v", path, err).WithHint(input.SaveAsUTF8)
+	}
+
 	s := &source{Tool: filepath.Base(path), Path: path}
 
 	if format := migrate.Detect(text); format != "" {
@@ -136,8 +142,27 @@ func (o *options) file(from string) ([]*source, error) {
 		return []*source{s}, nil
 	}
 
+	if err := mistake(path, text); err != nil {
+		return nil, err
+	}
+
 	return nil, hub.Errorf(hub.Invalid, "%s contains no servers in a supported format", path).
 		WithHint("supported: files of AI applications, servers.json of mcpm.sh, mcpm.yaml, Docker profiles, and ToolHive run configurations")
+}
+
+// mistake returns why a file is not valid in its language, with the position, or nil.
+func mistake(path string, text []byte) error {
+	_, err := migrate.AsJSON(text)
+
+	if codex, _ := hosts.ByID("codex"); strings.EqualFold(filepath.Ext(path), ".toml") || bytes.Contains(text, []byte("[mcp_servers")) {
+		_, err = codex.JSON(text)
+	}
+
+	if err == nil {
+		return nil
+	}
+
+	return hub.Errorf(hub.Invalid, "%s: %s", path, strings.TrimPrefix(err.Error(), "the file ")).WithHint("correct the file, and run the command again")
 }
 
 // take adds the servers that don't run through mcpm yet.

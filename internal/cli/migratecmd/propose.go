@@ -184,6 +184,7 @@ func (o *options) fitIn(it *item, m *match, k *onhub.Known) error {
 	}
 
 	it.match = m
+	m.notes = append(m.notes, o.lost(it, k, key)...)
 
 	return nil
 }

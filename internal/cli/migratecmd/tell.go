@@ -94,9 +94,7 @@ func (o *options) tellMapped(it *item) {
 	}
 
 	for _, name := range m.fit.Stays {
-		if it.host == nil {
-			facts = append(facts, name+" is not imported: the server does not declare it")
-		} else if migrate.Secret(name, it.Env[name]) {
+		if it.host != nil && migrate.Secret(name, it.Env[name]) {
 			facts = append(facts, name+" stays in the file of "+it.Tool+": the server does not declare it")
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"net/http"
+	"path"
 	"slices"
 	"strings"
 
@@ -118,7 +119,8 @@ func launch(m *manifest.Manifest, spec manifest.ServerSpec, values map[string]st
 // line is a command line that can be compared.
 type line struct {
 	args    []string
-	options string // of docker, or the program of the package
+	options string // of docker or uvx
+	program string // of the package, if the command names one
 }
 
 // compared parses the command line of npx, uvx, or docker run.
@@ -129,7 +131,11 @@ func compared(command string, args []string) (line, bool) {
 	}
 
 	if r, ok, err := manifest.RunnerOf(base, args); ok {
-		return line{r.Args, strings.Join(append([]string{r.Extras, r.Python}, r.With...), " ")}, err == nil
+		if r.Command == path.Base(r.Name) {
+			r.Command = ""
+		}
+
+		return line{r.Args, strings.Join(append([]string{r.Extras, r.Python}, r.With...), " "), r.Command}, err == nil
 	}
 
 	p, ok := (&manifest.Manifest{}).PackageOf(manifest.ServerSpec{Command: base, Args: args})
@@ -242,6 +248,8 @@ func (f *Fit) same(m *manifest.Manifest, spec manifest.ServerSpec, want line, mi
 	switch {
 	case !ok:
 		return "the server on the hub has a different command"
+	case want.program != "" && got.program != "" && want.program != got.program:
+		return "the server on the hub starts another program of the package"
 	case got.options != want.options && strings.TrimSpace(want.options) == "":
 		return "the server on the hub uses additional options"
 	case got.options != want.options:

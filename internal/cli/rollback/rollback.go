@@ -3,6 +3,7 @@ package rollback
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -181,14 +182,18 @@ type change struct {
 
 // compare compares the current files with those of a generation, without changing them.
 func (o *rollbackOptions) compare(p install.Project, to *history.Generation) (*back, error) {
-	now, err := install.ReadLockfile(p.Lock())
+	now, _, err := install.ReadLockfileSides(p.Lock())
+	if hub.KindOf(err) == hub.Invalid { // it is about to be replaced, and the history keeps it
+		now, err = install.NewLockfile(), nil
+	}
+
 	if err != nil {
 		return nil, err
 	}
 
 	b := &back{project: p, to: to, now: now, lock: install.NewLockfile()}
 	if to.Lock != nil {
-		if b.lock, err = install.ParseLockfile([]byte(*to.Lock)); err != nil {
+		if b.lock, _, err = install.ParseLockfileSides([]byte(*to.Lock)); err != nil {
 			return nil, hub.Errorf(hub.Integrity, "cannot restore the lockfile of generation %d: %v", to.Number, err)
 		}
 	}
@@ -253,15 +258,11 @@ func (b *back) write(ctx context.Context, a *app.App, h install.Home, log histor
 		return err
 	}
 
-	return h.Remember(b.project)
+	return errors.Join(h.AcceptOptions(b.lock), h.Remember(b.project))
 }
 
 // syncHosts updates the AI applications.
 func (o *rollbackOptions) syncHosts(b *back) ([]install.Change, error) {
-	if o.noHosts {
-		return nil, nil
-	}
-
 	r, err := o.Registrar(o.dryRun)
 	if err != nil {
 		return nil, err
@@ -272,6 +273,14 @@ func (o *rollbackOptions) syncHosts(b *back) ([]install.Change, error) {
 	var wants []install.Want
 	for _, part := range b.parts {
 		wants = append(wants, install.Want{Project: part.project, Servers: part.direct})
+
+		if b.to.Hosts != nil {
+			r.Select(part.project, part.direct, *b.to.Hosts)
+		}
+	}
+
+	if o.noHosts {
+		return nil, r.Save()
 	}
 
 	return r.Sync(wants...)

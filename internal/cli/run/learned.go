@@ -41,7 +41,7 @@ func showLearned(io *term.IO, l *learn.Learned) {
 	}
 
 	for _, w := range l.Lost {
-		label("lost", "%s, which it saved in its temporary home", w)
+		label("apart", "%s, which it saved in its own home directory, not in yours", w)
 	}
 
 	for _, u := range l.Unused {

@@ -306,7 +306,7 @@ func (l yamlText) decode(text string) (map[string]any, error) {
 func notYAML(err error) error {
 	why := err.Error()
 	if e := (yaml.Error)(nil); errors.As(err, &e) && e.GetToken() != nil {
-		return hub.Errorf(hub.Invalid, "not YAML: line %d: %s", e.GetToken().Position.Line, e.GetMessage()).WithCause(err)
+		return hub.Errorf(hub.Invalid, "not YAML: line %d, column %d: %s", e.GetToken().Position.Line, e.GetToken().Position.Column, e.GetMessage()).WithCause(err)
 	}
 
 	why, _, _ = strings.Cut(why, "\n")

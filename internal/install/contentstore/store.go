@@ -26,7 +26,10 @@ import (
 //	tmp/                what is being made
 //
 // The caller keeps others away while it changes a tree of the same ID.
-type Store struct{ Dir string }
+type Store struct {
+	Dir   string
+	Saved string // gets the files that were added to a tree when it is removed; "" deletes them
+}
 
 func (s Store) path(elem ...string) string { return filepath.Join(append([]string{s.Dir}, elem...)...) }
 
@@ -164,6 +167,10 @@ func writeIndex(path string, x *index, sync bool) error {
 
 // Remove removes a tree. GC removes the files in "files".
 func (s Store) Remove(id string) error {
+	if err := s.rescue(id); err != nil {
+		return err
+	}
+
 	for _, list := range []string{s.indexPath(id), s.contentsPath(id)} {
 		if err := os.Remove(list); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err

@@ -13,6 +13,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -39,6 +40,8 @@ type Generation struct {
 	Lock     *string   `json:"lock"`
 
 	Members map[string]Member `json:"members,omitempty"` // members of a workspace, by directory
+
+	Hosts *install.Selection `json:"hosts,omitempty"` // nil in generations of earlier releases
 }
 
 // Member has the files of a workspace member. Missing files are nil.
@@ -48,16 +51,19 @@ type Member struct {
 }
 
 // Log has the generations of a project. To change it, hold install.Home.Guard of the project.
-type Log struct{ dir string }
+type Log struct {
+	dir  string
+	home install.Home
+}
 
 // Of returns the log of a project, or of its workspace.
 func Of(h install.Home, p install.Project) Log {
 	sum := sha256.Sum256([]byte(p.Owner().Dir))
-	return Log{dir: filepath.Join(h.Dir, "history", hex.EncodeToString(sum[:8]))}
+	return Log{home: h, dir: filepath.Join(h.Dir, "history", hex.EncodeToString(sum[:8]))}
 }
 
 // snapshot reads a project's files into a generation. It fails with TooLarge if they exceed the limit.
-func snapshot(p install.Project) (Generation, error) {
+func (l Log) snapshot(p install.Project) (Generation, error) {
 	var (
 		g   Generation
 		err error
@@ -93,6 +99,10 @@ func snapshot(p install.Project) (Generation, error) {
 		}
 
 		g.Members[dir] = Member{Manifest: read(member.Manifest()), Lock: read(member.OwnLock())}
+	}
+
+	if chosen, e := l.home.Selection(p); e == nil { // the commands that change applications report the error
+		g.Hosts = &chosen
 	}
 
 	if err == nil && total > maxFile/2 {
@@ -199,7 +209,19 @@ func (l Log) Current() (int, error) {
 // Note creates a generation from the current files and returns its number, unless the current generation has the same
 // files. Commands call it first to record manual changes.
 func (l Log) Note(p install.Project, at time.Time, why string) (int, error) {
-	now, err := snapshot(p.Owner())
+	return l.note(p, at, why, 0)
+}
+
+// Finish records the applications that a command chose for servers, after it changed them. began is the generation before
+// the command. If the command changed nothing else, the choice becomes a generation.
+func (l Log) Finish(p install.Project, at time.Time, why string, began int) error {
+	_, err := l.note(p, at, why, began)
+	return err
+}
+
+// note updates the applications in the current generation, unless that is frozen.
+func (l Log) note(p install.Project, at time.Time, why string, frozen int) (int, error) {
+	now, err := l.snapshot(p.Owner())
 	if err != nil {
 		return 0, err
 	}
@@ -212,7 +234,13 @@ func (l Log) Note(p install.Project, at time.Time, why string) (int, error) {
 	if current > 0 {
 		g, err := l.Read(current)
 		if err == nil && g.same(now) {
-			return current, nil
+			if reflect.DeepEqual(g.Hosts, now.Hosts) {
+				return current, nil
+			}
+
+			if g.Hosts = now.Hosts; current != frozen {
+				return current, l.write(*g)
+			}
 		}
 
 		if err != nil && hub.KindOf(err) != hub.NotFound && hub.KindOf(err) != hub.Integrity {
@@ -252,12 +280,7 @@ func (l Log) add(g Generation) (int, error) {
 		g.Number = numbers[len(numbers)-1] + 1
 	}
 
-	data, err := json.Marshal(g)
-	if err != nil {
-		return 0, err
-	}
-
-	if err := install.WriteFile(l.path(g.Number), data, 0o600); err != nil {
+	if err := l.write(g); err != nil {
 		return 0, err
 	}
 
@@ -272,6 +295,15 @@ func (l Log) add(g Generation) (int, error) {
 	}
 
 	return g.Number, nil
+}
+
+func (l Log) write(g Generation) error {
+	data, err := json.Marshal(g)
+	if err != nil {
+		return err
+	}
+
+	return install.WriteFile(l.path(g.Number), data, 0o600)
 }
 
 // Use sets the current generation of the project.

@@ -30,6 +30,7 @@ type Machine struct {
 	Store     string // MCPM_HOME, whose secrets are always hidden
 	Bundle    string // the directory of the server's own files, "" when it has none
 	Private   string // where it works if it may not write to the workspace; "" for its temporary home
+	Kept      string // keeps its home directory, temporary files, and volumes; "" if they are deleted when it ends
 	LookPath  func(string) (string, error)
 	Values    map[string]string // the server's values, which its permissions can refer to
 	Config    string            // the command that gives it others, "mcpm config NAME"
@@ -103,7 +104,7 @@ func (at Machine) spec(m *manifest.Manifest, s *gateway.Server, set map[string]s
 		return nil, err
 	}
 
-	out := &sandbox.Spec{Home: at.Home, Subprocess: p.Subprocess, Waive: grants.Waived()}
+	out := &sandbox.Spec{Home: at.Home, Keep: at.Kept, Subprocess: p.Subprocess, Waive: grants.Waived()}
 	if p.Network != nil {
 		out.Network = p.Network.Outbound
 	}

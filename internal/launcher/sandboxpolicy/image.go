@@ -223,9 +223,11 @@ func (at Machine) Contain(m *manifest.Manifest, s *gateway.Server, grants Grants
 		spec.Mounts, s.Env = c.mounts, passed(s.Env, c.env, nil)
 	}
 
-	s.Sandbox, s.Args = spec, c.args
+	if s.Sandbox, s.Args = spec, c.args; err != nil {
+		return err
+	}
 
-	return err
+	return at.keepVolumes(client, spec)
 }
 
 // engine returns the container engine. It fails with Unavailable if the sandbox cannot use any.

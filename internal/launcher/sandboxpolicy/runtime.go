@@ -116,7 +116,14 @@ func (at Machine) OnRuntime(m *manifest.Manifest, s *gateway.Server, set map[str
 	s.Env = inImage(s.Env, spec.Mounts, img.Config.Env)
 	s.Sandbox = spec
 
-	return true, nil
+	if at.Kept == "" {
+		return true, nil
+	}
+
+	home, err := at.keptDir(sandbox.KeptHome, "")
+	s.Env[slices.Index(s.Env, "HOME=/tmp")], spec.Mounts = "HOME="+home.Path, append(spec.Mounts, home)
+
+	return true, err
 }
 
 var versioned = lazyregexp.New(`python(3)\.(\d+)$`)

@@ -98,6 +98,8 @@ func (at Machine) given(m *manifest.Manifest, grants Grants) (manifest.Permissio
 	var mounts []sandbox.Mount
 
 	for _, f := range p.Filesystem {
+		at.createNamed(m, f, grants)
+
 		mount, err := at.mount(f, grants)
 		if err != nil {
 			return p, nil, err

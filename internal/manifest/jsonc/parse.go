@@ -126,6 +126,11 @@ func (r *reader) line(offset int) int { return 1 + sort.SearchInts(r.newlines, o
 
 // syntaxError converts "hujson: line 3, column 5: ..." to a message with the file name.
 func (r *reader) syntaxError(err error) error {
+	if line := ConflictLine(r.data); line > 0 {
+		return hub.Errorf(hub.Malformed, "%s line %d, column 1: unresolved merge conflict (<<<<<<<)", r.file, line).
+			WithHint("keep the lines that you want from both sides, and remove the markers").WithCause(err)
+	}
+
 	msg := strings.TrimPrefix(err.Error(), "hujson: ")
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		where, _, _ := strings.Cut(msg, ": ")
@@ -301,3 +306,29 @@ func Join(path, key string) string {
 
 // Index returns the path of a list item below path.
 func Index(path string, i int) string { return fmt.Sprintf("%s[%d]", path, i) }
+
+// ConflictMark returns the character of the merge conflict marker that a line is, or 0. Git can be set to write more
+// than seven.
+func ConflictMark(line []byte) byte {
+	if len(line) < 7 || strings.IndexByte("<|=>", line[0]) < 0 || bytes.Count(line[:7], line[:1]) < 7 {
+		return 0
+	}
+
+	return line[0]
+}
+
+// ConflictLine returns the line on which the first merge conflict of a text starts, or 0.
+func ConflictLine(text []byte) int {
+	const start = "<<<<<<<"
+
+	if bytes.HasPrefix(text, []byte(start)) {
+		return 1
+	}
+
+	i := bytes.Index(text, []byte("\n"+start))
+	if i < 0 {
+		return 0
+	}
+
+	return 2 + bytes.Count(text[:i], []byte("\n"))
+}

@@ -37,7 +37,8 @@ type View struct {
 	Mounts     []Mount           // outer directories first
 	Links      []Link
 	Home       string
-	Scratch    int64 // bytes in temporary directories
+	Kept       map[string]string // directories of this machine that replace writable ones, by their path in the sandbox
+	Scratch    int64             // bytes in temporary directories
 	UID, GID   int
 
 	hidden []string
@@ -111,6 +112,11 @@ func (v *View) Args(first int) (args []string, files []*os.File, err error) {
 		at   string
 		part int64
 	}{{"/tmp", 2}, {v.Home, 4}, {"/var/tmp", 12}, {"/run", 12}, {"/dev/shm", 12}} {
+		if kept := v.Kept[dir.at]; kept != "" {
+			args = append(args, "--bind", kept, dir.at)
+			continue
+		}
+
 		args = append(args, "--perms", "0700", "--size", strconv.FormatInt(v.Scratch/dir.part, 10), "--tmpfs", dir.at)
 	}
 

@@ -3,6 +3,7 @@
 package seatbelt
 
 import (
+	"crypto/rand"
 	"net"
 	"os"
 	"path/filepath"
@@ -17,6 +18,7 @@ import (
 type Box struct {
 	Command                          // Run completes its profile and environment
 	Home    string                   // of the user
+	Kept    string                   // its own home directory; "" for a temporary one
 	Rules   []egress.Rule            // allowed destinations
 	Denied  func(egress.Denial)      // called for each refused connection; optional
 	Permits func(egress.Denial) bool // see egress.Observer; optional
@@ -26,18 +28,27 @@ type Box struct {
 type Running struct {
 	*Process
 	scratch string
+	kept    bool
 	proxy   net.Listener // nil without
 }
 
-// Run starts the process. HOME and TMPDIR are a directory that is removed at the end. Granted paths in the user's home
+// Run starts the process. HOME and TMPDIR are a directory that is removed at the end, unless it is kept.
+// Granted paths in the user's home
 // directory are linked there under the same names.
 func (b *Box) Run(in, out, errs *os.File) (*Running, error) {
-	scratch, err := os.MkdirTemp("", "mcpm-sandbox-*")
+	r := &Running{scratch: b.Kept, kept: b.Kept != ""}
+
+	var err error
+	if r.kept {
+		err = os.MkdirAll(b.Kept, 0o700)
+	} else {
+		r.scratch, err = os.MkdirTemp("", "mcpm-sandbox-*")
+	}
+
 	if err != nil {
 		return nil, err
 	}
 
-	r := &Running{scratch: scratch}
 	if err := r.start(b, in, out, errs); err != nil {
 		r.close()
 		return nil, err
@@ -92,7 +103,7 @@ func (r *Running) start(b *Box, in, out, errs *os.File) error {
 	return err
 }
 
-// Wait is Process.Wait, and removes the home directory.
+// Wait is Process.Wait, and removes a temporary home directory.
 func (r *Running) Wait() (int, error) {
 	defer r.close()
 	return r.Process.Wait()
@@ -103,7 +114,9 @@ func (r *Running) close() {
 		r.proxy.Close()
 	}
 
-	_ = os.RemoveAll(r.scratch)
+	if !r.kept {
+		_ = os.RemoveAll(r.scratch)
+	}
 }
 
 // lead links a granted path of one home directory into another.
@@ -113,16 +126,33 @@ func lead(home, scratch, path string) error {
 		return nil
 	}
 
-	at := filepath.Join(scratch, rest)
-	if err := os.MkdirAll(filepath.Dir(at), 0o700); err != nil {
+	root, err := os.OpenRoot(scratch) // an earlier process may have left links
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+
+	for dir := filepath.Dir(rest); dir != "."; dir = filepath.Dir(dir) {
+		if to, _ := root.Readlink(dir); to == filepath.Join(home, dir) {
+			return nil // a directory above it is linked already
+		}
+	}
+
+	if to, _ := root.Readlink(rest); to == path {
+		return nil
+	}
+
+	if err := root.MkdirAll(filepath.Dir(rest), 0o700); err != nil {
 		return err
 	}
 
-	if _, err := os.Lstat(at); err == nil {
-		return nil // a directory above it is linked already
+	if _, err := root.Lstat(rest); err == nil { // it was saved before the path was granted
+		if err := root.Rename(rest, rest+".moved-"+rand.Text()[:6]); err != nil {
+			return err
+		}
 	}
 
-	return os.Symlink(path, at)
+	return root.Symlink(path, rest)
 }
 
 // real resolves symbolic links. Missing paths stay.

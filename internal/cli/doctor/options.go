@@ -1,0 +1,61 @@
+package doctor
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/install"
+	"github.com/mcphub/mcphub/internal/launcher"
+	"github.com/mcphub/mcphub/internal/trial"
+)
+
+// options finds servers whose arguments earlier releases only wrote to the lockfile, and aliases that they gave one working
+// directory.
+func (o *doctorOptions) options(context.Context) []finding {
+	h, err := o.Store()
+	if err != nil {
+		return nil // the check of the store reports it
+	}
+
+	var out []finding
+
+	sharing := map[string][]string{}
+
+	_ = o.eachLocked(func(p install.Project, name hub.Name, e *install.Locked) { // as above
+		if dir := launcher.WorkDir(h, p.Dir, name, e.Of(name)); name.IsAlias() {
+			sharing[dir] = append(sharing[dir], name.String())
+		}
+
+		if trial.Locked(e).Empty() {
+			return
+		}
+
+		if m, _, err := install.ReadManifest(p); err == nil && m != nil && m.Options[name.String()] == nil && m.Dependencies[name.String()]+m.DevDependencies[name.String()] != "" {
+			out = append(out, finding{
+				Name: name.String(), Status: notice, Text: "its arguments and variables" + where(p) + " are only in the lockfile, and would be lost with it",
+				Hint: strings.TrimSpace("to add them to mcp.json: mcpm install " + o.flags(p)),
+			})
+		}
+	})
+
+	if launcher.HasFiles(h.SavedDir()) {
+		out = append(out, finding{
+			Name: "saved files", Status: notice, Text: "servers saved files next to their code, which was removed. The files are in " + h.SavedDir(),
+			Hint: "move those that you need, and delete the directory",
+		})
+	}
+
+	for _, dir := range slices.Sorted(maps.Keys(sharing)) {
+		if names := sharing[dir]; len(names) > 1 {
+			out = append(out, finding{
+				Name: names[0], Status: notice, Text: hub.List(names) + " save files in the same directory, " + dir,
+				Hint: "move the files out of it and start each server, which then gets its own directory next to it",
+			})
+		}
+	}
+
+	return out
+}

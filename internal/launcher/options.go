@@ -1,0 +1,55 @@
+package launcher
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/install"
+	"github.com/mcphub/mcphub/internal/lazyregexp"
+	"github.com/mcphub/mcphub/internal/manifest"
+	"github.com/mcphub/mcphub/internal/values"
+)
+
+// unfilled matches references of AI applications. One that does not know a kind of reference passes it on as it is.
+var unfilled = lazyregexp.New(`\$\{(?:input|env|secrets|config|command)[:.][^}]+\}|\{(?:env|file):[^}]+\}|\$\{\{[^}]+\}\}|(?:^|\s)\$\{[A-Za-z_]\w*(?::-[^}]*)?\}$|^\$[A-Z]+(?:_[A-Z0-9]+)+$|^%[A-Z]+(?:_[A-Z0-9]+)+%$`)
+
+// withOptions adds the values that the project chose for a server to the stored ones. args are the arguments for a server
+// whose manifest does not have them already.
+func (ln *Launcher) withOptions(p install.Project, m *manifest.Manifest, inputs []values.Input, stored map[string]install.Value, o Options) (_ map[string]install.Value, args []string, err error) {
+	chosen := o.Chosen
+	if chosen == nil && o.Locked != nil {
+		h, err := ln.Home()
+		if err != nil {
+			return nil, nil, err
+		}
+
+		if chosen = o.Locked.Options; !h.Accepted(o.Locked) {
+			return nil, nil, install.NotAccepted(p)
+		}
+	}
+
+	if chosen == nil {
+		return stored, nil, nil
+	}
+
+	at := install.Places{Workspace: ln.workspaceOf(p, o), Home: ln.UserHome}
+	stored = at.WithOptions(stored, chosen)
+
+	for name, text := range chosen.Settings() { // "API_KEY": "${SHOP_KEY}"
+		variable := strings.TrimSuffix(strings.TrimPrefix(text, "${"), "}")
+		local := slices.ContainsFunc(inputs, func(in values.Input) bool { return in.Name == name && in.FromEnv })
+
+		if v := ln.Given(variable); local && v != "" && variable != name && text == "${"+variable+"}" && !stored[name].Set() {
+			stored[name] = install.Value{Text: v, Plain: true, Entry: true}
+		}
+	}
+
+	if kind, _ := hub.Name(m.Name).Package(); kind == "" || kind == hub.GitPackage {
+		for _, word := range chosen.Args {
+			args = append(args, at.Fill(word))
+		}
+	}
+
+	return stored, args, nil
+}
