@@ -227,3 +227,21 @@ func TestSavedFilesStay(t *testing.T) {
 		t.Errorf("saved next to its code: %q; in its directory: %s", saved, w.read("home/Data/shop/notes"))
 	}
 }
+
+// TestOptionsOfAServerOnTheHub: they apply after an installation, and those without an effect are named.
+func TestOptionsOfAServerOnTheHub(t *testing.T) {
+	w := shopWorld(t)
+	w.hub.add(t, `{"name": "@acme/shop", "version": "1.0.0", "description": "A shop", "servers": {"default": {"package": {"registryType": "npm",
+		"identifier": "shop-mcp", "version": "1.0.0", "transport": {"type": "stdio"}, "environmentVariables": [{"name": "MODE"}, {"name": "TOKEN"}]}}}}`, nil)
+	w.write("shop/mcp.json", `{"dependencies": {"@acme/shop": "^1"}, "options": {"@acme/shop":
+		{"args": ["--read-only"], "values": {"MODE": "safe", "TOKEN": "${TOKEN}", "COLOR": "red"}, "runner": ["--with=x"]}, "gone": {}}}`)
+
+	said := w.paste()
+	for _, want := range []string{"not used from its options in mcp.json: COLOR and runner", "the options of gone are not used", "expects a value for TOKEN"} {
+		if !strings.Contains(said, want) {
+			t.Errorf("%s\nwant %s", said, want)
+		}
+	}
+
+	w.prints("[--read-only] MODE=safe", "run", "@acme/shop")
+}

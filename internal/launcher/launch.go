@@ -97,7 +97,7 @@ func (ln *Launcher) Launch(ctx context.Context, p install.Project, name hub.Name
 
 	workspace := ln.workspaceOf(p, o)
 
-	stored, chosen, err := ln.withOptions(p, m, inputs, stored, o)
+	stored, chosen, err := ln.withOptions(p, name, m, inputs, stored, o)
 	if err != nil {
 		return nil, err
 	}

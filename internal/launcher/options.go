@@ -8,6 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
+	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/values"
 )
 
@@ -16,7 +17,7 @@ var unfilled = lazyregexp.New(`\$\{(?:input|env|secrets|config|command)[:.][^}]+
 
 // withOptions adds the values that the project chose for a server to the stored ones. args are the arguments for a server
 // whose manifest does not have them already.
-func (ln *Launcher) withOptions(p install.Project, m *manifest.Manifest, inputs []values.Input, stored map[string]install.Value, o Options) (_ map[string]install.Value, args []string, err error) {
+func (ln *Launcher) withOptions(p install.Project, name hub.Name, m *manifest.Manifest, inputs []values.Input, stored map[string]install.Value, o Options) (_ map[string]install.Value, args []string, err error) {
 	chosen := o.Chosen
 	if chosen == nil && o.Locked != nil {
 		h, err := ln.Home()
@@ -42,6 +43,14 @@ func (ln *Launcher) withOptions(p install.Project, m *manifest.Manifest, inputs 
 
 		if v := ln.Given(variable); local && v != "" && variable != name && text == "${"+variable+"}" && !stored[name].Set() {
 			stored[name] = install.Value{Text: v, Plain: true, Entry: true}
+		}
+	}
+
+	repeated := o.Chosen != nil && o.Locked != nil // the first start; the installation reports it at its end
+
+	for _, in := range inputs { // a required one is reported as missing
+		if manifest.Personal(chosen.Values[in.Name]) && !in.Required && !stored[in.Name].Set() && o.Values[in.Name] == "" && (!in.FromEnv || ln.Given(in.Name) == "") && !repeated {
+			ln.Report.Warnf("the project expects a value for %s of %s, but you have none: mcpm config%s %[2]s --set %[1]s", report.Clean(in.Name), name, p.Flag())
 		}
 	}
 

@@ -1,11 +1,13 @@
 package migrate
 
 import (
+	"bytes"
 	"encoding/json"
 	"path"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/hosts"
+	"github.com/mcphub/mcphub/internal/hub"
 )
 
 // Place is the location of another tool's servers. If Pattern is set, it matches files in the directory Path.
@@ -106,4 +108,19 @@ func Detect(text []byte) Format {
 	}
 
 	return ""
+}
+
+// Mistake returns why a file is not valid in its language, with the position, or nil.
+func Mistake(file string, text []byte) error {
+	_, err := AsJSON(text)
+
+	if codex, _ := hosts.ByID("codex"); strings.EqualFold(path.Ext(file), ".toml") || bytes.Contains(text, []byte("[mcp_servers")) {
+		_, err = codex.JSON(text)
+	}
+
+	if err == nil {
+		return nil
+	}
+
+	return hub.Errorf(hub.Invalid, "%s: %s", file, strings.TrimPrefix(err.Error(), "the file ")).WithHint("correct the file, and run the command again")
 }

@@ -78,6 +78,10 @@ func (o *configOptions) storeLists(ctx context.Context, s *server) error {
 		o.IO.Notef("%s starts with %s.\n", s.name, hub.Plural(len(values.List(s.stored, values.Arguments)), "additional argument"))
 	}
 
+	if len(o.args) > 0 && !s.project.Global {
+		o.IO.Notef("They only apply on this machine. To share arguments with the project, add them to \"options\" in mcp.json.\n")
+	}
+
 	if o.tools != "" {
 		what := "all tools"
 		if list := values.List(s.stored, values.Tools); len(list) > 0 {

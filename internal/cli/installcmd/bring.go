@@ -12,12 +12,15 @@ import (
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/install/projectlock"
 	"github.com/mcphub/mcphub/internal/launcher"
+	"github.com/mcphub/mcphub/internal/manifest"
+	"github.com/mcphub/mcphub/internal/trial"
 	"github.com/mcphub/mcphub/internal/values"
 )
 
 // Bring installs servers for another command: it asks like mcpm install, writes mcp.json and the lockfile, and returns
-// the versions by name. The caller updates the AI applications.
-func Bring(ctx context.Context, a *app.App, p install.Project, refs []app.Ref, yes, dryRun bool) (map[hub.Name]string, error) {
+// the versions by name. The caller updates the AI applications, and stores the values in given. A project's
+// mcp.json gets their names, so that other checkouts learn what they lack.
+func Bring(ctx context.Context, a *app.App, p install.Project, refs []app.Ref, given map[hub.Name]map[string]string, yes, dryRun bool) (map[hub.Name]string, error) {
 	h, err := a.Store()
 	if err != nil {
 		return nil, err
@@ -50,6 +53,18 @@ func Bring(ctx context.Context, a *app.App, p install.Project, refs []app.Ref, y
 	}
 
 	on := pl.on[0]
+	pl.requests = map[hub.Name]*trial.Request{}
+
+	for _, r := range refs {
+		names := map[string]string{}
+		for name := range given[r.Name] {
+			names[name] = "${" + name + "}"
+		}
+
+		if !p.Global {
+			pl.requests[r.Name] = &trial.Request{Options: &manifest.Options{Values: names}}
+		}
+	}
 
 	fresh, ask := map[hub.Name]bool{}, map[hub.Name]string{}
 	for _, r := range refs {

@@ -194,12 +194,13 @@ func (pl *plan) leaveShared(ctx context.Context, a *app.App, h install.Home, id 
 	var unset []string
 
 	for _, name := range s.given {
-		if own[name].Set() && before[name] != s.values[name] {
-			a.IO.Warnf("this replaces the value of %s that was stored for an earlier %s", report.Clean(name), id)
+		differs := own[name].Set() && before[name] != s.values[name]
+		if differs {
+			a.IO.Warnf("this replaces the value of %s that was stored for an earlier %s. A rollback does not restore it", report.Clean(name), id)
 		}
 
-		if shared[name].Set() {
-			if delete(s.values, name); own[name].Set() {
+		if shared[name].Set() { // the same value stays stored, since an earlier generation may need it
+			if delete(s.values, name); differs {
 				unset = append(unset, name)
 			}
 		}

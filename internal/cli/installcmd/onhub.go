@@ -97,6 +97,8 @@ func (o *installOptions) requestFor(m *manifest.Manifest, key string, s snippet.
 		private := slices.ContainsFunc(s.Inputs, func(x snippet.Input) bool { return x.Name == in.Name && (x.Secret || x.Private) })
 		if text, ok := o.place().Share(in.Name, given[in.Name]); ok && text != "" && !in.Secret && !private {
 			r.Options.Values[in.Name] = text
+		} else if given[in.Name] != "" {
+			r.Options.Values[in.Name] = "${" + in.Name + "}"
 		}
 	}
 

@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/trial"
+	"github.com/mcphub/mcphub/internal/values"
 )
 
 // optionsFor returns the options that a server gets, and plans to write them to mcp.json: those in the command line, else
@@ -105,15 +106,82 @@ func (pl *plan) tellOptions(a *app.App) {
 			id, spellOptions(pl.next.Servers[id].Options)), 2))
 	}
 
+	for _, id := range pl.next.Names() {
+		pl.tellIdle(a, id)
+	}
+
 	for _, pt := range pl.on {
 		was, local, _ := pt.Specs() // errors are reported by solve
 
 		for _, key := range slices.Sorted(maps.Keys(pt.Manifest.Options)) {
-			if id := hub.Name(strings.TrimPrefix(key, "@")); id.String() != key || was[id].Name == "" && pl.next.Servers[id] == nil || local[id].Name != "" {
+			if id, _ := hub.ParseLocalName(key); id.String() != key || was[id].Name == "" && pl.next.Servers[id] == nil || local[id].Name != "" {
 				a.IO.Warnf("%s: the options of %s are not used: it is not the name of a locked dependency", pt.File(), report.Clean(key))
 			}
 		}
 	}
+}
+
+// tellIdle names the options of a server that have no effect: its kind has no use for them, or a stored value replaces them.
+func (pl *plan) tellIdle(a *app.App, id hub.Name) {
+	e := pl.next.Servers[id]
+
+	h, err := a.Store()
+	if err != nil || e.Options.Empty() || pl.requests[id] != nil && !pl.requests[id].Options.Empty() { // a text has its own report
+		return
+	}
+
+	m, _ := h.Manifest(e.Manifest) // a new version is not stored yet
+	if i := slices.IndexFunc(pl.steps, func(st step) bool { return st.ID() == id }); i >= 0 {
+		m = pl.steps[i].new.Manifest
+	}
+
+	if m == nil {
+		return
+	}
+
+	p := pl.of(id).Project
+
+	spec, inputs, err := a.Launcher().Inputs(p, m, "")
+	if err != nil { // the start reports it
+		return
+	}
+
+	if idle := idleOptions(e.Options, trial.Described(e.Of(id)), spec.URL != "" || spec.Remote != nil, inputs); len(idle) > 0 {
+		a.IO.Warnf("%s: not used from its options in mcp.json: %s", id, report.Clean(hub.List(idle)))
+	}
+
+	own, _ := h.OwnValues(p, id) // as above
+	at := install.Places{Workspace: p.Dir, Home: a.Env.UserHome}
+	shared := at.WithOptions(nil, e.Options)
+
+	for _, name := range slices.Sorted(maps.Keys(shared)) {
+		if pl.replaced[id] != nil && own[name].Set() && own[name].Text != shared[name].Text {
+			a.IO.Warnf("your own value of %s takes precedence over that in mcp.json. To delete it: mcpm config%s %s --unset %[1]s", report.Clean(name), p.Flag(), id)
+		}
+	}
+}
+
+// idleOptions returns the options that a server cannot be given. described says that its manifest is made from them.
+func idleOptions(o *manifest.Options, described, remote bool, inputs []values.Input) (idle []string) {
+	for name, unused := range map[string]bool{
+		"args": len(o.Args) > 0 && remote, "runner": len(o.Runner) > 0 && (remote || !described), "registry": o.Registry != "" && (remote || !described),
+		"transport": o.Transport != "" && !(remote && described), "query": o.Query != "" && !(remote && described), "permissions": o.Permissions != nil && !described,
+	} {
+		if unused {
+			idle = append(idle, name)
+		}
+	}
+
+	for name, text := range o.Settings() {
+		inTemplate := described && manifest.Personal(text) && (remote && o.Headers[name] != "" || !remote && o.Env[name] != "")
+		if !inTemplate && !slices.ContainsFunc(inputs, func(in values.Input) bool { return in.Name == name }) {
+			idle = append(idle, name)
+		}
+	}
+
+	slices.Sort(idle)
+
+	return idle
 }
 
 // spellOptions returns options in one line.

@@ -16,6 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
+	"github.com/mcphub/mcphub/internal/migrate"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/resolve"
 	"github.com/mcphub/mcphub/internal/snippet"
@@ -181,6 +182,12 @@ func (o *installOptions) snippets() ([]snippet.Server, error) {
 			if text != nil {
 				all, err := snippet.ParseText(text)
 				if e, ok := errors.AsType[*hub.Error](err); ok {
+					if slices.Contains([]string{".toml", ".yaml", ".yml"}, strings.ToLower(filepath.Ext(file))) {
+						if err := migrate.Mistake(o.args[0], text); err != nil {
+							return nil, err
+						}
+					}
+
 					e.Message = o.args[0] + ": " + e.Message
 				}
 

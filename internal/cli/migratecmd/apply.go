@@ -33,7 +33,7 @@ func (o *options) bring(ctx context.Context, p install.Project, mapped []*item) 
 	}
 
 	if len(refs) > 0 {
-		if _, err := installcmd.Bring(ctx, o.App, p, refs, o.yes, false); err != nil {
+		if _, err := installcmd.Bring(ctx, o.App, p, refs, values, o.yes, false); err != nil {
 			return err
 		}
 	}

@@ -1,7 +1,6 @@
 package migratecmd
 
 import (
-	"bytes"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -142,27 +141,12 @@ func (o *options) file(from string) ([]*source, error) {
 		return []*source{s}, nil
 	}
 
-	if err := mistake(path, text); err != nil {
+	if err := migrate.Mistake(path, text); err != nil {
 		return nil, err
 	}
 
 	return nil, hub.Errorf(hub.Invalid, "%s contains no servers in a supported format", path).
 		WithHint("supported: files of AI applications, servers.json of mcpm.sh, mcpm.yaml, Docker profiles, and ToolHive run configurations")
-}
-
-// mistake returns why a file is not valid in its language, with the position, or nil.
-func mistake(path string, text []byte) error {
-	_, err := migrate.AsJSON(text)
-
-	if codex, _ := hosts.ByID("codex"); strings.EqualFold(filepath.Ext(path), ".toml") || bytes.Contains(text, []byte("[mcp_servers")) {
-		_, err = codex.JSON(text)
-	}
-
-	if err == nil {
-		return nil
-	}
-
-	return hub.Errorf(hub.Invalid, "%s: %s", path, strings.TrimPrefix(err.Error(), "the file ")).WithHint("correct the file, and run the command again")
 }
 
 // take adds the servers that don't run through mcpm yet.
