@@ -34,6 +34,8 @@ type Backend interface {
 	hub.Members
 	hub.Ownership
 	hub.Oversight
+	hub.Renames
+	hub.Succession
 	hub.Settings
 	hub.Events
 	hub.Jobs

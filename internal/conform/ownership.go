@@ -45,6 +45,19 @@ func (f *fixture) grantsAre(a *hub.Account, want ...string) {
 }
 
 func members(t *testing.T, open func(t *testing.T) Backend) {
+	each(t, open, "a share with an outsider lasts while its giver is an owner", func(f *fixture) {
+		ada, bob := f.person("ada"), f.person("bob")
+
+		f.organization("acme", ada)
+		f.ok(f.SetShare(f.ctx, hub.Share{Target: "acme", HolderID: bob.ID, Role: hub.Reader}, hub.Event{Actor: ada.ID}))
+		f.grantsAre(bob, "reader acme")
+		f.ok(f.SuspendAccount(f.ctx, ada.ID, hub.Event{}))
+		f.grantsAre(bob)
+
+		shares, err := f.OutsideShares(f.ctx, "")
+		f.ok(err)
+		equal(f, "outside shares", shares, []hub.OutsideShare{{Target: "acme", Holder: "bob", Role: hub.Reader, GivenBy: "ada", Lapsed: true}})
+	})
 	each(t, open, "roles come from organizations, teams, and shares, and end with the membership", func(f *fixture) {
 		ada, bob := f.person("ada"), f.person("bob")
 		org, db := f.organization("acme", ada), server("acme/db")
@@ -116,6 +129,27 @@ func moves(t *testing.T, open func(t *testing.T) Backend) {
 		moved, err := f.MovedFrom(f.ctx, "acme")
 		f.ok(err)
 		equal(f, "moved", moved, []string{db.ID})
+	})
+	each(t, open, "former names lead to current ones for as long as the account exists", func(f *fixture) {
+		ada := f.person("ada")
+
+		f.publish(server("ada/my-db"), "1.0.0")
+		f.ok(f.RenameAccount(f.ctx, ada.ID, "grace", time.Unix(1, 0), event("account.renamed")))
+		f.ok(f.PurgeExpired(f.ctx))
+
+		current, err := f.CurrentNames(f.ctx, "ada", "Ada/my_db", "ada/new", "bob", "")
+		f.ok(err)
+		equal(f, "current names", current, []string{"grace", "grace/my-db", "grace/new", "bob", ""})
+
+		former, err := f.FormerNames(f.ctx, "grace/my-db")
+		f.ok(err)
+		equal(f, "former names", former, []string{"ada/mydb"})
+
+		f.ok(f.VacateName(f.ctx, ada.ID, "hopper", event("account.renamed")))
+
+		own, err := f.NamespacesOf(f.ctx, ada.ID)
+		f.ok(err)
+		equal(f, "namespaces", own, []string{"grace", "hopper"})
 	})
 	each(t, open, "a name that was given up is reserved, and forever if its servers stay", func(f *fixture) {
 		ada, bob, cleo := f.person("ada"), f.person("bob"), f.person("cleo")

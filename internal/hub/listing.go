@@ -51,7 +51,7 @@ func SamePackage(s *Server, inRepository []*Server) []*Server {
 	out := []*Server{s}
 
 	for _, other := range inRepository {
-		if other.ID != s.ID && (!several || stem(other.Name) == stem(s.Name)) {
+		if other.ID != s.ID && (!several || other.Name.Stem() == s.Name.Stem()) {
 			out = append(out, other)
 		}
 	}
@@ -81,8 +81,8 @@ func (n Name) Organization() string {
 	return strings.ReplaceAll(strings.ToLower(scope[strings.LastIndexByte(scope, '.')+1:]), "-", "")
 }
 
-// stem is the last part of a name without separators and the words that every server's name may have.
-func stem(n Name) string {
+// Stem is the last part of a name without separators and the words that every server's name may have.
+func (n Name) Stem() string {
 	words := strings.FieldsFunc(strings.ToLower(n.Base()), func(r rune) bool { return r == '-' || r == '_' || r == '.' })
 	telling := slices.DeleteFunc(slices.Clone(words), func(w string) bool { return w == "mcp" || w == "server" || w == "servers" })
 

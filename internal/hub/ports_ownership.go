@@ -84,7 +84,7 @@ type Share struct {
 
 // Ownership changes who has servers and names. Every method is one atomic step and appends ev.
 type Ownership interface {
-	// SharesOf returns the shares of a target, by holder.
+	// SharesOf returns the shares of a target that give access, by holder; see OutsideShare.Lapsed.
 	SharesOf(ctx context.Context, target string) ([]Share, error)
 
 	// SetShare adds or changes a share, or removes it if it has no role.
@@ -102,7 +102,7 @@ type Ownership interface {
 	MoveNamespace(ctx context.Context, scope, fromID, toID string, ev Event, with ...RecordChange) error
 
 	// RenameAccount renames a person or organization with its namespace and its servers. Only that account can use the old name
-	// until reservedUntil. It fails with Exists if the name is taken.
+	// while it exists, and at least until reservedUntil. It fails with Exists if the name is taken.
 	RenameAccount(ctx context.Context, id, name string, reservedUntil time.Time, ev Event) error
 
 	// DeleteAccount deletes a person or organization with its tokens, records, members, and shares. Its servers stay, and so

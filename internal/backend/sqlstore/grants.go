@@ -11,7 +11,7 @@ import (
 // grantsQuery is one statement, since every request with a credential needs it. Own namespaces have no role.
 const grantsQuery = `SELECT scope, '' FROM namespaces WHERE account_id = ?
 UNION ALL SELECT n.scope, m.role FROM members m JOIN namespaces n ON n.account_id = m.group_id WHERE m.account_id = ?
-UNION ALL SELECT coalesce(s.name, h.target), h.role FROM shares h LEFT JOIN servers s ON s.id = h.target WHERE h.holder_id = ?
+UNION ALL SELECT coalesce(s.name, h.target), h.role FROM shares h LEFT JOIN servers s ON s.id = h.target WHERE h.holder_id = ? AND ` + inForce + `
 UNION ALL SELECT coalesce(s.name, h.target), h.role FROM members m JOIN shares h ON h.holder_id = m.group_id
 	LEFT JOIN servers s ON s.id = h.target WHERE m.account_id = ?`
 
@@ -47,7 +47,8 @@ func (s *Store) HoldersOf(ctx context.Context, p hub.Permission, target string) 
 
 	var rows []struct{ ID, Role string }
 
-	err := s.db.Read.NewRaw(`WITH shared AS (SELECT holder_id, role FROM shares WHERE target = ?0 OR target IN (SELECT id FROM servers WHERE name = ?1))
+	err := s.db.Read.NewRaw(`WITH shared AS (SELECT h.holder_id, h.role FROM shares h LEFT JOIN servers s ON s.id = h.target
+			WHERE (h.target = ?0 OR h.target IN (SELECT id FROM servers WHERE name = ?1)) AND `+inForce+`)
 		SELECT x.id, x.role FROM (SELECT account_id AS id, 'owner' AS role FROM namespaces WHERE scope = ?0
 			UNION ALL SELECT m.account_id, m.role FROM namespaces n JOIN members m ON m.group_id = n.account_id WHERE n.scope = ?0
 			UNION ALL SELECT holder_id, role FROM shared

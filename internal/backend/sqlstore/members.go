@@ -25,6 +25,7 @@ type shareRow struct {
 
 	Target    string `bun:"target,pk"`
 	HolderID  string `bun:"holder_id,pk"`
+	GivenBy   string `bun:"given_by"`
 	Role      string `bun:"role"`
 	CreatedAt int64  `bun:"created_at"`
 }
@@ -171,7 +172,8 @@ func (s *Store) SharesOf(ctx context.Context, target string) ([]hub.Share, error
 	var out []hub.Share
 
 	err := s.db.Read.NewRaw(`SELECT h.target, h.holder_id, h.role, a.name || substr(h.holder_id, `+idLength+` + 1) AS holder FROM shares h
-		JOIN accounts a ON a.id = substr(h.holder_id, 1, `+idLength+`) WHERE h.target = ? ORDER BY 4`, target).Scan(ctx, &out)
+		JOIN accounts a ON a.id = substr(h.holder_id, 1, `+idLength+`) LEFT JOIN servers s ON s.id = h.target
+		WHERE h.target = ? AND `+inForce+` ORDER BY 4`, target).Scan(ctx, &out)
 
 	return out, s.db.Fail(err)
 }
@@ -183,8 +185,8 @@ func (s *Store) SetShare(ctx context.Context, h hub.Share, ev hub.Event) error {
 		if h.Role == "" {
 			b.Addf("DELETE FROM shares WHERE target = ? AND holder_id = ?", h.Target, h.HolderID)
 		} else {
-			b.Addf(`INSERT INTO shares (target, holder_id, role, created_at) VALUES (?, ?, ?, ?)
-				ON CONFLICT (target, holder_id) DO UPDATE SET role = excluded.role`, h.Target, h.HolderID, string(h.Role), s.stamp(0))
+			b.Addf(`INSERT INTO shares (target, holder_id, role, given_by, created_at) VALUES (?, ?, ?, ?, ?)
+				ON CONFLICT (target, holder_id) DO UPDATE SET role = excluded.role, given_by = excluded.given_by`, h.Target, h.HolderID, string(h.Role), ev.Actor, s.stamp(0))
 		}
 
 		return s.finish(ctx, b, ev)

@@ -145,7 +145,8 @@ func (s *Store) PurgeExpired(ctx context.Context) error {
 	return s.db.Tx(ctx, func(tx bun.Tx) error {
 		b := engine.NewBatch(tx)
 		b.Addf("DELETE FROM records WHERE expires_at <> 0 AND expires_at <= ?", s.stamp(0))
-		b.Addf("DELETE FROM namespaces WHERE released_at <> 0 AND released_at <= ?", s.stamp(0))
+		b.Addf(`DELETE FROM namespaces WHERE released_at <> 0 AND released_at <= ?
+			AND NOT EXISTS (SELECT 1 FROM accounts a WHERE a.id = substr(namespaces.account_id, 10))`, s.stamp(0))
 		b.Addf("DELETE FROM tokens WHERE expires_at <> 0 AND expires_at <= ?", s.stamp(0))
 
 		return b.Exec(ctx)
