@@ -95,14 +95,18 @@ func (s *server) officialList(ctx context.Context, in *officialListIn) (*rawOut,
 	limit := q.Limit
 	q.Limit++ // one more, to detect a next page
 
-	rows, err := s.Registry.Page(ctx, q)
+	rows, pinned, err := s.namedFirst(ctx, q)
 	if err != nil {
 		return nil, err
 	}
 
 	if len(rows) > limit {
 		rows = rows[:limit]
+
 		last := rows[limit-1]
+		if pinned && limit == 1 {
+			last = hub.CatalogRow{Name: beforeAllNames}
+		}
 
 		return newRaw(rows, catalogCursor{Name: last.Name, Version: last.Version, Search: q.Search, Since: micros(q.UpdatedSince), Only: q.Version, Deleted: q.IncludeDeleted}), nil
 	}

@@ -28,6 +28,45 @@ func findsMore(q hub.CatalogQuery) bool {
 	return q.Search != "" && q.UpdatedSince.IsZero() && (q.Version == "" || q.Version == "latest")
 }
 
+// beforeAllNames is the position in a cursor from which the list starts again.
+const beforeAllNames = "!"
+
+// namedFirst returns a page of the list. If the search is the full name of a server that would not come first, pinned is true on
+// the first page, which starts with its latest version, and that row is left out later.
+func (s *server) namedFirst(ctx context.Context, q hub.CatalogQuery) (rows []hub.CatalogRow, pinned bool, err error) {
+	var named *hub.Server
+
+	if findsMore(q) {
+		if named, err = s.Search.Named(ctx, q.Search); err != nil {
+			return nil, false, err
+		}
+	}
+
+	if named == nil {
+		rows, err = s.Registry.Page(ctx, q)
+		return rows, false, err
+	}
+
+	first, err := s.Registry.Page(ctx, hub.CatalogQuery{Limit: 1, Search: q.Search, Version: q.Version, IncludeDeleted: q.IncludeDeleted})
+	if err != nil {
+		return nil, false, err
+	}
+
+	q.Limit++ // for the row that is left out
+	if rows, err = s.Registry.Page(ctx, q); err != nil || len(first) > 0 && first[0].Name == named.Name {
+		return rows, false, err
+	}
+
+	rows = slices.DeleteFunc(rows, func(row hub.CatalogRow) bool { return row.Name == named.Name && row.Version == named.Latest.Version })
+	if q.AfterName != "" {
+		return rows, false, nil
+	}
+
+	latest, err := s.Registry.LatestOf(ctx, []string{named.ID})
+
+	return append(latest, rows...), len(latest) > 0, err
+}
+
 // find returns the IDs of the servers that match a text, but not by name, best first. If that fails, the name matches
 // have to do. complete reports whether the search engines worked.
 func (s *server) find(ctx context.Context, text string) (ids []string, complete bool) {
@@ -40,10 +79,14 @@ func (s *server) find(ctx context.Context, text string) (ids []string, complete 
 		return nil, false
 	}
 
-	text = strings.ToLower(text)
+	named, err := s.Search.Named(ctx, text) // it came first
+	if err != nil {
+		return nil, false
+	}
 
+	text = strings.ToLower(text)
 	for _, r := range page.Results {
-		if len(ids) < maxFound && !strings.Contains(strings.ToLower(string(r.Server.Name)), text) {
+		if len(ids) < maxFound && (named == nil || named.ID != r.Server.ID) && !strings.Contains(strings.ToLower(string(r.Server.Name)), text) {
 			ids = append(ids, r.Server.ID)
 		}
 	}

@@ -81,6 +81,8 @@ func (s *Service) makersFirst(ctx context.Context, hits []hub.Hit, text string) 
 		return err
 	}
 
+	originalsFirst(hits, servers, text)
+
 	own := map[string]bool{}
 
 	for _, srv := range servers {

@@ -28,6 +28,7 @@ type Store interface {
 	hub.Capabilities
 	hub.Events
 	hub.Settings
+	hub.Renames
 }
 
 // Config configures a Service.

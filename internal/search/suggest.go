@@ -29,7 +29,14 @@ func (s *Service) Suggest(ctx context.Context, text string) ([]hub.Suggestion, e
 		return nil, err
 	}
 
-	servers, err := s.serversByID(ctx, idsOf(res.Hits))
+	named, err := s.Named(ctx, text)
+	if err != nil {
+		return nil, err
+	}
+
+	hits := namedFirst(&Page{}, Query{}, named, res.Hits)
+
+	servers, err := s.serversByID(ctx, idsOf(hits[:min(len(hits), maxSuggestServers)]))
 	if err != nil {
 		return nil, err
 	}

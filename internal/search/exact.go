@@ -1,0 +1,90 @@
+package search
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// Named returns the server whose current or former full name is a text, or nil. It leaves out withdrawn servers, as all searches do.
+func (s *Service) Named(ctx context.Context, text string) (*hub.Server, error) {
+	name, invalid := hub.ParseMirrorName(strings.TrimPrefix(strings.Trim(text, " \t\"'"), "@"))
+	if invalid != nil {
+		return nil, nil //nolint:nilerr // other texts are words
+	}
+
+	srv, err := s.store.Server(ctx, string(name))
+	if hub.KindOf(err) == hub.NotFound || err == nil && !srv.Latest.State.Resolvable() {
+		return nil, nil
+	}
+
+	return srv, err
+}
+
+// namedFirst puts the server with exactly the name that was searched for before all other hits, even if the index does not have
+// it yet. With filters, it must be among the hits.
+func namedFirst(p *Page, q Query, named *hub.Server, hits []hub.Hit) []hub.Hit {
+	if named == nil {
+		return hits
+	}
+
+	at := slices.IndexFunc(hits, func(h hub.Hit) bool { return h.ID == named.ID })
+
+	switch {
+	case at >= 0:
+		return slices.Concat(hits[at:at+1], hits[:at], hits[at+1:])
+	case len(p.Filter) > 0 || q.Among != nil:
+		return hits
+	}
+
+	p.Total = max(p.Total, int64(len(hits)+1))
+
+	return slices.Concat([]hub.Hit{{ID: named.ID}}, hits)
+}
+
+// withCurrentNames returns a filter in which publishers have the names that they have today.
+func (s *Service) withCurrentNames(ctx context.Context, filter hub.Labels) (hub.Labels, error) {
+	if len(filter[hub.FacetPublisher]) == 0 {
+		return filter, nil
+	}
+
+	publishers := slices.Clone(filter[hub.FacetPublisher])
+
+	current, err := s.store.CurrentNames(ctx, publishers...)
+	if err != nil {
+		return nil, err
+	}
+
+	for i, name := range publishers {
+		if !strings.Contains(name, "/") { // the new name of a server may be private
+			publishers[i] = current[i]
+		}
+	}
+
+	filter = maps.Clone(filter)
+	filter[hub.FacetPublisher] = publishers
+
+	return filter, nil
+}
+
+// originalsFirst keeps servers that anyone could publish here behind the server of the starter catalog whose name is the text.
+// servers are those of the hits.
+func originalsFirst(hits []hub.Hit, servers []*hub.Server, text string) {
+	wanted, copyAt := hub.Name(strings.Join(strings.Fields(text), "-")).Stem(), -1
+
+	for i, srv := range servers {
+		switch {
+		case srv == nil || strings.Contains(text, "/"):
+		case copyAt < 0 && !srv.Mirrored() && srv.Restriction == "":
+			copyAt = i
+		case copyAt >= 0 && srv.Origin == "starter" && srv.Latest.State == hub.Published && srv.Name.Stem() == wanted:
+			original := hits[i]
+			copy(hits[copyAt+1:i+1], hits[copyAt:i])
+			hits[copyAt] = original
+			copyAt++
+		}
+	}
+}
