@@ -26,8 +26,8 @@ func newAdmin() *cobra.Command {
 	user := &cobra.Command{Use: "user", Short: "Manage accounts", RunE: needsVerb}
 	cmd.RunE = needsVerb
 
-	user.AddCommand(newUserAdd(), newUserList(), newUserSwitch("disable", true), newUserSwitch("enable", false), newUserPassword(), newUserResetMFA())
-	cmd.AddCommand(user, newAdminInvite(), newAdminKey(), newAdminNamespace(), newAdminServer(), newAdminList(false), newAdminList(true), newAdminJobs(), newAdminReindex(), newAdminImages(), newAdminClient(), newBackup(), newRestore())
+	user.AddCommand(newUserAdd(), newUserList(), newUserSwitch("disable", true), newUserSwitch("enable", false), newUserPassword(), newUserResetMFA(), newUserRename())
+	cmd.AddCommand(user, newAdminInvite(), newAdminKey(), newAdminNamespace(), newAdminMember(), newAdminServer(), newAdminList(false), newAdminList(true), newAdminJobs(), newAdminReindex(), newAdminImages(), newAdminClient(), newBackup(), newRestore())
 
 	return cmd
 }
@@ -136,6 +136,10 @@ func newUserAdd() *cobra.Command {
 			return atNewDesk(cmd, func(ctx context.Context, d *desk) error {
 				a, err := d.auth.CreateAccount(ctx, d.actor, auth.NewAccount{Name: args[0], Email: email, Password: password, Role: role})
 				if err != nil {
+					return err
+				}
+
+				if err := d.registry.ClaimNamespace(ctx, d.actor, a.Name, a.ID); err != nil { // approves a name that resembles a maker's
 					return err
 				}
 
@@ -314,24 +318,6 @@ func newAdminKey() *cobra.Command {
 	cmd.Flags().IntVar(&days, "days", 0, "days until the key expires, 0 for no expiration")
 
 	return cmd
-}
-
-func newAdminNamespace() *cobra.Command {
-	return &cobra.Command{
-		Use: "namespace SCOPE ACCOUNT", Short: "Assign a namespace to an account", Args: cobra.ExactArgs(2),
-		Example: "  mcphub admin namespace io.github.acme acme",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return atDesk(cmd, func(ctx context.Context, d *desk) error {
-				if err := d.registry.ClaimNamespace(ctx, d.actor, args[0], args[1]); err != nil {
-					return err
-				}
-
-				fmt.Fprintf(cmd.OutOrStdout(), "%s can now publish to %s.\n", args[1], args[0])
-
-				return nil
-			})
-		},
-	}
 }
 
 func newAdminReindex() *cobra.Command {

@@ -114,10 +114,10 @@ func TestTransfers(t *testing.T) {
 	c.does("owner", "GET /manage/com.acme", "", 403)
 	c.does("owner", "POST /manage/acme/transfer", "to=outsider", 409, "name of its owner")
 
-	// An offer ends when what it is about has moved.
+	// An offer follows a rename.
 	c.does("owner", "POST /manage/@acme/open/move", "name=com.acme/open", saved)
 	c.does("owner", "POST /orgs/acme/settings/rename", "name=globex", saved)
-	c.does("outsider", "POST /api/v1/offers/"+c.offerTo("outsider")+"/accept", "", 409)
+	c.does("outsider", "POST /api/v1/offers/"+c.offerTo("outsider")+"/accept", "", 204)
 	c.does("owner", "POST /orgs/globex/settings/rename", "name=initech", 409, "less than a day ago")
 	c.does("outsider", "POST /account/organizations/create", "name=acme", 409, "taken or reserved")
 

@@ -59,6 +59,8 @@ func (p *hubProgram) openPublishing(_ context.Context, pages *web.Config, apis *
 
 	pages.Trusted, apis.Trusted = service, service
 
+	p.reviews = append(p.reviews, func(ctx context.Context) error { return service.WarnOfPublishers(ctx, p.log) })
+
 	return nil
 }
 

@@ -78,7 +78,8 @@ type hubProgram struct {
 	instance  string
 	health    *health
 	closers   []io.Closer
-	tasks     []func(context.Context) // run in the background until the hub stops
+	tasks     []func(context.Context)       // run in the background until the hub stops
+	reviews   []func(context.Context) error // log at the start what an operator should look at
 }
 
 // serve runs the hub until ctx ends, then finishes what it answers.
@@ -121,6 +122,7 @@ func serve(ctx context.Context, c *config, out io.Writer) error {
 	wg.Go(func() { p.search.Run(work) })
 	wg.Go(func() { p.health.run(work) })
 	wg.Go(func() { p.warnOfReturned(work) })
+	wg.Go(func() { p.review(work) })
 
 	for _, task := range p.tasks {
 		wg.Go(func() { task(work) })
@@ -368,6 +370,7 @@ func (p *hubProgram) handler(ctx context.Context) (http.Handler, error) {
 
 	p.registry.SetNotifier(p.auth)
 	p.registry.SetPeople(p.auth)
+	p.auth.SetRights(p.registry)
 
 	apis.Pages = web.New(pages)
 

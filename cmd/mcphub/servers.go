@@ -14,8 +14,8 @@ import (
 )
 
 func newAdminServer() *cobra.Command {
-	cmd := &cobra.Command{Use: "server", Short: "Remove and restore servers", RunE: needsVerb}
-	cmd.AddCommand(newServerRemove(), newServerAllow(), newServerList())
+	cmd := &cobra.Command{Use: "server", Short: "Remove, restore, and move servers", RunE: needsVerb}
+	cmd.AddCommand(newServerRemove(), newServerAllow(), newServerList(), newServerMove())
 
 	return cmd
 }

@@ -33,6 +33,7 @@ type Store interface {
 	hub.Records
 	hub.Settings
 	hub.Events
+	hub.Renames
 }
 
 // Service authenticates requests.
@@ -44,6 +45,8 @@ type Service struct {
 	setup  sync.Mutex // held while the first administrator is created
 	looks  looks      // for passwords that were stored with a byte order mark
 
+	rights       Rights // nil for none
+	guestCheck   func(ctx context.Context, guestID string, grants []hub.Grant) error
 	options      Options
 	relyingParty *webauthn.WebAuthn // nil if passkeys do not work
 	networkTurns turns
@@ -131,8 +134,7 @@ func (s *Service) tokenActor(ctx context.Context, text, requestID string) (hub.A
 
 // ViewerOf returns what an account can see today. It fails with Unauthenticated if the account is disabled or gone.
 func (s *Service) ViewerOf(ctx context.Context, accountID string) (hub.Viewer, error) {
-	a, err := s.accountActor(ctx, accountID, "")
-	a.Scopes = hub.Scopes
+	a, err := s.ActorOf(ctx, accountID)
 
 	return a.Viewer(), err
 }

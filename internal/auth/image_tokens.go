@@ -10,8 +10,8 @@ import (
 	"github.com/mcphub/mcphub/internal/hub"
 )
 
-// ImageTTL is the lifetime of a token for container images. Each request checks the account's permissions again, so
-// only the scopes of a revoked API key can outlive it for this time.
+// ImageTTL is the lifetime of a token for container images. Each request checks the account's permissions again, and
+// the API key or session for which the token was issued.
 const ImageTTL = 5 * time.Minute
 
 // imageIssuer distinguishes image tokens from access tokens, which are signed with the same key.
@@ -27,10 +27,11 @@ type ImageAccess struct {
 // imageClaims are the claims of that protocol, and the scopes of the original credential.
 type imageClaims struct {
 	jwt.RegisteredClaims
-	Scopes []hub.Scope   `json:"scopes,omitempty"`
-	KeyID  string        `json:"key,omitempty"`
-	Factor hub.Factor    `json:"factor,omitempty"`
-	Access []ImageAccess `json:"access"`
+	Scopes  []hub.Scope   `json:"scopes,omitempty"`
+	KeyID   string        `json:"key,omitempty"`
+	Session string        `json:"sid,omitempty"`
+	Factor  hub.Factor    `json:"factor,omitempty"`
+	Access  []ImageAccess `json:"access"`
 }
 
 // ImageToken returns an image token with the granted permissions for a service. The actor may be anonymous.
@@ -44,6 +45,7 @@ func (s *Service) ImageToken(actor hub.Actor, service string, access []ImageAcce
 	}}
 	if !actor.Anonymous() {
 		c.Subject, c.Scopes, c.KeyID, c.Factor = actor.AccountID, actor.Scopes, actor.KeyID, actor.Login.Factor
+		c.Session = actor.SessionID
 	}
 
 	token, err = jwt.NewWithClaims(jwt.SigningMethodEdDSA, c).SignedString(s.signer.key)
@@ -72,6 +74,14 @@ func (s *Service) ImageActor(ctx context.Context, token, service, requestID stri
 	if c.KeyID != "" {
 		a, err := s.imageKeyActor(ctx, c.KeyID, requestID)
 		return a, c.Access, err
+	}
+
+	if c.Session != "" {
+		if _, err := s.store.Session(ctx, c.Session, s.now()); hub.KindOf(err) == hub.NotFound {
+			return hub.Actor{}, nil, hub.Errorf(hub.Unauthenticated, "the session of this token has ended").WithHint("sign in again: docker login")
+		} else if err != nil {
+			return hub.Actor{}, nil, err
+		}
 	}
 
 	a, err := s.accountActor(ctx, c.Subject, requestID)

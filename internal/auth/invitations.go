@@ -1,9 +1,11 @@
 package auth
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -48,16 +50,12 @@ func (s *Service) Invite(ctx context.Context, actor hub.Actor, address, next str
 		return "", err
 	}
 
-	row, err := s.invitations().Get(ctx, address)
-	if hub.KindOf(err) == hub.NotFound {
-		row, err = &hub.Row[Invitation]{Key: address}, nil
-	}
-
+	row, open, err := s.invitation(ctx, address)
 	if err != nil {
 		return "", err
 	}
 
-	if actor.Admin() || !row.Value.ByAdmin { // others can neither weaken nor extend an administrator's invitation
+	if actor.Admin() || !row.Value.ByAdmin || !open { // others can neither weaken nor extend an administrator's invitation
 		row.Owner, row.ExpiresAt = actor.AccountID, s.now().Add(InvitationTTL)
 		row.Value = Invitation{By: actor.Name, ByAdmin: actor.Admin()}
 	}
@@ -66,7 +64,12 @@ func (s *Service) Invite(ctx context.Context, actor hub.Actor, address, next str
 		return "", err
 	}
 
-	link = s.signUpURL(address, next, InvitationTTL)
+	content := signUpLink{Email: address, Next: next}
+	if actor.Admin() {
+		content.Admin = actor.AccountID
+	}
+
+	link = s.signUpURL(content, InvitationTTL)
 	if s.options.ProvidersOnly {
 		link = s.options.BaseURL + "/login?" + url.Values{"next": {next}}.Encode()
 	}
@@ -120,7 +123,16 @@ func (s *Service) Invitations(ctx context.Context, actor hub.Actor) ([]*hub.Row[
 		return nil, adminsOnly()
 	}
 
-	return s.invitations().List(ctx, "")
+	rows, err := s.invitations().List(ctx, "")
+
+	rows = slices.DeleteFunc(rows, func(row *hub.Row[Invitation]) bool {
+		open, failed := s.inForce(ctx, row)
+		err = cmp.Or(err, failed)
+
+		return !open
+	})
+
+	return rows, err
 }
 
 // RevokeInvitation deletes the invitation of an address, if there is one. Only administrators can.

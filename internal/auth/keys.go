@@ -49,12 +49,27 @@ func (s *Service) holderOf(ctx context.Context, t *hub.Token, requestID string) 
 	}
 
 	if t.Guest != nil {
+		if err := s.GuestInForce(ctx, t.Guest.ID, t.Guest.Grants); hub.KindOf(err) == hub.Forbidden {
+			return a, hub.Errorf(hub.Unauthenticated, "this token has ended: %v", err).WithHint("ask an owner of the server")
+		} else if err != nil {
+			return a, err
+		}
+
 		a = hub.Actor{AccountID: t.Guest.ID, Name: t.Name, Role: hub.RoleUser, Grants: t.Guest.Grants, RequestID: requestID}
 	} else if a, err = s.accountActor(ctx, t.AccountID, requestID); err != nil {
 		return hub.Actor{}, err
 	}
 
 	a.Scopes, a.KeyID, a.Limit, a.Build = t.Scopes, t.ID, t.Limit, t.Build
+
+	if t.Guest == nil && t.Limit != nil && len(t.Limit.Targets) > 0 {
+		limit := *t.Limit
+		if limit.Targets, err = s.store.CurrentNames(ctx, limit.Targets...); err != nil {
+			return hub.Actor{}, err
+		}
+
+		a.Limit = &limit
+	}
 
 	return a, nil
 }

@@ -55,7 +55,12 @@ func (s *Service) CheckPassword(ctx context.Context, user, password string) (*hu
 		return nil, err
 	}
 
-	acc, err := s.store.Account(ctx, user)
+	current, err := s.store.CurrentNames(ctx, user) // scripts keep a former username
+	if err != nil {
+		return nil, err
+	}
+
+	acc, err := s.store.Account(ctx, current[0])
 	if err != nil && hub.KindOf(err) != hub.NotFound {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -24,6 +25,7 @@ const signUpPurpose = "sign up"
 type signUpLink struct {
 	Email string `json:"m"`
 	Next  string `json:"n,omitempty"`
+	Admin string `json:"a,omitempty"` // ID of the administrator who saw the link, and could use it without the mailbox
 }
 
 // SignUpOffered reports whether visitors without an invitation can sign up on the site.
@@ -40,13 +42,13 @@ func (s *Service) MaySignUp(ctx context.Context, email string) error {
 		return nil
 	}
 
-	row, err := s.invitations().Get(ctx, email)
+	row, open, err := s.invitation(ctx, email)
 
 	switch {
-	case hub.KindOf(err) == hub.NotFound:
-		return refusal
 	case err != nil:
 		return err
+	case !open:
+		return refusal
 	case row.Value.ByAdmin:
 		return nil
 	}
@@ -93,7 +95,7 @@ func (s *Service) RequestSignUp(ctx context.Context, email, next string) error {
 	}
 
 	n := hub.Notice{Subject: "Finish signing up", Text: "To verify your email address and create your account, open this link within 24 hours:\n\n" +
-		s.signUpURL(email, next, SignUpTTL) + "\n\nIf you did not request this, ignore this email.\n"}
+		s.signUpURL(signUpLink{Email: email, Next: next}, SignUpTTL) + "\n\nIf you did not request this, ignore this email.\n"}
 
 	switch a, err := s.store.Account(ctx, email); {
 	case err == nil:
@@ -111,8 +113,8 @@ func (s *Service) RequestSignUp(ctx context.Context, email, next string) error {
 // SignUpDomains returns the domains to which signing up is limited, if any.
 func (s *Service) SignUpDomains() []string { return s.options.Domains }
 
-func (s *Service) signUpURL(email, next string, ttl time.Duration) string {
-	return s.options.BaseURL + "/signup/finish?token=" + url.QueryEscape(s.seal(signUpPurpose, ttl, signUpLink{Email: email, Next: next}))
+func (s *Service) signUpURL(link signUpLink, ttl time.Duration) string {
+	return s.options.BaseURL + "/signup/finish?token=" + url.QueryEscape(s.seal(signUpPurpose, ttl, link))
 }
 
 // CheckSignUp returns the address that a link is for. It fails with Gone if the link no longer works.
@@ -135,6 +137,12 @@ func (s *Service) openSignUp(ctx context.Context, token string) (*ticket[signUpL
 		return nil, err
 	}
 
+	if t.Value.Admin != "" {
+		if still, err := s.administers(ctx, t.Value.Admin); err != nil || !still {
+			return nil, cmp.Or(err, ticketGone())
+		}
+	}
+
 	err = s.MaySignUp(ctx, t.Value.Email)
 	if hub.KindOf(err) == hub.Forbidden { // the invitation was revoked, or the policy has changed
 		return nil, ticketGone()
@@ -151,6 +159,10 @@ func (s *Service) FinishSignUp(ctx context.Context, token, name, password, reque
 	}
 
 	if a, err = s.prepare(ctx, NewAccount{Name: name, Email: t.Value.Email, Password: password}); err != nil {
+		return nil, "", err
+	}
+
+	if err := s.checkName(ctx, a.Name); err != nil {
 		return nil, "", err
 	}
 
@@ -196,7 +208,16 @@ func (s *Service) CreateExternal(ctx context.Context, name, email, requestID str
 		}
 	}
 
-	for _, candidate := range namesNear(name) {
+	near := namesNear(name)
+
+	switch err := s.checkName(ctx, near[0]); {
+	case hub.KindOf(err) == hub.Invalid: // a number after a maker's name would still pass for it
+		near = namesNear("user")
+	case err != nil:
+		return nil, err
+	}
+
+	for _, candidate := range near {
 		if _, err := validName(NewAccount{Name: candidate}); err != nil {
 			continue
 		}

@@ -30,16 +30,34 @@ var starter []byte
 // install them from new hubs, too.
 var starterDate = time.Date(2026, time.December, 24, 0, 0, 0, 0, time.UTC)
 
-// Starter returns the built-in catalog of a new hub. It only fails if the built-in data is invalid.
-func Starter() ([]Entry, error) {
+func starterList[T any]() (list []T, err error) {
 	unpacked, err := gzip.NewReader(bytes.NewReader(starter))
 	if err != nil {
 		return nil, fmt.Errorf("starter catalog: %w", err)
 	}
 
-	var list []json.RawMessage
 	if err := json.NewDecoder(unpacked).Decode(&list); err != nil {
 		return nil, fmt.Errorf("starter catalog: %w", err)
+	}
+
+	return list, nil
+}
+
+// StarterNames returns the names of the servers in the built-in catalog.
+func StarterNames() (names []hub.Name, err error) {
+	list, err := starterList[struct{ Name hub.Name }]()
+	for _, entry := range list {
+		names = append(names, entry.Name)
+	}
+
+	return names, err
+}
+
+// Starter returns the built-in catalog of a new hub. It only fails if the built-in data is invalid.
+func Starter() ([]Entry, error) {
+	list, err := starterList[json.RawMessage]()
+	if err != nil {
+		return nil, err
 	}
 
 	entries := make([]Entry, 0, len(list))

@@ -192,7 +192,7 @@ func (s *Service) PoliciesFor(ctx context.Context, actor hub.Actor, name hub.Nam
 		}
 	}
 
-	all, err := s.policies(ctx, namespaces)
+	all, err := s.policiesAbout(ctx, name, namespaces)
 	if err != nil {
 		return nil, err
 	}
@@ -218,7 +218,7 @@ func (s *Service) CheckUpload(ctx context.Context, actor hub.Actor, _ hub.Permis
 
 	name := hub.Name(target)
 
-	all, err := s.policies(ctx, []string{name.Scope()})
+	all, err := s.policiesAbout(ctx, name, []string{name.Scope()})
 	if err != nil {
 		return err
 	}

@@ -84,17 +84,29 @@ func (s *Service) unauthorized(r *http.Request, scope string, cause error) error
 // staging is enough for a push.
 var needed = map[string]hub.Permission{push: hub.MayStage, remove: hub.MayPublish}
 
-// serverOf returns the server to which a repository belongs: acme/db for acme/db/tools.
-func serverOf(repository string) string {
+// serverOf returns the server to which a repository belongs: acme/db for acme/db/tools. Repositories keep their names when the
+// server or its owner is renamed.
+func (s *Service) serverOf(ctx context.Context, repository string) (string, error) {
 	parts := strings.SplitN(repository, "/", 3)
-	return strings.Join(parts[:min(2, len(parts))], "/")
+	return s.Catalog.WithSameOwner(ctx, strings.Join(parts[:min(2, len(parts))], "/"))
+}
+
+// may reports whether an actor has a permission for the server of a repository.
+func (s *Service) may(ctx context.Context, actor hub.Actor, p hub.Permission, repository string) (bool, error) {
+	if actor.Anonymous() {
+		return false, nil
+	}
+
+	server, err := s.serverOf(ctx, repository)
+
+	return err == nil && actor.May(p, server), err
 }
 
 // mayPull reports whether an actor may read a repository. Those with a role for its server can, and those who can see
 // a server of that namespace with a version that uses an image in it.
 func (s *Service) mayPull(ctx context.Context, actor hub.Actor, name, namespace string) (bool, error) {
-	if actor.May(hub.MayRead, serverOf(name)) {
-		return true, nil
+	if may, err := s.may(ctx, actor, hub.MayRead, name); may || err != nil {
+		return may, err
 	}
 
 	u, err := s.known(ctx, namespace)
@@ -139,7 +151,16 @@ func (s *Service) authorize(r *http.Request, q *request, action string) (*caller
 		return nil, s.unauthorized(r, scope, nil)
 	}
 
-	if err := s.Catalog.Authorize(r.Context(), c.Actor, needed[action], serverOf(q.name)); err != nil {
+	server, err := s.serverOf(r.Context(), q.name)
+	if err != nil {
+		return nil, err
+	}
+
+	if !c.RolesAllow(hub.MayRead, server) { // the refusal must not reveal the new name of a private server
+		server = q.namespace
+	}
+
+	if err := s.Catalog.Authorize(r.Context(), c.Actor, needed[action], server); err != nil {
 		return nil, err
 	}
 

@@ -26,7 +26,13 @@ func (s *Service) getBlob(w http.ResponseWriter, r *http.Request, q *request) er
 		return err
 	}
 
-	asks := r.Method == http.MethodHead && c.May(needed[push], serverOf(q.name))
+	asks := false
+	if r.Method == http.MethodHead {
+		if asks, err = s.may(r.Context(), c.Actor, needed[push], q.name); err != nil {
+			return err
+		}
+	}
+
 	if !asks { // allows pushing the version that fixes the quarantined one
 		if err := s.notInQuarantine(r.Context(), q, dgst); err != nil {
 			return err

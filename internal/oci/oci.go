@@ -35,6 +35,9 @@ type Catalog interface {
 	// Authorize returns an error unless the actor may do something with a server, and meets the operator's conditions.
 	Authorize(ctx context.Context, actor hub.Actor, p hub.Permission, target string) error
 
+	// WithSameOwner returns what a server is called after it or its owner was renamed.
+	WithSameOwner(ctx context.Context, name string) (string, error)
+
 	// Record appends an event to the audit log.
 	Record(ctx context.Context, ev hub.Event)
 

@@ -37,14 +37,19 @@ func (s *Service) CheckVersion(ctx context.Context, w *registry.Work) error {
 // has reports whether a version in a namespace can use an image on this hub.
 func (s *Service) has(ctx context.Context, named reference.Named, namespace string) (bool, error) {
 	repository := reference.Path(named)
-	if !strings.HasPrefix(repository, namespace+"/") {
+
+	server, err := s.serverOf(ctx, repository)
+	if err != nil {
+		return false, err
+	}
+
+	if !strings.HasPrefix(server, namespace+"/") {
 		owner, _, _ := strings.Cut(repository, "/")
 		if u, err := s.known(ctx, owner); err != nil || !u.public[repository] {
 			return false, err
 		}
 	}
 
-	var err error
 	if d, exact := named.(reference.Digested); exact {
 		_, err = s.Storage.Stat(ctx, layout.Revision(repository, d.Digest()))
 	} else {

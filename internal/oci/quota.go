@@ -210,7 +210,12 @@ func (s *Service) UsageOf(ctx context.Context, actor hub.Actor, namespace string
 		return nil, err
 	}
 
-	if err := s.Catalog.MayPushImages(actor, namespace); err != nil {
+	server, err := s.serverOf(ctx, namespace+"/-") // images stay under a former name
+	if err != nil {
+		return nil, err
+	}
+
+	if err := s.Catalog.MayPushImages(actor, hub.Name(server).Scope()); err != nil {
 		return nil, err
 	}
 

@@ -146,7 +146,9 @@ func (s *Service) grant(r *http.Request, actor hub.Actor, scope string) (*auth.I
 				return nil, err
 			}
 		case push, remove:
-			may = actor.May(needed[action], serverOf(name))
+			if may, err = s.may(r.Context(), actor, needed[action], name); err != nil {
+				return nil, err
+			}
 		}
 
 		if may {

@@ -22,6 +22,10 @@ func (s *Service) advance(ctx context.Context, job *hub.Job, v *hub.Version) {
 	work := &Work{Version: v}
 
 	steps, verdict, err := s.runStages(ctx, work)
+	if err == nil && verdict == nil { // last, since the checks can take minutes
+		verdict, err = s.uploaderLapsed(ctx, v)
+	}
+
 	if err != nil {
 		s.giveBack(ctx, job, err)
 		return

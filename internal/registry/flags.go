@@ -2,6 +2,7 @@ package registry
 
 import (
 	"context"
+	"errors"
 	"io"
 	"strings"
 
@@ -52,9 +53,16 @@ func (s *Service) Flag(ctx context.Context, actor hub.Actor, id, reason string) 
 		return err
 	}
 
-	if row.Value.Flagged = short(reason); !row.Value.waits() {
-		_, err := s.release(ctx, actor, r)
+	if err := s.renewApproval(ctx, r.Version, &row.Value); err != nil {
 		return err
+	}
+
+	if row.Value.Flagged = short(reason); !row.Value.waits() {
+		if _, err := s.release(ctx, actor, r); !errors.Is(err, errRejected) {
+			return err
+		}
+
+		return nil
 	}
 
 	if row.Value == r.Hold {

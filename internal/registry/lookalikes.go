@@ -59,27 +59,72 @@ func (s *Service) mostInstalled(ctx context.Context) ([]hub.Name, error) {
 	return names, nil
 }
 
-// resembled returns a popular name of another owner that a new name could be mistaken for, or "".
+// resembled returns what the name of a new server could be mistaken for, or "": a popular server or one of the starter catalog
+// that has another owner, or "NAMESPACE/*" for a known maker.
 func (s *Service) resembled(ctx context.Context, name hub.Name) (hub.Name, error) {
+	n, err := s.namespaceOf(ctx, name)
+	if err != nil {
+		return "", err
+	}
+
+	makers, err := s.makers(ctx)
+	if err != nil {
+		return "", err
+	}
+
+	if m, err := s.imitated(ctx, makers, n); err != nil {
+		return "", err
+	} else if m != nil {
+		return hub.Name(m.scope + "/*"), nil
+	}
+
+	return s.resembledServer(ctx, name, n.AccountID)
+}
+
+// namespaceOf returns the namespace of a server, which has no AccountID if it has no owner.
+func (s *Service) namespaceOf(ctx context.Context, name hub.Name) (hub.Namespace, error) {
+	n, err := s.store.Namespace(ctx, strings.ToLower(name.Scope()))
+	if hub.KindOf(err) == hub.NotFound {
+		return hub.Namespace{Scope: strings.ToLower(name.Scope())}, nil
+	}
+
+	if err != nil {
+		return hub.Namespace{}, err
+	}
+
+	return *n, nil
+}
+
+// resembledServer is resembled for servers only.
+func (s *Service) resembledServer(ctx context.Context, name hub.Name, ownerID string) (hub.Name, error) {
 	popular, err := s.mostInstalled(ctx)
 	if err != nil {
 		return "", err
 	}
 
-	// A word that a popular server uses is no typo of another one.
-	known := slices.ContainsFunc(popular, func(p hub.Name) bool { return lookalike.Bare(p.Base()) == lookalike.Bare(name.Base()) })
+	starter, err := starterNames()
+	if err != nil {
+		return "", err
+	}
 
-	for _, other := range popular {
-		if strings.EqualFold(name.Scope(), other.Scope()) || !lookalike.Imitates(name, other) && (known || !lookalike.Misspells(name.Base(), other.Base())) {
+	all := slices.Concat(popular, starter)
+
+	// A word that a popular server uses is no typo of another one.
+	known := slices.ContainsFunc(all, func(p hub.Name) bool { return lookalike.Bare(p.Base()) == lookalike.Bare(name.Base()) })
+
+	for i, other := range all {
+		// In the starter catalog, the same brand is a question of the namespace, which an administrator can approve as a whole.
+		imitates := lookalike.Imitates(name, other) && (i < len(popular) || lookalike.Skeleton(lookalike.Brand(name.Scope())) != lookalike.Skeleton(lookalike.Brand(other.Scope())))
+		if strings.EqualFold(name.Scope(), other.Scope()) || !imitates && (known || !lookalike.Misspells(name.Base(), other.Base())) {
 			continue
 		}
 
-		same, err := s.sameOwner(ctx, name, other)
+		n, err := s.namespaceOf(ctx, other)
 		if err != nil {
 			return "", err
 		}
 
-		if !same {
+		if ownerID == "" || n.AccountID != ownerID {
 			return other, nil
 		}
 	}
@@ -87,21 +132,63 @@ func (s *Service) resembled(ctx context.Context, name hub.Name) (hub.Name, error
 	return "", nil
 }
 
-func (s *Service) sameOwner(ctx context.Context, a, b hub.Name) (bool, error) {
-	var owners [2]string
-
-	for i, name := range []hub.Name{a, b} {
-		n, err := s.store.Namespace(ctx, strings.ToLower(name.Scope()))
-		if hub.KindOf(err) == hub.NotFound {
-			return false, nil
-		}
-
-		if err != nil {
-			return false, err
-		}
-
-		owners[i] = n.AccountID
+// checkMove refuses to give a server a name for which a new one would wait for an administrator.
+func (s *Service) checkMove(ctx context.Context, actor hub.Actor, from, to hub.Name) error {
+	if actor.Admin() {
+		return nil
 	}
 
-	return owners[0] == owners[1], nil
+	other, err := s.resembled(ctx, to)
+	if err != nil || other == "" {
+		return err
+	}
+
+	if before, err := s.resembled(ctx, from); err != nil || before == other && from.Base() == to.Base() && !strings.HasSuffix(string(other), "*") {
+		return err // it is no closer than it was
+	}
+
+	return tooClose(to, other)
+}
+
+func tooClose(name, other hub.Name) error {
+	return hub.Errorf(hub.Invalid, "the name %s can be mistaken for %s", name, other).WithHint("choose another name, or ask an administrator to make the change")
+}
+
+// checkRename refuses a name for an account if it, or one of the account's servers, would pass for someone else's. Servers that
+// are published already get no review, so a resemblance is enough.
+func (s *Service) checkRename(ctx context.Context, actor hub.Actor, acc *hub.Account, name string) error {
+	if err := s.CheckName(ctx, actor, name); err != nil || actor.Admin() {
+		return err
+	}
+
+	makers, err := s.makers(ctx)
+	if err != nil {
+		return err
+	}
+
+	servers, err := s.everIn(hub.SeeingAll(ctx), acc.Name)
+	if err != nil {
+		return err
+	}
+
+	m, _ := passesFor(makers, hub.Namespace{Scope: name}, managedBy(actor))
+
+	for _, srv := range servers {
+		to := hub.Name(name + "/" + srv.Name.Base())
+		if srv.Name.Scope() != acc.Name {
+			continue
+		}
+
+		if m != nil {
+			return tooClose(to, hub.Name(m.scope+"/*"))
+		}
+
+		if other, err := s.resembledServer(ctx, to, acc.ID); err != nil {
+			return err
+		} else if other != "" && lookalike.Imitates(to, other) {
+			return tooClose(to, other)
+		}
+	}
+
+	return nil
 }

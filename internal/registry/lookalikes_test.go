@@ -24,6 +24,8 @@ func (f *fixture) publishAsOwner(name, version string, stage bool) (*hub.Version
 func withPopularServers(t *testing.T) *fixture {
 	t.Helper()
 	f := newFixture(t)
+	must(t, f.store.CreateAccount(t.Context(), &hub.Account{ID: "microsoft", Name: "microsoft", Role: hub.RoleUser}, hub.Event{}))
+	must(t, f.ClaimNamespace(t.Context(), hub.System(""), "microsoft", "microsoft"))
 
 	for name, installs := range map[string]int64{"@microsoft/playwright": 500, "io.github.acme/postgres": 100, "@quiet/calendar": 99} {
 		v, _ := f.publishAsOwner(name, "1.0.0", false)

@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"cmp"
 	"context"
 	"net/mail"
 	"slices"
@@ -38,22 +39,29 @@ type Offer struct {
 	Role    hub.MemberRole `json:"role,omitempty"`
 	NewName hub.Name       `json:"newName,omitempty"` // of a server
 	By      string         `json:"by"`
+	ByID    string         `json:"byId,omitempty"`
 	FromID  string         `json:"fromId"` // the organization, or the owner
 	ToID    string         `json:"toId"`   // a person or organization, or an email address
 	To      string         `json:"to"`     // as it is shown
 	Expires time.Time      `json:"expires"`
 }
 
-// People is what invitations need of accounts.
+// People is what the registry needs of accounts.
 type People interface {
 	// Invite sends an address a link to sign up, which leads to a path of the site.
 	Invite(ctx context.Context, actor hub.Actor, address, next string) (link string, err error)
 
 	// EmailVerified reports whether an account has proved its address.
 	EmailVerified(ctx context.Context, a *hub.Account) (bool, error)
+
+	// ActorOf returns an account with the roles that it has today. It fails with Unauthenticated if it is disabled or gone.
+	ActorOf(ctx context.Context, accountID string) (hub.Actor, error)
+
+	// GuestInForce fails with Forbidden if what admitted a caller without an account has ended.
+	GuestInForce(ctx context.Context, guestID string, grants []hub.Grant) error
 }
 
-// SetPeople allows invitations by email. Call it before the first request.
+// SetPeople allows invitations by email, and lets Entitled look at accounts. Call it before the first request.
 func (s *Service) SetPeople(p People) { s.people = p }
 
 // An offer is stored for each side, so that both can list it, and it ends when either is deleted.
@@ -65,8 +73,55 @@ func (s *Service) receivedOffers() hub.Table[Offer] {
 	return hub.Table[Offer]{Store: s.store, Kind: "received offer"}
 }
 
+// inForce reports whether the sender of an offer could still make it. It updates the names in the offer.
+func (s *Service) inForce(ctx context.Context, o *Offer) (bool, error) {
+	current, err := s.store.CurrentNames(ctx, o.What, o.NewName.Scope())
+	if err != nil {
+		return false, err
+	}
+
+	if o.What = current[0]; o.NewName != "" {
+		o.NewName = hub.Name(current[1] + "/" + o.NewName.Base())
+	}
+
+	by := o.ByID
+	if by == "" {
+		if by, err = s.FormerActor(ctx, o.By, o.Expires.Add(-offerTTL)); err != nil {
+			return false, err
+		}
+	}
+
+	gone, err := lapsed(s.Entitled(ctx, by, hub.MayManage, o.What))
+
+	return !gone && err == nil, err
+}
+
+// openOffers returns the offers of one side that are in force.
+func (s *Service) openOffers(ctx context.Context, table hub.Table[Offer], side string) (open []Offer, err error) {
+	rows, err := table.List(ctx, side)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, row := range rows {
+		if ok, err := s.inForce(ctx, &row.Value); err != nil {
+			return nil, err
+		} else if ok {
+			open = append(open, row.Value)
+		}
+	}
+
+	return open, nil
+}
+
+// Invited implements auth.Rights.
+func (s *Service) Invited(ctx context.Context, address string) (bool, error) {
+	open, err := s.openOffers(ctx, s.receivedOffers(), address)
+	return len(open) > 0, err
+}
+
 func (s *Service) offer(ctx context.Context, actor hub.Actor, o *Offer) error {
-	open, err := s.sentOffers().List(ctx, o.FromID)
+	open, err := s.openOffers(ctx, s.sentOffers(), o.FromID)
 	if err != nil {
 		return err
 	}
@@ -75,13 +130,11 @@ func (s *Service) offer(ctx context.Context, actor hub.Actor, o *Offer) error {
 		return hub.Errorf(hub.Conflict, "%d invitations and transfers are open, which is the limit", len(open)).WithHint("withdraw some, or wait until they expire")
 	}
 
-	if slices.ContainsFunc(open, func(r *hub.Row[Offer]) bool {
-		return r.Value.What == o.What && r.Value.ToID == o.ToID && r.Value.Kind == o.Kind
-	}) {
+	if slices.ContainsFunc(open, func(old Offer) bool { return old.What == o.What && old.ToID == o.ToID && old.Kind == o.Kind }) {
 		return hub.Errorf(hub.Exists, "%s has not answered the last offer yet", o.To).WithHint("withdraw it first")
 	}
 
-	o.ID, o.By, o.Expires = hub.NewID(), actor.Name, s.now().Add(offerTTL)
+	o.ID, o.By, o.ByID, o.Expires = hub.NewID(), actor.Name, actor.AccountID, s.now().Add(offerTTL)
 
 	return s.store.WriteRecords(ctx, s.offerEvent(actor, "offered", o),
 		s.sentOffers().Saving(&hub.Row[Offer]{Key: o.ID, Owner: o.FromID, Value: *o, ExpiresAt: o.Expires}),
@@ -106,7 +159,10 @@ func (s *Service) Invite(ctx context.Context, actor hub.Actor, org, who string, 
 		return nil, err
 	}
 
-	who = strings.ToLower(strings.TrimPrefix(strings.TrimSpace(who), "@"))
+	if who, err = s.CurrentName(ctx, plainName(who)); err != nil {
+		return nil, err
+	}
+
 	if _, err := o.member(who); err == nil || len(o.Members) >= maxMembers {
 		return nil, hub.Errorf(hub.Exists, "%s is a member of %s already, or it has the most that it can have", who, o.Name)
 	}
@@ -164,9 +220,17 @@ func (s *Service) inviteAddress(ctx context.Context, actor hub.Actor, o *Offer, 
 	return err
 }
 
-// accountNamed returns a person or organization by name only, so that it cannot be used to look up email addresses.
+// plainName returns the name of a person or organization as it is stored.
+func plainName(typed string) string {
+	return strings.ToLower(strings.TrimPrefix(strings.TrimSpace(typed), "@"))
+}
+
+// accountNamed returns a person or organization by its current or a former name only, so that it cannot be used to look up email addresses.
 func (s *Service) accountNamed(ctx context.Context, name string) (*hub.Account, error) {
-	name = strings.ToLower(strings.TrimPrefix(strings.TrimSpace(name), "@"))
+	name, err := s.CurrentName(ctx, plainName(name))
+	if err != nil {
+		return nil, err
+	}
 
 	acc, err := s.store.Account(ctx, name)
 	if hub.KindOf(err) == hub.NotFound || err == nil && acc.Name != name {
@@ -219,14 +283,12 @@ func (s *Service) Offers(ctx context.Context, actor hub.Actor) (received, sent [
 
 	for _, id := range ids {
 		for list, table := range map[*[]Offer]hub.Table[Offer]{&received: s.receivedOffers(), &sent: s.sentOffers()} {
-			rows, err := table.List(ctx, id)
+			open, err := s.openOffers(ctx, table, id)
 			if err != nil {
 				return nil, nil, err
 			}
 
-			for _, r := range rows {
-				*list = append(*list, r.Value)
-			}
+			*list = append(*list, open...)
 		}
 	}
 
@@ -259,6 +321,13 @@ func (s *Service) Answer(ctx context.Context, actor hub.Actor, id string, accept
 		return s.store.WriteRecords(ctx, s.offerEvent(actor, "declined", o), used...)
 	case len(used) < 2 || !slices.Contains(ids, o.ToID):
 		return hub.Errorf(hub.NotFound, "this offer was withdrawn or has expired").WithHint("ask for another one")
+	}
+
+	switch ok, err := s.inForce(ctx, o); {
+	case err != nil:
+		return err
+	case !ok:
+		return hub.Errorf(hub.NotFound, "this offer has ended, because %s can no longer make it", o.By).WithHint("ask an owner for another one")
 	case o.Kind == OfferMembership:
 		return s.join(ctx, actor, o, used)
 	}
@@ -267,7 +336,22 @@ func (s *Service) Answer(ctx context.Context, actor hub.Actor, id string, accept
 }
 
 func (s *Service) join(ctx context.Context, actor hub.Actor, o *Offer, used []hub.RecordChange) error {
+	have, err := s.store.MembershipsOf(ctx, actor.AccountID)
+	if err != nil {
+		return err
+	}
+
+	if slices.ContainsFunc(have, func(m hub.Member) bool { return m.GroupID == o.FromID }) { // it would undo a later change of the role
+		return cmp.Or(s.store.WriteRecords(ctx, hub.Event{}, used...), error(hub.Errorf(hub.Conflict, "you are already a member of %s", o.What).WithHint("ask an owner to change your role")))
+	}
+
+	if err := s.forgetRemoval(ctx, o.FromID, actor.AccountID); err != nil {
+		return err
+	}
+
 	ev := s.change(actor, "member.added", o.FromID, o.What+": "+actor.Name, "role", nil, o.Role)
+	ev.After = hub.JSON(map[string]any{"role": o.Role, "inviter": o.By})
+
 	if err := s.store.SetMember(ctx, hub.Member{GroupID: o.FromID, AccountID: actor.AccountID, Role: o.Role}, ev, used...); err != nil {
 		return err
 	}

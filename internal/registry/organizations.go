@@ -29,6 +29,16 @@ type Team struct {
 	Members []string // names
 }
 
+// memberOf is Organization.member for a name that may be a former one.
+func (s *Service) memberOf(ctx context.Context, o *Organization, ref string) (hub.Member, error) {
+	ref, err := s.CurrentName(ctx, plainName(ref))
+	if err != nil {
+		return hub.Member{}, err
+	}
+
+	return o.member(ref)
+}
+
 // member returns the member with a name or ID.
 func (o *Organization) member(ref string) (hub.Member, error) {
 	ref = strings.ToLower(strings.TrimPrefix(ref, "@"))
@@ -69,6 +79,10 @@ func (s *Service) CreateOrganization(ctx context.Context, actor hub.Actor, name 
 		return nil, err
 	}
 
+	if err := s.CheckName(ctx, actor, name); err != nil {
+		return nil, err
+	}
+
 	have, err := s.store.MembershipsOf(ctx, actor.AccountID)
 	if err != nil {
 		return nil, err
@@ -80,7 +94,11 @@ func (s *Service) CreateOrganization(ctx context.Context, actor hub.Actor, name 
 
 	org := &hub.Account{ID: hub.NewID(), Name: name, Role: hub.RoleOrganization, CreatedAt: s.now()}
 
-	return org, s.store.CreateOrganization(ctx, org, actor.AccountID, s.event(actor, "organization.created", org.ID, name))
+	if err := s.store.CreateOrganization(ctx, org, actor.AccountID, s.event(actor, "organization.created", org.ID, name)); err != nil {
+		return nil, err
+	}
+
+	return org, s.nameTaken(ctx, actor, name, org.ID)
 }
 
 // Memberships returns the organizations and teams of the actor.
@@ -91,7 +109,11 @@ func (s *Service) Memberships(ctx context.Context, actor hub.Actor) ([]hub.Membe
 
 // Organization returns an organization for which the actor has a permission. Only members and administrators can read it.
 func (s *Service) Organization(ctx context.Context, actor hub.Actor, p hub.Permission, name string) (*Organization, error) {
-	name = strings.ToLower(strings.TrimPrefix(name, "@"))
+	name, err := s.CurrentName(ctx, plainName(name))
+	if err != nil {
+		return nil, err
+	}
+
 	if err := s.Authorize(ctx, actor, p, name); err != nil {
 		return nil, err
 	}
@@ -179,7 +201,7 @@ func (s *Service) SetRole(ctx context.Context, actor hub.Actor, org, member stri
 		return err
 	}
 
-	m, err := o.member(member)
+	m, err := s.memberOf(ctx, o, member)
 	if err != nil || m.Role == role {
 		return err
 	}
@@ -208,7 +230,7 @@ func (s *Service) RemoveMember(ctx context.Context, actor hub.Actor, org, member
 		return err
 	}
 
-	m, err := o.member(member)
+	m, err := s.memberOf(ctx, o, member)
 	if err != nil {
 		return err
 	}
@@ -219,7 +241,7 @@ func (s *Service) RemoveMember(ctx context.Context, actor hub.Actor, org, member
 
 	s.tell(ctx, m.AccountID, "You are no longer a member of "+o.Name, actor.Name+" removed you from the organization "+o.Name+".")
 
-	return nil
+	return s.afterRemoval(context.WithoutCancel(ctx), actor, m)
 }
 
 // tell sends a notice to a person.

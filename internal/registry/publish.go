@@ -43,6 +43,10 @@ func (s *Service) Publish(ctx context.Context, actor hub.Actor, p Publish) (*hub
 		return nil, err
 	}
 
+	if err := s.followRename(ctx, actor, draft.version); err != nil {
+		return nil, err
+	}
+
 	name := draft.version.Name
 	if err := s.Authorize(context.WithValue(ctx, uploadKey{}, draft.version.Version), actor, hub.MayStage, string(name)); err != nil {
 		return nil, err

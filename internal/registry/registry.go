@@ -33,6 +33,8 @@ type Store interface {
 	hub.Members
 	hub.Ownership
 	hub.Oversight
+	hub.Renames
+	hub.Succession
 }
 
 // Config configures a Service.
@@ -153,7 +155,7 @@ func (s *Service) hasOwner(ctx context.Context, actor hub.Actor, name hub.Name) 
 		WithHint("check the spelling, or assign it to an account on the server: mcphub admin namespace %s ACCOUNT", name.Scope())
 }
 
-// ClaimNamespace assigns a scope to an account, in addition to its other scopes. It fails with Forbidden unless the
+// ClaimNamespace assigns a scope to an account, in addition to its other scopes, and approves its name. It fails with Forbidden unless the
 // actor is an administrator, and with Exists if another account owns the scope.
 func (s *Service) ClaimNamespace(ctx context.Context, actor hub.Actor, scope, account string) error {
 	if !actor.Admin() {
@@ -165,20 +167,22 @@ func (s *Service) ClaimNamespace(ctx context.Context, actor hub.Actor, scope, ac
 		return err
 	}
 
-	acc, err := s.store.Account(ctx, account)
+	acc, err := s.anyAccount(ctx, account)
 	if err != nil {
 		return err
 	}
 
 	err = s.store.ClaimNamespace(ctx, hub.Namespace{Scope: scope, AccountID: acc.ID, ClaimedBy: actor.AccountID, CreatedAt: s.now()},
 		s.event(actor, hub.ActionNamespaceClaimed, scope, scope))
-	if hub.KindOf(err) != hub.Exists {
+	if hub.KindOf(err) == hub.Exists {
+		have, lost := s.store.Namespace(ctx, scope)
+		if lost != nil || have.AccountID != acc.ID {
+			return hub.Errorf(hub.Exists, "%v", err).
+				WithHint("to hand it over with its servers: mcphub admin namespace %s %s --move; to let both publish, use --share instead", scope, acc.Name)
+		}
+	} else if err != nil {
 		return err
 	}
 
-	if have, lost := s.store.Namespace(ctx, scope); lost == nil && have.AccountID == acc.ID {
-		return nil
-	}
-
-	return err
+	return s.approveName(ctx, actor, scope, acc.ID)
 }

@@ -19,6 +19,9 @@ var (
 	ErrConfirmPasskey = errors.New("confirmation with a passkey needed")
 )
 
+// errRejected is the cause of the error for a version that was rejected instead of released.
+var errRejected = errors.New("rejected")
+
 // Review is a version that waits for approval.
 type Review struct {
 	Version *hub.Version
@@ -126,7 +129,7 @@ func (s *Service) Approve(ctx context.Context, actor hub.Actor, id string) (*hub
 	case r.ForAdmin(actor):
 		action, factor, row.Value.Resembles = ActionNameApproved, hub.OneFactor, ""
 	case r.Hold.Staged:
-		row.Value.Staged = false
+		row.Value.Staged, row.Value.ApprovedBy = false, actor.AccountID
 	case r.Hold.Flagged != "":
 		return nil, hub.Errorf(hub.Forbidden, "%s is held: %s", label(v.Name, v.Version), r.Hold.Flagged).WithHint("a scan or a moderator must release it")
 	default:
@@ -134,6 +137,10 @@ func (s *Service) Approve(ctx context.Context, actor hub.Actor, id string) (*hub
 	}
 
 	if err := s.confirmed(actor, factor, ReviewPath(id)); err != nil {
+		return nil, err
+	}
+
+	if err := s.renewApproval(ctx, v, &row.Value); err != nil {
 		return nil, err
 	}
 
@@ -147,8 +154,33 @@ func (s *Service) Approve(ctx context.Context, actor hub.Actor, id string) (*hub
 	return s.release(ctx, actor, r)
 }
 
+// renewApproval makes a version wait for a maintainer again if the one who approved it no longer is one.
+func (s *Service) renewApproval(ctx context.Context, v *hub.Version, h *Hold) error {
+	if h.ApprovedBy == "" {
+		return nil
+	}
+
+	gone, err := lapsed(s.Entitled(ctx, h.ApprovedBy, hub.MayMaintain, string(v.Name)))
+	if gone {
+		h.Staged, h.ApprovedBy = true, ""
+	}
+
+	return err
+}
+
 // release publishes an approved version. The checks run again, since an image can be deleted while a version waits.
 func (s *Service) release(ctx context.Context, actor hub.Actor, r *Review) (*hub.Version, error) {
+	if verdict, err := s.uploaderLapsed(ctx, r.Version); err != nil {
+		return nil, err
+	} else if verdict != nil {
+		message := short("rejected because " + verdict.Message)
+		if _, err := s.decide(ctx, actor, r, hub.Transition{Message: message, Steps: []hub.Step{{To: hub.Rejected, Reason: message}}}); err != nil {
+			return nil, err
+		}
+
+		return nil, hub.Errorf(hub.Conflict, "%s was %s", label(r.Version.Name, r.Version.Version), message).WithHint("%s", verdict.Hint).WithCause(errRejected)
+	}
+
 	work := &Work{Version: r.Version}
 
 	_, verdict, err := s.runStages(ctx, work)

@@ -51,6 +51,15 @@ func (s *Service) Shares(ctx context.Context, actor hub.Actor, target string) ([
 	return s.store.SharesOf(ctx, t.key)
 }
 
+// OutsideShares returns to an owner what an organization shares with people who are not its members.
+func (s *Service) OutsideShares(ctx context.Context, actor hub.Actor, org *Organization) ([]hub.OutsideShare, error) {
+	if err := permitted(actor, hub.MayManage, org.Name); err != nil {
+		return nil, err
+	}
+
+	return s.store.OutsideShares(ctx, org.ID)
+}
+
 // Share gives a person ("ada") or a team of the owner ("acme/backend") a role for a namespace or a server. Without a role, it
 // takes it away.
 func (s *Service) Share(ctx context.Context, actor hub.Actor, target, holder string, role hub.MemberRole) error {
@@ -87,12 +96,17 @@ func (s *Service) Share(ctx context.Context, actor hub.Actor, target, holder str
 		return hub.Errorf(hub.Conflict, "%s is shared %d times, which is the limit", t.name, len(have)).WithHint("share it with a team")
 	}
 
-	if before == role {
+	// Sharing again makes the actor the giver, and removing reaches a share that is no longer in force.
+	if before == role && strings.Contains(holder, "/") {
 		return nil
 	}
 
 	if err := s.store.SetShare(ctx, hub.Share{Target: t.key, HolderID: id, Role: role}, s.change(actor, "share.updated", t.key, t.name+": "+holder, "role", before, role)); err != nil {
 		return err
+	}
+
+	if before == role {
+		return nil
 	}
 
 	text := actor.Name + " gave " + holder + " the role " + string(role) + " for " + t.name + "."

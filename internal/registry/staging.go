@@ -26,6 +26,8 @@ type Hold struct {
 	Staged    bool     `json:"staged,omitempty"`    // a maintainer must approve the version
 	Resembles hub.Name `json:"resembles,omitempty"` // an administrator must approve the name
 	Flagged   string   `json:"flagged,omitempty"`   // why a scan or a moderator must let it pass
+
+	ApprovedBy string `json:"approvedBy,omitempty"` // ID of the maintainer who approved it while it waited for something else
 }
 
 func (h Hold) waits() bool { return h.Staged || h.Resembles != "" || h.Flagged != "" }
@@ -89,7 +91,7 @@ func (s *Service) StagingRequired(ctx context.Context, namespace string) (bool, 
 // RequireStaging sets whether all versions in a namespace need approval. Turning it off takes a passkey, like the
 // approvals that it would avoid.
 func (s *Service) RequireStaging(ctx context.Context, actor hub.Actor, namespace string, required bool) error {
-	namespace, err := hub.ParseScope(namespace)
+	namespace, err := s.CurrentScope(ctx, namespace)
 	if err != nil {
 		return err
 	}
@@ -193,7 +195,7 @@ func (h *Hold) lastStep() hub.Step {
 	case h.Flagged != "":
 		return hub.Step{To: hub.InReview, Reason: h.Flagged}
 	case h.Resembles != "":
-		return hub.Step{To: hub.InReview, Reason: "the name resembles that of a popular server"}
+		return hub.Step{To: hub.InReview, Reason: "the name resembles that of a popular server or a known maker"}
 	}
 
 	return hub.Step{To: hub.InReview, Reason: "staged for approval"}

@@ -64,7 +64,7 @@ func (s *Service) SetTeamMember(ctx context.Context, actor hub.Actor, org, team,
 		return err
 	}
 
-	m, err := o.member(member)
+	m, err := s.memberOf(ctx, o, member)
 	if err != nil {
 		return err
 	}
@@ -93,6 +93,10 @@ func (s *Service) Affiliate(ctx context.Context, accountID, source string, want 
 		return err
 	}
 
+	if err := s.withoutRemoved(ctx, acc, source, groups); err != nil {
+		return err
+	}
+
 	have, err := s.store.MembershipsOf(ctx, accountID)
 	if err != nil {
 		return err
@@ -103,7 +107,12 @@ func (s *Service) Affiliate(ctx context.Context, accountID, source string, want 
 			continue
 		}
 
-		if err := s.store.RemoveMember(ctx, m.GroupID, accountID, s.affiliated(actor, acc, m, "removed")); s.fatal(ctx, err) {
+		err := s.store.RemoveMember(ctx, m.GroupID, accountID, s.affiliated(actor, acc, m, "removed"))
+		if err == nil && m.Team() == "" {
+			err = s.afterLeaving(ctx, actor, m)
+		}
+
+		if s.fatal(ctx, err) {
 			return err
 		}
 	}
@@ -153,7 +162,12 @@ func (s *Service) wantedGroups(ctx context.Context, actor hub.Actor, want []hub.
 	}
 
 	for _, a := range want {
-		o, err := s.organization(ctx, a.Organization)
+		name, err := s.CurrentName(ctx, a.Organization)
+		if err != nil {
+			return nil, err
+		}
+
+		o, err := s.organization(ctx, name)
 		if hub.KindOf(err) == hub.NotFound {
 			s.log.WarnContext(ctx, "a group of the identity provider maps to an organization that does not exist", "organization", a.Organization)
 			continue

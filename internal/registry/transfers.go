@@ -8,7 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub"
 )
 
-// reservedFor is how long others cannot take a name that was given up.
+// reservedFor is how long others cannot take a name that was given up, at least.
 const reservedFor = 365 * 24 * time.Hour
 
 // Managed returns a server of this hub for which the actor has a permission, even before its first version is published.
@@ -46,7 +46,12 @@ func (s *Service) MoveServer(ctx context.Context, actor hub.Actor, ref, name str
 		return nil, err
 	}
 
-	if to == srv.Name {
+	scope, err := s.CurrentName(ctx, to.Scope())
+	if err != nil {
+		return nil, err
+	}
+
+	if to = hub.Name(scope + "/" + to.Base()); to == srv.Name {
 		return nil, hub.Errorf(hub.Conflict, "%s has this name already", to)
 	}
 
@@ -57,6 +62,10 @@ func (s *Service) MoveServer(ctx context.Context, actor hub.Actor, ref, name str
 
 	owner, err := s.ownerOf(ctx, to.Scope())
 	if err != nil {
+		return nil, err
+	}
+
+	if err := s.checkMove(ctx, actor, srv.Name, to); err != nil {
 		return nil, err
 	}
 
@@ -87,7 +96,13 @@ func (s *Service) MoveNamespace(ctx context.Context, actor hub.Actor, scope, rec
 	}
 
 	if own, err := s.store.Account(ctx, n.Scope); err == nil && own.ID == n.AccountID {
-		return nil, hub.Errorf(hub.Conflict, "@%s is the name of its owner, so it can't be transferred", n.Scope).WithHint("transfer its servers instead")
+		if own.Disabled && actor.Admin() {
+			_, err := s.HandOver(ctx, actor, n.Scope, recipient)
+			return nil, err
+		}
+
+		return nil, hub.Errorf(hub.Conflict, "@%s is the name of its owner, so it can't be transferred", n.Scope).
+			WithHint("transfer its servers instead; an administrator can transfer it if the account is disabled")
 	}
 
 	to, err := s.accountNamed(ctx, recipient)
@@ -107,6 +122,10 @@ func (s *Service) ManagedNamespace(ctx context.Context, actor hub.Actor, p hub.P
 	parsed, err := hub.ParseScope(scope)
 	if err != nil {
 		return nil, hub.Errorf(hub.NotFound, "namespace %.80q not found", scope).WithHint("examples: acme, io.github.acme").WithCause(err)
+	}
+
+	if parsed, err = s.CurrentName(ctx, parsed); err != nil {
+		return nil, err
 	}
 
 	if err := s.Authorize(ctx, actor, p, parsed); err != nil {
@@ -139,7 +158,7 @@ func (s *Service) transfer(ctx context.Context, actor hub.Actor, o *Offer, their
 // mayLeaveStaging demands a passkey to move something out of a namespace that requires staging, since its users would follow.
 func (s *Service) mayLeaveStaging(ctx context.Context, actor hub.Actor, o *Offer) error {
 	scope, _, _ := strings.Cut(o.What, "/")
-	if strings.EqualFold(scope, o.NewName.Scope()) {
+	if strings.EqualFold(scope, o.NewName.Scope()) || actor.AccountID == hub.System("").AccountID { // commands on the server have no passkey
 		return nil
 	}
 
@@ -172,6 +191,12 @@ func (s *Service) completeTransfer(ctx context.Context, actor hub.Actor, o *Offe
 	}
 
 	s.Changed()
+
+	if o.Kind == OfferNamespace && actor.Admin() {
+		if err := s.approveName(ctx, actor, o.What, o.ToID); err != nil {
+			return err
+		}
+	}
 
 	for _, id := range before {
 		s.tell(ctx, id, shownTarget(o.What)+" has moved", shownTarget(o.What)+" now "+result+". The change was made by "+actor.Name+".")
@@ -210,7 +235,12 @@ func (s *Service) moveServer(ctx context.Context, actor hub.Actor, o *Offer, use
 
 // ownAccount returns the actor's account, or an organization that they manage.
 func (s *Service) ownAccount(ctx context.Context, actor hub.Actor, name string) (*hub.Account, error) {
-	if err := s.Authorize(ctx, actor, hub.MayManage, strings.ToLower(name)); err != nil {
+	name, err := s.CurrentName(ctx, plainName(name))
+	if err != nil {
+		return nil, err
+	}
+
+	if err := s.Authorize(ctx, actor, hub.MayManage, name); err != nil {
 		return nil, err
 	}
 
@@ -237,12 +267,20 @@ func (s *Service) RenameAccount(ctx context.Context, actor hub.Actor, old, name 
 		return hub.Errorf(hub.Conflict, "%s was renamed less than a day ago", acc.Name).WithHint("try again tomorrow, or ask an administrator").WithCause(err)
 	}
 
+	if err := s.checkRename(ctx, actor, acc, name); err != nil {
+		return err
+	}
+
 	if err := s.store.RenameAccount(ctx, acc.ID, name, s.now().Add(reservedFor), s.change(actor, "account.renamed", acc.ID, name, "name", acc.Name, name)); err != nil {
 		return err
 	}
 
 	s.Changed()
 	s.Notify(ctx, hub.MayManage, name, hub.Notice{Subject: acc.Name + " is now " + name, Text: actor.Name + " renamed " + acc.Name + " to " + name + "."})
+
+	if err := s.nameTaken(ctx, actor, name, acc.ID); err != nil {
+		return err
+	}
 
 	err = recent.Save(ctx, &hub.Row[string]{Key: acc.ID, Owner: acc.ID, Value: acc.Name, ExpiresAt: s.now().Add(24 * time.Hour)}, hub.Event{})
 	if hub.KindOf(err) == hub.Exists {

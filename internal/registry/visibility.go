@@ -3,9 +3,11 @@ package registry
 import (
 	"cmp"
 	"context"
+	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
+	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/hub"
@@ -136,7 +138,8 @@ type RegistryURL struct {
 	Listing bool   `json:"listing"` // it lists servers, and does not only answer for exact names
 }
 
-// registryURLs has the URL of each organization, and registrySecrets the organization of each secret's hash.
+// registryURLs has the setting of each organization, from whose secret those of its members are derived. registrySecrets has
+// "ORGANIZATION ACCOUNT" by the hash of each of those, or only the organization for a secret that all members share.
 func (s *Service) registryURLs() hub.Table[RegistryURL] {
 	return hub.Table[RegistryURL]{Store: s.store, Kind: "registry URL"}
 }
@@ -173,7 +176,51 @@ func (s *Service) RegistryURL(ctx context.Context, actor hub.Actor, org string) 
 		return RegistryURL{}, err
 	}
 
-	return row.Value, nil
+	return s.personalURL(ctx, actor, row)
+}
+
+// sharedURL returns the record of a secret that all members of an organization know, or nil. Only earlier releases created them.
+func (s *Service) sharedURL(ctx context.Context, orgID string) (*hub.Row[string], error) {
+	var shared *hub.Row[string]
+
+	row, err := s.registryURLs().Get(ctx, orgID)
+	if err == nil {
+		shared, err = s.registrySecrets().Get(ctx, hashOf(row.Value.Secret))
+	}
+
+	if hub.KindOf(err) == hub.NotFound {
+		return nil, nil
+	}
+
+	return shared, err
+}
+
+// secretOf returns the secret of one person.
+func (r RegistryURL) secretOf(accountID string) string {
+	mac := hmac.New(sha256.New, []byte(r.Secret))
+	mac.Write([]byte(accountID))
+
+	return hex.EncodeToString(mac.Sum(nil)[:16])
+}
+
+// personalURL returns the actor's own URL, which ends with their access.
+func (s *Service) personalURL(ctx context.Context, actor hub.Actor, row *hub.Row[RegistryURL]) (RegistryURL, error) {
+	if shared, err := s.sharedURL(ctx, row.Key); shared != nil || err != nil {
+		return row.Value, err
+	}
+
+	own := RegistryURL{Secret: row.Value.secretOf(actor.AccountID), Listing: row.Value.Listing}
+
+	_, err := s.registrySecrets().Get(ctx, hashOf(own.Secret))
+	if hub.KindOf(err) == hub.NotFound {
+		err = s.registrySecrets().Save(ctx, &hub.Row[string]{Key: hashOf(own.Secret), Owner: row.Key, Value: row.Key + " " + actor.AccountID}, hub.Event{})
+	}
+
+	if hub.KindOf(err) == hub.Exists {
+		return own, nil
+	}
+
+	return own, err
 }
 
 // SetRegistryURL creates the registry URL of an organization, or changes it. With renew, the old URL stops working.
@@ -198,20 +245,28 @@ func (s *Service) SetRegistryURL(ctx context.Context, actor hub.Actor, org strin
 	var changes []hub.RecordChange
 
 	if renew {
-		if old, err := s.registrySecrets().Get(ctx, hashOf(row.Value.Secret)); err == nil {
-			changes = append(changes, s.registrySecrets().Deleting(old))
+		old, err := s.registrySecrets().List(ctx, o.ID)
+		if err != nil {
+			return RegistryURL{}, err
+		}
+
+		for _, secret := range old {
+			changes = append(changes, s.registrySecrets().Deleting(secret))
 		}
 
 		ev.Action, row.Value.Secret = "registry-url.renewed", strings.ToLower(rand.Text())
-		changes = append(changes, s.registrySecrets().Saving(&hub.Row[string]{Key: hashOf(row.Value.Secret), Owner: o.ID, Value: o.ID}))
 	}
 
-	return row.Value, s.store.WriteRecords(ctx, ev, append(changes, s.registryURLs().Saving(row))...)
+	if err := s.store.WriteRecords(ctx, ev, append(changes, s.registryURLs().Saving(row))...); err != nil {
+		return RegistryURL{}, err
+	}
+
+	return s.personalURL(ctx, actor, row)
 }
 
 // ViewerOfURL returns what the registry URL with a secret can see, and whether it may list it.
 func (s *Service) ViewerOfURL(ctx context.Context, secret string) (v hub.Viewer, listing bool, err error) {
-	unknown := hub.Errorf(hub.NotFound, "this registry URL does not exist, or was renewed").WithHint("ask an owner of your organization for the current one")
+	unknown := hub.Errorf(hub.NotFound, "this registry URL does not exist, or has ended").WithHint("copy yours from the settings of your organization")
 
 	org, err := s.registrySecrets().Get(ctx, hashOf(secret))
 	if hub.KindOf(err) == hub.NotFound {
@@ -222,16 +277,29 @@ func (s *Service) ViewerOfURL(ctx context.Context, secret string) (v hub.Viewer,
 		return v, false, err
 	}
 
-	row, err := s.registryURLs().Get(ctx, org.Value)
+	orgID, holder, personal := strings.Cut(org.Value, " ")
+
+	row, err := s.registryURLs().Get(ctx, orgID)
 	if err != nil {
 		return v, false, err
 	}
 
-	if row.Value.Secret != secret {
+	if personal && row.Value.secretOf(holder) != secret || !personal && row.Value.Secret != secret {
 		return v, false, unknown
 	}
 
-	v.Namespaces, err = s.store.NamespacesOf(ctx, org.Value)
+	if v.Namespaces, err = s.store.NamespacesOf(ctx, orgID); err != nil || !personal || s.people == nil {
+		return v, row.Value.Listing, err
+	}
 
-	return v, row.Value.Listing, err
+	actor, err := s.people.ActorOf(ctx, holder)
+	if err != nil && hub.KindOf(err) != hub.Unauthenticated {
+		return hub.Viewer{}, false, err
+	}
+
+	if v.Namespaces = slices.DeleteFunc(v.Namespaces, func(n string) bool { return !actor.May(hub.MayRead, n) }); len(v.Namespaces) == 0 {
+		return v, false, unknown
+	}
+
+	return v, row.Value.Listing, nil
 }

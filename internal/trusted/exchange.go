@@ -21,6 +21,13 @@ func (s *Service) Exchange(ctx context.Context, server, token, requestID string)
 		return nil, err
 	}
 
+	current, err := s.Registry.CurrentName(ctx, string(name))
+	if err != nil {
+		return nil, err
+	}
+
+	asked, name := name, hub.Name(current)
+
 	claimed, err := claimedIssuer(token)
 	if err != nil {
 		return nil, err
@@ -32,7 +39,7 @@ func (s *Service) Exchange(ctx context.Context, server, token, requestID string)
 	}
 
 	if issuer == nil {
-		return nil, hub.Errorf(hub.Unauthenticated, "%s does not accept tokens of the issuer %.100q", Shown(name.Scope()), claimed).
+		return nil, hub.Errorf(hub.Unauthenticated, "%s does not accept tokens of the issuer %.100q", Shown(asked.Scope()), claimed).
 			WithHint("add the issuer at %s/account/publishing", s.BaseURL)
 	}
 
@@ -45,7 +52,7 @@ func (s *Service) Exchange(ctx context.Context, server, token, requestID string)
 		return nil, err
 	}
 
-	row, err := s.match(ctx, name, id)
+	row, err := s.match(ctx, asked, name, id)
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +65,7 @@ func (s *Service) Exchange(ctx context.Context, server, token, requestID string)
 }
 
 // match returns the publisher of a server that a job is. Of several, one that can only stage takes precedence.
-func (s *Service) match(ctx context.Context, name hub.Name, id *identity) (*hub.Row[Publisher], error) {
+func (s *Service) match(ctx context.Context, asked, name hub.Name, id *identity) (*hub.Row[Publisher], error) {
 	b := id.build()
 
 	rows, err := s.publishersIn(ctx, name.Scope(), func(p *Publisher) bool { return p.matches(id, b) })
@@ -66,21 +73,35 @@ func (s *Service) match(ctx context.Context, name hub.Name, id *identity) (*hub.
 		return nil, err
 	}
 
-	var found *hub.Row[Publisher]
+	var (
+		found *hub.Row[Publisher]
+		ended error
+	)
 
 	for _, r := range rows {
-		if r.Value.Server.Claim() == name.Claim() && (found == nil || r.Value.StageOnly) {
+		if r.Value.Server.Claim() != name.Claim() {
+			continue
+		}
+
+		switch err := s.inForce(ctx, r); {
+		case hub.KindOf(err) == hub.Forbidden:
+			ended = err
+		case err != nil:
+			return nil, err
+		case found == nil || r.Value.StageOnly:
 			found = r
 		}
 	}
 
 	if found != nil {
-		if ok, err := s.active(ctx, found.Owner); ok || err != nil {
-			return found, err
-		}
+		return found, nil
 	}
 
-	e := hub.Errorf(hub.Forbidden, "no trusted publisher of %s matches this job", name).WithHint("add one at %s/account/publishing", s.BaseURL)
+	if ended != nil {
+		return nil, ended
+	}
+
+	e := hub.Errorf(hub.Forbidden, "no trusted publisher of %s matches this job", asked).WithHint("add one at %s/account/publishing", s.BaseURL)
 	if id.issuer.Kind != Generic {
 		e.Message += ": repository " + b.Repository + " (ID " + b.RepositoryID + ", owner ID " + b.OwnerID + "), workflow " +
 			cmp.Or(b.Workflow, "from another repository") + ", environment " + cmp.Or(b.Environment, "none")
@@ -123,7 +144,7 @@ func (s *Service) jobToken(ctx context.Context, row *hub.Row[Publisher], b *hub.
 		action = hub.MayStage
 	}
 
-	guest := hub.Guest{ID: hub.GuestPrefix + "job:" + p.ID, Publisher: p.ID, Grants: []hub.Grant{{Target: string(p.Server), Role: hub.Publisher}},
+	guest := hub.Guest{ID: jobPrefix + p.ID, Publisher: p.ID, Grants: []hub.Grant{{Target: string(p.Server), Role: hub.Publisher}},
 		Owners: map[string]string{strings.ToLower(p.Server.Scope()): row.Owner}}
 
 	t, secret, err := s.Auth.IssueGuestToken(ctx, "CI job of "+cmp.Or(b.Repository, b.Issuer), guest, []hub.Permission{action}, b, JobTTL, requestID)

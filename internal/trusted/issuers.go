@@ -135,7 +135,7 @@ func (s *Service) AllSettings(ctx context.Context, actor hub.Actor) ([]*Settings
 }
 
 func (s *Service) managedIssuers(ctx context.Context, actor hub.Actor, namespace string) (*issuerList, error) {
-	namespace, err := hub.ParseScope(namespace)
+	namespace, err := s.Registry.CurrentScope(ctx, namespace)
 	if err != nil {
 		return nil, err
 	}

@@ -158,7 +158,7 @@ func (s *Service) admit(ctx context.Context, l *login, namespace string, proof P
 
 	switch {
 	case owner != "" && row.Value.Account == owner && row.Value.same(proof):
-		ok, err = s.active(ctx, owner)
+		ok, err = s.active(ctx, owner, namespace)
 	case owner == "" && s.OpenLogins:
 		ok, err = s.free(ctx, row, proof)
 	}

@@ -110,7 +110,7 @@ func (s *Service) claimant(ctx context.Context, actor hub.Actor, name string) (*
 		name = actor.Name
 	}
 
-	name, err := hub.ParseScope(name)
+	name, err := s.Registry.CurrentScope(ctx, name)
 	if err != nil {
 		return nil, err
 	}

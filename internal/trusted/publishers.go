@@ -43,6 +43,7 @@ type Publisher struct {
 	Claims    map[string]string `json:"claims,omitempty"` // further claims that must be equal
 	StageOnly bool              `json:"stageOnly,omitempty"`
 	AddedBy   string            `json:"addedBy"`
+	AddedByID string            `json:"addedById,omitempty"`
 	AddedAt   time.Time         `json:"addedAt"`
 }
 
@@ -68,6 +69,15 @@ func (s *Service) publishers() hub.Table[Publisher] {
 
 // follow updates the name and the ID of a publisher's server, which can have been created or renamed.
 func (s *Service) follow(ctx context.Context, p *Publisher) error {
+	if p.ServerID == "" {
+		current, err := s.Registry.CurrentName(ctx, string(p.Server))
+		if err != nil {
+			return err
+		}
+
+		p.Server = hub.Name(current)
+	}
+
 	srv, err := s.Store.Server(hub.SeeingAll(ctx), cmp.Or(p.ServerID, string(p.Server))) // the caller of an exchange has no rights yet
 	if hub.KindOf(err) == hub.NotFound {
 		return nil
@@ -107,7 +117,7 @@ func (s *Service) Publishers(ctx context.Context, actor hub.Actor, namespace str
 	namespaces := namespacesWith(actor, hub.MayManage)
 
 	if namespace != "" {
-		one, err := hub.ParseScope(namespace)
+		one, err := s.Registry.CurrentScope(ctx, namespace)
 		if err != nil {
 			return nil, err
 		}
@@ -140,12 +150,21 @@ func (s *Service) AddPublisher(ctx context.Context, actor hub.Actor, p Publisher
 		return nil, err
 	}
 
+	current, err := s.Registry.WithSameOwner(ctx, string(p.Server))
+	if err != nil {
+		return nil, err
+	}
+
+	if actor.May(hub.MayManage, current) {
+		p.Server = hub.Name(current)
+	}
+
 	if err := s.Registry.Authorize(ctx, actor, hub.MayManage, string(p.Server)); err != nil {
 		return nil, err
 	}
 
 	asked := p.Server
-	p.ID, p.ServerID, p.AddedBy, p.AddedAt = hub.NewID(), "", actor.Name, s.Now()
+	p.ID, p.ServerID, p.AddedBy, p.AddedByID, p.AddedAt = hub.NewID(), "", actor.Name, actor.AccountID, s.Now()
 
 	if err := s.follow(ctx, &p); err != nil {
 		return nil, err

@@ -62,7 +62,10 @@ type Service struct {
 // New returns a Service. It contacts other hosts only when it checks a proof.
 func New(c Config) *Service {
 	c.OperatorHTTP, c.UserHTTP = bounded(c.OperatorHTTP), bounded(c.UserHTTP)
-	return &Service{Config: c}
+	s := &Service{Config: c}
+	c.Auth.SetGuestCheck(s.guestInForce)
+
+	return s
 }
 
 // Token is a short-lived credential.
@@ -105,10 +108,14 @@ func (s *Service) ownerOf(ctx context.Context, namespace string) (string, error)
 	return n.AccountID, nil
 }
 
-// active reports whether an account exists and is not disabled.
-func (s *Service) active(ctx context.Context, accountID string) (bool, error) {
+// active reports whether an account can still publish to a namespace that it owns.
+func (s *Service) active(ctx context.Context, accountID, namespace string) (bool, error) {
 	a, err := s.Store.Account(ctx, accountID)
-	if hub.KindOf(err) == hub.NotFound {
+	if err == nil && !a.Disabled {
+		err = s.Registry.Entitled(ctx, accountID, hub.MayManage, namespace)
+	}
+
+	if kind := hub.KindOf(err); kind == hub.NotFound || kind == hub.Forbidden {
 		return false, nil
 	}
 

@@ -2,6 +2,7 @@ package web
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/a-h/templ"
 	"github.com/mcphub/mcphub/internal/hub"
@@ -97,6 +98,11 @@ func simply(title string, page func(*consoleRequest) templ.Component) func(*cons
 }
 
 func (s *site) deleteAccount(c *consoleRequest, name string) error {
+	name, err := s.Registry.CurrentName(c.ctx, name)
+	if err != nil {
+		return err
+	}
+
 	if err := s.Registry.Authorize(c.ctx, c.actor, hub.MayManage, name); err != nil {
 		return err
 	}
@@ -126,6 +132,7 @@ type organizationView struct {
 	*registry.Organization
 	Manages bool
 	Invited []registry.Offer
+	Outside []hub.OutsideShare
 	URL     string
 	Listing bool
 	Tabs    []choice
@@ -168,6 +175,12 @@ func (s *site) inOrganization(page func(*consoleRequest, *organizationView) temp
 			o.URL = s.Registry.URLOf(u)
 		}
 
+		if o.Manages {
+			if o.Outside, err = s.Registry.OutsideShares(c.ctx, c.actor, org); err != nil {
+				return nil, err
+			}
+		}
+
 		_, sent, err := s.Registry.Offers(c.ctx, c.actor)
 		o.Invited = slices.DeleteFunc(sent, func(offer registry.Offer) bool {
 			return offer.FromID != org.ID || offer.Kind != registry.OfferMembership
@@ -187,4 +200,13 @@ func offerWords(o registry.Offer) string {
 	}
 
 	return "Transfer the namespace " + shownScope(o.What)
+}
+
+// shownTarget returns a namespace or the name of a server as people write it.
+func shownTarget(target string) string {
+	if strings.Contains(target, "/") {
+		return hub.Name(target).String()
+	}
+
+	return shownScope(target)
 }

@@ -18,6 +18,7 @@ type Store interface {
 	hub.Records
 	hub.Servers
 	hub.Versions
+	hub.Renames
 }
 
 // Service makes and delivers alerts.

@@ -8,6 +8,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/hub"
@@ -38,21 +39,24 @@ func (s *Service) deliveriesFor(ctx context.Context, a Alert, srv *hub.Server) (
 		return nil, err
 	}
 
+	names, err := s.Store.FormerNames(ctx, string(srv.Name))
+	if err != nil {
+		return nil, err
+	}
+
+	names = append(names, string(srv.Name))
 	sent := map[string]bool{}
 
 	for _, row := range rows {
 		to := row.Owner + " " + row.Value.Webhook
-		if t := row.Value.Target; sent[to] || t != "" && !hub.Covers(t, string(srv.Name)) {
+		if t := row.Value.Target; sent[to] || t != "" && !slices.ContainsFunc(names, func(name string) bool { return hub.Covers(t, name) }) {
 			continue
 		}
 
-		viewer, err := s.ViewerOf(ctx, row.Owner)
-		if hub.KindOf(err) == hub.Unauthenticated || err == nil && !viewer.Sees(srv.Name, srv.Restriction) {
-			continue
-		}
-
-		if err != nil {
+		if sees, err := s.sees(ctx, row.Owner, srv); err != nil {
 			return nil, err
+		} else if !sees {
+			continue
 		}
 
 		sent[to] = true
@@ -61,6 +65,16 @@ func (s *Service) deliveriesFor(ctx context.Context, a Alert, srv *hub.Server) (
 	}
 
 	return changes, nil
+}
+
+// sees reports whether an account can see a server today.
+func (s *Service) sees(ctx context.Context, accountID string, srv *hub.Server) (bool, error) {
+	viewer, err := s.ViewerOf(ctx, accountID)
+	if hub.KindOf(err) == hub.Unauthenticated {
+		return false, nil
+	}
+
+	return err == nil && viewer.Sees(srv.Name, srv.Restriction), err
 }
 
 // Deliver sends what is due. A receiver may get an alert twice if a hub stops at the wrong moment.
@@ -100,6 +114,17 @@ func (s *Service) deliver(ctx context.Context, row *hub.Row[delivery]) error {
 
 	if err != nil {
 		return err
+	}
+
+	srv, err := s.Store.Server(hub.SeeingAll(ctx), d.Alert.ServerID)
+	if err != nil {
+		return err
+	}
+
+	if sees, err := s.sees(ctx, sub.Owner, srv); err != nil {
+		return err
+	} else if !sees { // a retry comes hours later
+		return s.deliveries().Delete(ctx, row, hub.Event{})
 	}
 
 	failure := ""

@@ -1,0 +1,89 @@
+package registry
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// anyAccount returns a person or organization by ID, email address, or current or former name, for administrators.
+func (s *Service) anyAccount(ctx context.Context, ref string) (*hub.Account, error) {
+	ref, err := s.CurrentName(ctx, strings.TrimPrefix(ref, "@"))
+	if err != nil {
+		return nil, err
+	}
+
+	return s.store.Account(ctx, ref)
+}
+
+// HandOver gives a namespace with its servers to a person or organization, whoever has it now. If it is the name of its owner, that
+// account gets another name, which HandOver returns. It fails with Forbidden unless the actor is an administrator.
+func (s *Service) HandOver(ctx context.Context, actor hub.Actor, scope, recipient string) (renamed string, err error) {
+	taken := s.ClaimNamespace(ctx, actor, scope, recipient)
+	if hub.KindOf(taken) != hub.Exists {
+		return "", taken
+	}
+
+	if scope, err = hub.ParseScope(scope); err != nil {
+		return "", err
+	}
+
+	n, err := s.store.Namespace(ctx, scope)
+	if err != nil {
+		return "", err
+	}
+
+	to, err := s.anyAccount(ctx, recipient)
+	if err != nil {
+		return "", err
+	}
+
+	switch own, err := s.store.Account(ctx, scope); {
+	case err == nil && own.ID == n.AccountID:
+		if renamed, err = s.vacate(ctx, actor, own); err != nil {
+			return "", err
+		}
+	case err != nil && hub.KindOf(err) != hub.NotFound:
+		return "", err
+	}
+
+	return renamed, s.completeTransfer(ctx, actor, &Offer{Kind: OfferNamespace, What: scope, FromID: n.AccountID, ToID: to.ID, To: to.Name})
+}
+
+// vacate gives an account a name that resembles no other, so that its namespace can pass to someone else.
+func (s *Service) vacate(ctx context.Context, actor hub.Actor, acc *hub.Account) (string, error) {
+	name := "former-" + acc.ID[max(0, len(acc.ID)-12):]
+	return name, s.store.VacateName(ctx, acc.ID, name, s.change(actor, "account.renamed", acc.ID, name, "name", acc.Name, name))
+}
+
+// AddMember makes a person a member of an organization without an invitation, or sets their role. It fails with Forbidden unless
+// the actor is an administrator.
+func (s *Service) AddMember(ctx context.Context, actor hub.Actor, org, person string, role hub.MemberRole) error {
+	if err := cmp.Or(mustAdminister(actor), checkRole(role)); err != nil {
+		return err
+	}
+
+	o, err := s.Organization(ctx, actor, hub.MayManage, org)
+	if err != nil {
+		return err
+	}
+
+	acc, err := s.anyAccount(ctx, person)
+	if err != nil {
+		return err
+	}
+
+	if acc.Role == hub.RoleOrganization {
+		return hub.Errorf(hub.Invalid, "%s is an organization; only people can be members", acc.Name)
+	}
+
+	if err := s.forgetRemoval(ctx, o.ID, acc.ID); err != nil {
+		return err
+	}
+
+	before, _ := o.member(acc.ID) // a new member has no role
+
+	return s.store.SetMember(ctx, hub.Member{GroupID: o.ID, AccountID: acc.ID, Role: role}, s.change(actor, "member.updated", o.ID, o.Name+": "+acc.Name, "role", before.Role, role))
+}

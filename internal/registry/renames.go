@@ -1,0 +1,76 @@
+package registry
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// CurrentName returns what a namespace or a server is called today; see hub.Renames. Callers check permissions for the result.
+func (s *Service) CurrentName(ctx context.Context, name string) (string, error) {
+	current, err := s.store.CurrentNames(ctx, name)
+	if err != nil {
+		return "", err
+	}
+
+	return current[0], nil
+}
+
+// FormerNames returns the names that lead to a namespace or a server; see hub.Renames.
+func (s *Service) FormerNames(ctx context.Context, name string) ([]string, error) {
+	return s.store.FormerNames(ctx, name)
+}
+
+// WithSameOwner is CurrentName for the name of a server, but does not follow a transfer to another namespace.
+func (s *Service) WithSameOwner(ctx context.Context, name string) (string, error) {
+	scope, base, _ := strings.Cut(name, "/")
+
+	current, err := s.store.CurrentNames(ctx, name, scope)
+	if err != nil {
+		return "", err
+	}
+
+	if hub.Name(current[0]).Scope() == current[1] {
+		return current[0], nil
+	}
+
+	return current[1] + "/" + base, nil
+}
+
+// CurrentScope parses a namespace, and returns what it is called today.
+func (s *Service) CurrentScope(ctx context.Context, scope string) (string, error) {
+	scope, err := hub.ParseScope(scope)
+	if err != nil {
+		return "", err
+	}
+
+	return s.CurrentName(ctx, scope)
+}
+
+// followRename lets a manifest with a former name publish to its server. The manifest keeps its name, as those of earlier
+// versions do. Those who may not publish there learn nothing.
+func (s *Service) followRename(ctx context.Context, actor hub.Actor, v *hub.Version) error {
+	current, err := s.CurrentName(ctx, string(v.Name))
+	if err != nil || hub.Name(current).Claim() == v.Name.Claim() || !actor.May(hub.MayStage, current) {
+		return err
+	}
+
+	if _, err := s.store.Server(hub.SeeingAll(ctx), string(v.Name)); hub.KindOf(err) == hub.NotFound { // nothing would lead from its name to it
+		return hub.Errorf(hub.Conflict, "%s was renamed to %s", shownTarget(v.Name.Scope()), shownTarget(hub.Name(current).Scope())).
+			WithHint("name the new server %s", hub.Name(current))
+	} else if err != nil {
+		return err
+	}
+
+	var members map[string]json.RawMessage
+	if err := json.Unmarshal(v.ServerJSON, &members); err != nil {
+		return err
+	}
+
+	members["name"] = hub.JSON(current)
+	v.Name, v.ServerJSON = hub.Name(current), hub.JSON(members)
+
+	return nil
+}
