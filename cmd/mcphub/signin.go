@@ -35,10 +35,11 @@ func (p *hubProgram) openSignIn(_ context.Context, pages *web.Config, apis *api.
 	}
 
 	pages.SSO = sso.New(sso.Config{
-		Providers: providers, Store: p.store, Auth: p.auth, BaseURL: c.BaseURL, Now: now, Affiliate: p.registry.Affiliate,
+		Providers: providers, Store: p.store, Auth: p.auth, BaseURL: c.BaseURL, Now: now, Log: p.log, Affiliate: p.registry.Affiliate,
 		HTTP: &http.Client{Timeout: 15 * time.Second, Transport: certs.Use(&http.Transport{Proxy: http.ProxyFromEnvironment, IdleConnTimeout: time.Minute})},
 	})
 
+	p.reviews = append(p.reviews, pages.SSO.WarnOfAccounts)
 	pages.OAuth = oauth.New(oauth.Config{
 		Store: p.store, Auth: p.auth, Limiter: apis.Limiter, BaseURL: c.BaseURL, Now: now,
 		HTTP: safehttp.NewClient(safehttp.Options{Timeout: 5 * time.Second, UserAgent: "mcphub/" + programVersion()}),

@@ -113,8 +113,8 @@ func (s *Service) Finish(ctx context.Context, actor hub.Actor, id, secret string
 		return nil, err
 	}
 
-	if len(p.required) > 0 && !p.member(user, p.required...) {
-		return nil, s.turnAway(ctx, p, user, actor.RequestID)
+	if err := s.admit(ctx, p, user, actor.RequestID); err != nil {
+		return nil, err
 	}
 
 	out := &Result{Next: f.Next, Login: hub.Login{Method: p.ID, Factor: max(user.Factor, p.factor), At: s.Now()}}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/hub/neterr"
@@ -64,10 +65,30 @@ func (g github) profile(ctx context.Context, token *oauth2.Token, _ string, _ fu
 	}
 
 	if g.usesGroups() {
-		user.Groups, err = g.groups(ctx, client)
+		watch := &partialResults{next: client.Transport}
+		user.Groups, err = g.groups(ctx, &http.Client{Transport: watch})
+
+		if granted, told := token.Extra("scope").(string); told && granted != "" && !strings.Contains(granted, ":org") {
+			user.Gap = &gap{cause: "the scope read:org was not granted", fix: "the user must authorize the hub again at GitHub"}
+		} else if watch.seen {
+			user.Gap = &gap{cause: "organizations that require SAML are hidden", fix: "the user must sign in to the organization at GitHub first"}
+		}
 	}
 
 	return user, err
+}
+
+// partialResults notices when GitHub leaves organizations out of a list.
+type partialResults struct {
+	next http.RoundTripper
+	seen bool
+}
+
+func (p *partialResults) RoundTrip(r *http.Request) (*http.Response, error) {
+	resp, err := p.next.RoundTrip(r)
+	p.seen = p.seen || err == nil && strings.HasPrefix(resp.Header.Get("X-GitHub-SSO"), "partial-results")
+
+	return resp, err
 }
 
 // groups returns organizations and teams by name (acme, acme/ops) and by ID (#12, #12/34), which survives a rename.

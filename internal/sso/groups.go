@@ -33,15 +33,18 @@ func (s *Service) applyGroups(ctx context.Context, p *Provider, row *hub.Row[Ide
 		}
 	}
 
-	var want []hub.Affiliation
+	return s.Affiliate(ctx, acc.ID, p.ID, p.affiliations(user))
+}
 
+// affiliations returns the memberships that a user's groups give.
+func (p *Provider) affiliations(user *profile) (want []hub.Affiliation) {
 	for _, m := range p.memberships {
 		if p.member(user, m.group) {
 			want = append(want, m.Affiliation)
 		}
 	}
 
-	return s.Affiliate(ctx, acc.ID, p.ID, want)
+	return want
 }
 
 func (s *Service) withdrawGroups(ctx context.Context, p *Provider, row *hub.Row[Identity], requestID string) error {

@@ -22,8 +22,9 @@ const (
 type Identity struct {
 	Issuer  string `json:"issuer"`
 	Subject string `json:"subject"`
-	Label   string `json:"label"`           // address or name when it was linked
-	Admin   bool   `json:"admin,omitempty"` // was in an admin group at the last sign-in
+	Label   string `json:"label"`             // address or name when it was linked
+	Admin   bool   `json:"admin,omitempty"`   // was in an admin group at the last sign-in
+	Created bool   `json:"created,omitempty"` // its first sign-in created the account
 }
 
 func (p *Provider) key(user *profile) string {
@@ -84,7 +85,7 @@ func (s *Service) link(ctx context.Context, actor hub.Actor, p *Provider, user *
 		return nil, hub.Errorf(hub.Exists, "this account is already linked to a user at %s", p.Name).WithHint("sign in to it, and unlink that user first")
 	}
 
-	row, err := s.saveIdentity(ctx, actor, p, user)
+	row, err := s.saveIdentity(ctx, actor, p, user, false)
 	if err == nil {
 		s.notify(ctx, actor, p.Name+" was linked to your account", fmt.Sprintf("The user %q at %s can now sign in as %s.", row.Value.Label, p.Name, actor.Name))
 	}
@@ -92,9 +93,9 @@ func (s *Service) link(ctx context.Context, actor hub.Actor, p *Provider, user *
 	return row, err
 }
 
-func (s *Service) saveIdentity(ctx context.Context, actor hub.Actor, p *Provider, user *profile) (*hub.Row[Identity], error) {
+func (s *Service) saveIdentity(ctx context.Context, actor hub.Actor, p *Provider, user *profile, created bool) (*hub.Row[Identity], error) {
 	row := &hub.Row[Identity]{Key: p.key(user), Owner: actor.AccountID, Value: Identity{
-		Issuer: p.issuer, Subject: user.Subject, Label: fmt.Sprintf("%.254s", cmp.Or(user.Email, user.Username, user.Subject)),
+		Issuer: p.issuer, Subject: user.Subject, Created: created, Label: fmt.Sprintf("%.254s", cmp.Or(user.Email, user.Username, user.Subject)),
 	}}
 
 	ev := actor.Event(ActionLinked, actor.AccountID, p.Name)
@@ -125,6 +126,10 @@ func (s *Service) Unlink(ctx context.Context, actor hub.Actor, id string) error 
 	row := p.in(rows)
 	if err != nil || row == nil {
 		return err
+	}
+
+	if row.Value.Created && len(p.required) > 0 { // otherwise the account would outlast the user's place in the group
+		return hub.Errorf(hub.Conflict, "%s decides who can use this account, so you can't unlink it", p.Name).WithHint("ask an administrator of this hub")
 	}
 
 	kept, err := s.otherWays(ctx, acc, rows, row)

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -23,6 +25,10 @@ type openID struct {
 func (o *openID) discover(ctx context.Context) (*oidc.Provider, error) {
 	if found := o.discovered.Load(); found != nil {
 		return found, nil
+	}
+
+	if o.multiTenant() { // its document has a template for the issuer, which subject checks
+		ctx = oidc.InsecureIssuerURLContext(ctx, o.issuer)
 	}
 
 	found, err := oidc.NewProvider(ctx, o.issuer)
@@ -56,7 +62,7 @@ func (o *openID) profile(ctx context.Context, token *oauth2.Token, nonce string,
 
 	raw, _ := token.Extra("id_token").(string)
 
-	id, err := found.Verifier(&oidc.Config{ClientID: o.clientID, Now: now}).Verify(ctx, raw)
+	id, err := found.Verifier(&oidc.Config{ClientID: o.clientID, Now: now, SkipIssuerCheck: o.multiTenant()}).Verify(ctx, raw)
 	if err != nil {
 		return nil, err
 	}
@@ -70,13 +76,23 @@ func (o *openID) profile(ctx context.Context, token *oauth2.Token, nonce string,
 		return nil, errors.New("the ID token has another nonce or azp, or no subject")
 	}
 
-	all, err := o.complete(ctx, found, token, signed)
-	if err != nil {
+	user := &profile{Factor: factorOf(signed.list("amr"))}
+	if user.Subject, err = o.subject(found, signed); err != nil {
 		return nil, err
 	}
 
-	user := &profile{Subject: id.Subject, Username: all.text("preferred_username"), Groups: all.list(o.groupsClaim), Factor: factorOf(signed.list("amr"))}
-	if all["email_verified"] == true || all.text("email_verified") == "true" {
+	all, err := o.complete(ctx, found, token, signed)
+	if err != nil && o.lacksBasics(signed) {
+		return nil, err
+	}
+
+	if err != nil { // only a new account needs to know whether its address is verified
+		all, user.Unsure = signed, err
+	}
+
+	user.Username, user.Groups, user.Gap = all.text("preferred_username"), all.list(o.groupsClaim), o.gapIn(all)
+
+	if verified, stated := all.emailVerified(); verified || !stated && user.Unsure == nil && o.vouchesForEmail() {
 		user.Email = all.text("email")
 	}
 
@@ -87,9 +103,60 @@ func (o *openID) profile(ctx context.Context, token *oauth2.Token, nonce string,
 	return user, nil
 }
 
+// subject returns what identifies a user at the configured issuer.
+func (o *openID) subject(found *oidc.Provider, signed claims) (string, error) {
+	if !o.multiTenant() {
+		return signed.text("sub"), nil
+	}
+
+	var document claims
+	if err := found.Claims(&document); err != nil {
+		return "", err
+	}
+
+	tenant := signed.text("tid")
+	if tenant == "" || signed.text("iss") != strings.Replace(document.text("issuer"), "{tenantid}", tenant, 1) {
+		return "", errors.New("the issuer of the ID token is not that of its tenant")
+	}
+
+	if len(o.tenants) > 0 && !slices.ContainsFunc(o.tenants, func(id string) bool { return strings.EqualFold(id, tenant) }) {
+		return "", fmt.Errorf("the provider has no option tenant=%.40s", tenant)
+	}
+
+	return tenant + " " + signed.text("sub"), nil
+}
+
+// lacksBasics reports whether the ID token lacks the address, or groups that UserInfo may have.
+func (o *openID) lacksBasics(signed claims) bool {
+	return signed["email"] == nil || o.usesGroups() && signed[o.groupsClaim] == nil
+}
+
+// gapIn returns why claims may not have all groups of a user, or nil.
+func (o *openID) gapIn(all claims) *gap {
+	elsewhere, _ := all["_claim_names"].(map[string]any)
+
+	switch all[o.groupsClaim].(type) {
+	case []any, string:
+		return nil
+	case nil:
+	default:
+		return &gap{cause: "the claim " + o.groupsClaim + " is not a list of names", fix: "set groups-claim to a claim that is"}
+	}
+
+	switch {
+	case elsewhere[o.groupsClaim] != nil || o.groupsClaim == "groups" && all.is("hasgroups"):
+		return &gap{cause: "there are too many groups for a token", fix: "have the provider send only the groups that are assigned to the hub, or use app roles with groups-claim=roles"}
+	case o.omitsEmpty:
+		return nil
+	}
+
+	return &gap{cause: "the claim " + o.groupsClaim + " is missing", maybeNone: true,
+		fix: "check the options scope and groups-claim; if the provider leaves the claim out for users without groups, add the option omits-empty-groups"}
+}
+
 // complete adds the claims that some providers only return from their UserInfo endpoint.
 func (o *openID) complete(ctx context.Context, found *oidc.Provider, token *oauth2.Token, signed claims) (claims, error) {
-	if found.UserInfoEndpoint() == "" || signed["email"] != nil && (signed[o.groupsClaim] != nil || !o.usesGroups()) {
+	if _, stated := signed.emailVerified(); found.UserInfoEndpoint() == "" || stated && !o.lacksBasics(signed) {
 		return signed, nil
 	}
 
@@ -117,6 +184,20 @@ type claims map[string]any
 func (c claims) text(name string) string {
 	text, _ := c[name].(string)
 	return text
+}
+
+// is reads a boolean, which some providers send as text.
+func (c claims) is(name string) bool { return c[name] == true || c[name] == "true" || c[name] == "1" }
+
+// emailVerified reads the standard claim, or else Entra ID's claim that the tenant owns the domain of the address.
+func (c claims) emailVerified() (verified, stated bool) {
+	for _, name := range []string{"email_verified", "xms_edov"} {
+		if c[name] != nil {
+			return c.is(name), true
+		}
+	}
+
+	return false, false
 }
 
 // list reads a list of strings, or a single one.

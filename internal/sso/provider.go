@@ -25,8 +25,11 @@ type Provider struct {
 	kind, issuer, apiURL   string
 	clientID, clientSecret string
 	scopes                 []string
-	company                bool // creates accounts whatever the sign-up policy is
-	trustEmail             bool // signs in to the account with the same address
+	company                bool     // creates accounts whatever the sign-up policy is
+	trustEmail             bool     // signs in to the account with the same address
+	emailsVerified         bool     // addresses count as verified unless the provider says otherwise
+	omitsEmpty             bool     // a missing claim means that the user has no groups
+	tenants                []string // that a multi-tenant issuer admits; all if it is empty
 	factor                 hub.Factor
 
 	groupsClaim      string
@@ -102,8 +105,8 @@ func (p *Provider) set(name, value string) (problem string) {
 		"id": &p.ID, "name": &p.Name, "type": &p.kind, "issuer": &p.issuer, "api-url": &p.apiURL,
 		"client-id": &p.clientID, "client-secret": &p.clientSecret, "groups-claim": &p.groupsClaim,
 	}
-	lists := map[string]*[]string{"scope": &p.scopes, "require-group": &p.required, "admin-group": &p.admins}
-	switches := map[string]*bool{"company": &p.company, "trust-email": &p.trustEmail}
+	lists := map[string]*[]string{"scope": &p.scopes, "require-group": &p.required, "admin-group": &p.admins, "tenant": &p.tenants}
+	switches := map[string]*bool{"company": &p.company, "trust-email": &p.trustEmail, "emails-verified": &p.emailsVerified, "omits-empty-groups": &p.omitsEmpty}
 	factor, isFactor := factors[value]
 
 	switch {
@@ -112,7 +115,7 @@ func (p *Provider) set(name, value string) (problem string) {
 	case switches[name] != nil:
 		*switches[name] = true
 	case value == "" || !optionRE.MatchString(name): // may be a part of a secret
-		return "options have the form NAME=VALUE, except company and trust-email; write spaces as %20"
+		return "options have the form NAME=VALUE, except company, trust-email, emails-verified, and omits-empty-groups; write spaces as %20"
 	case texts[name] != nil:
 		*texts[name] = value
 	case lists[name] != nil:
@@ -163,6 +166,8 @@ func (p *Provider) applyDefaults() {
 		// Google tells no groups, but the domain of a Workspace.
 		p.Name, p.issuer, p.groupsClaim = cmp.Or(p.Name, "Google"), cmp.Or(p.issuer, "https://accounts.google.com"), cmp.Or(p.groupsClaim, "hd")
 
+		p.omitsEmpty = true
+
 		fallthrough
 	case typeOIDC:
 		p.Name, p.groupsClaim = cmp.Or(p.Name, p.ID), cmp.Or(p.groupsClaim, "groups")
@@ -182,6 +187,10 @@ func (p *Provider) check() (problem string) {
 		return "issuer is required, and URLs must use https"
 	case p.company && len(p.required) == 0 && (p.kind == typeGoogle || p.issuer == githubURL):
 		return "anyone can have an account at " + p.Name + ", so company requires require-group"
+	case len(p.tenants) > 0 && !p.multiTenant():
+		return "tenant is only for issuers that end in /common/v2.0 or /organizations/v2.0"
+	case p.multiTenant() && len(p.tenants) == 0 && (p.company || p.trustEmail || p.emailsVerified || p.usesGroups()):
+		return "anyone can create a tenant at this issuer, so name yours with tenant=ID, or use the issuer of your tenant"
 	}
 
 	return ""
@@ -191,6 +200,14 @@ func secure(address string) bool {
 	u, err := url.Parse(address)
 	return err == nil && u.Host != "" && (u.Scheme == "https" || u.Scheme == "http" && hub.Loopback(u.Host))
 }
+
+// multiTenant reports whether the issuer is one of Entra ID's addresses for all tenants, each of which signs as its own issuer.
+func (p *Provider) multiTenant() bool {
+	return p.kind == typeOIDC && (strings.HasSuffix(p.issuer, "/common/v2.0") || strings.HasSuffix(p.issuer, "/organizations/v2.0"))
+}
+
+// vouchesForEmail reports whether the operator answers for addresses about which the provider says nothing.
+func (p *Provider) vouchesForEmail() bool { return p.emailsVerified || p.company && p.trustEmail }
 
 func (p *Provider) usesGroups() bool { return len(p.required)+len(p.admins)+len(p.memberships) > 0 }
 

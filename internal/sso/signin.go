@@ -3,6 +3,8 @@ package sso
 import (
 	"cmp"
 	"context"
+	"errors"
+	"net/mail"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/auth"
@@ -25,14 +27,23 @@ func (s *Service) signIn(ctx context.Context, p *Provider, user *profile, reques
 		return nil, err
 	}
 
-	if acc.Disabled {
-		return nil, hub.Errorf(hub.Forbidden, "this account is disabled").WithHint("ask an administrator of this hub")
+	if err := s.readmit(ctx, p, acc, requestID); err != nil {
+		return nil, err
+	}
+
+	if err := s.adoptEmail(ctx, acc, user, requestID); err != nil {
+		return nil, err
 	}
 
 	return acc, s.applyGroups(ctx, p, row, acc, user, requestID)
 }
 
 func (s *Service) firstSignIn(ctx context.Context, p *Provider, user *profile, requestID string) (*hub.Row[Identity], error) {
+	if user.Unsure != nil {
+		return nil, hub.Errorf(hub.Unavailable, "cannot ask %s whether your email address is verified", p.Name).
+			WithHint("try again, or tell an administrator of this hub").WithCause(user.Unsure)
+	}
+
 	acc, err := s.sameEmail(ctx, p, user)
 	if err != nil {
 		return nil, err
@@ -44,7 +55,9 @@ func (s *Service) firstSignIn(ctx context.Context, p *Provider, user *profile, r
 
 	if !p.company {
 		if user.Email == "" {
-			return nil, hub.Errorf(hub.Forbidden, "your account at %s has no verified email address", p.Name).WithHint("verify it there, and try again")
+			return nil, hub.Errorf(hub.Forbidden, "your account at %s has no verified email address", p.Name).
+				WithHint("verify it there and try again, or tell an administrator of this hub").
+				WithCause(errors.New("no verified address; Entra ID must send the optional claims email and xms_edov, or the provider needs the option emails-verified"))
 		}
 
 		if err := s.Auth.MaySignUp(ctx, user.Email); err != nil {
@@ -58,7 +71,7 @@ func (s *Service) firstSignIn(ctx context.Context, p *Provider, user *profile, r
 		return nil, err
 	}
 
-	return s.saveIdentity(ctx, hub.Actor{AccountID: acc.ID, Name: acc.Name, RequestID: requestID}, p, user)
+	return s.saveIdentity(ctx, hub.Actor{AccountID: acc.ID, Name: acc.Name, RequestID: requestID}, p, user, true)
 }
 
 // sameEmail returns the account with the user's address, or nil. A match is only enough if the operator trusts the provider, and
@@ -92,18 +105,30 @@ func (s *Service) sameEmail(ctx context.Context, p *Provider, user *profile) (*h
 	return acc, nil
 }
 
-// turnAway refuses a user who is in none of the required groups, and takes back what their groups gave them before.
-func (s *Service) turnAway(ctx context.Context, p *Provider, user *profile, requestID string) error {
-	row, err := s.identities.Get(ctx, p.key(user))
+// adoptEmail gives the user's verified address to an account that was created without one, and so cannot publish.
+func (s *Service) adoptEmail(ctx context.Context, acc *hub.Account, user *profile, requestID string) error {
+	if a, err := mail.ParseAddress(user.Email); acc.Email != "" || err != nil || a.Address != user.Email {
+		return nil
+	}
+
+	changed := *acc
+	changed.Email = strings.ToLower(user.Email)
+	ev := hub.System(requestID).Event(auth.ActionEmailChanged, acc.ID, acc.Name)
+	ev.After = hub.JSON(map[string]string{"email": changed.Email})
+
+	err := s.Store.UpdateAccount(ctx, &changed, ev)
+	if hub.KindOf(err) == hub.Exists {
+		s.Log.WarnContext(ctx, "an account has no email address, because another account has that of its user", "account", acc.Name, "email", changed.Email,
+			"fix", "if both are the same person, they can link the provider to the other account under Connections")
+
+		return nil
+	}
+
 	if err == nil {
-		err = s.withdrawGroups(ctx, p, row, requestID)
+		*acc = changed
 	}
 
-	if err != nil && hub.KindOf(err) != hub.NotFound {
-		return err
-	}
-
-	return hub.Errorf(hub.Forbidden, "your account at %s is not in a group that can use this hub", p.Name).WithHint("ask an administrator of this hub")
+	return err
 }
 
 // confirm records in the actor's session that they have just signed in again.

@@ -4,6 +4,7 @@ package sso
 
 import (
 	"context"
+	"log/slog"
 	"net/http"
 	"time"
 
@@ -16,7 +17,10 @@ import (
 type Store interface {
 	hub.Accounts
 	hub.Sessions
+	hub.Tokens
 	hub.Records
+	hub.Members
+	hub.Succession
 }
 
 // Config configures signing in.
@@ -27,6 +31,7 @@ type Config struct {
 	HTTP      *http.Client // for providers, which the operator chose
 	BaseURL   string
 	Now       func() time.Time
+	Log       *slog.Logger // nil for none
 
 	// Affiliate makes the memberships that a source gave an account equal to want.
 	Affiliate func(ctx context.Context, accountID, source string, want []hub.Affiliation) error
@@ -40,6 +45,10 @@ type Service struct {
 
 // New returns a Service. It does not connect to providers, so the hub starts while one is down.
 func New(c Config) *Service {
+	if c.Log == nil {
+		c.Log = slog.New(slog.DiscardHandler)
+	}
+
 	return &Service{Config: c, identities: hub.Table[Identity]{Store: c.Store, Kind: "identity"}}
 }
 
@@ -51,6 +60,9 @@ type profile struct {
 	Groups   []string
 	Factor   hub.Factor
 	At       time.Time // when the user signed in there; zero if unknown
+
+	Gap    *gap  // why Groups may be incomplete; nil if they are all
+	Unsure error // why it is unknown whether the address is verified
 }
 
 // protocol is the way to talk to a type of provider.

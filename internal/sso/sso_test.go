@@ -100,7 +100,7 @@ func TestGroups(t *testing.T) {
 		t.Errorf("with groups from UserInfo: %v", f.teams)
 	}
 
-	f.noSignIn(user("ada"), "not in a group")
+	f.noSignIn(user("ada", "groups", []string{}), "not in a group")
 
 	if acc, err := f.Store.Account(t.Context(), "ada"); err != nil || acc.Role != hub.RoleUser || f.teams != nil {
 		t.Errorf("after leaving the company: %+v, %v, %v", acc, f.teams, err)

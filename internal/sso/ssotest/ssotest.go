@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -69,9 +70,14 @@ func (p *Provider) serve(w http.ResponseWriter, r *http.Request) {
 	var out any
 
 	switch path := r.URL.Path; path {
-	case "/.well-known/openid-configuration":
+	case "/.well-known/openid-configuration", "/organizations/v2.0/.well-known/openid-configuration":
+		issuer := p.URL
+		if strings.HasPrefix(path, "/organizations/") { // as Entra ID answers for all tenants
+			issuer += "/{tenantid}/v2.0"
+		}
+
 		out = Claims{
-			"issuer": p.URL, "authorization_endpoint": p.URL + "/login/oauth/authorize", "token_endpoint": p.URL + "/login/oauth/access_token",
+			"issuer": issuer, "authorization_endpoint": p.URL + "/login/oauth/authorize", "token_endpoint": p.URL + "/login/oauth/access_token",
 			"jwks_uri": p.URL + "/keys", "userinfo_endpoint": p.URL + "/userinfo", "id_token_signing_alg_values_supported": []string{"ES256"},
 		}
 	case "/keys":
