@@ -43,7 +43,7 @@ func withEngine(t *testing.T) sandboxpolicy.Machine {
 
 	srv := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/images/"+imageID+"/json" {
-			io.WriteString(w, `{"Id":"`+imageID+`","Config":{"Env":["PATH=/image/bin"]}}`)
+			io.WriteString(w, `{"Id":"`+imageID+`","Config":{"Env":["PATH=/image/bin"],"Volumes":{"/var/lib/db":{},"/data":{},"/tmp":{}}}}`)
 			return
 		}
 
@@ -194,5 +194,20 @@ func TestContainRefused(t *testing.T) {
 
 	if err := run("acme/db:1.0"); hub.KindOf(err) != hub.Unavailable || !strings.Contains(err.Error(), "not at a local socket") {
 		t.Errorf("an engine elsewhere: %v", err)
+	}
+}
+
+// TestVolumesAreKept: the volumes of an image outlive its container, unless the command mounts something there.
+func TestVolumesAreKept(t *testing.T) {
+	at := withEngine(t)
+	at.Kept = t.TempDir()
+
+	s := &gateway.Server{Command: "docker", Args: []string{"run", "-i", "--rm", "-v", at.Workspace + ":/data", "acme/db:1.0"}}
+	if err := at.Contain(&manifest.Manifest{Name: "@acme/db"}, s, nil, false, nothing); err != nil {
+		t.Fatal(err)
+	}
+
+	if m := s.Sandbox.Mounts; len(m) != 2 || m[1].At != "/var/lib/db" || !m[1].Write || filepath.Dir(m[1].Path) != at.Kept {
+		t.Errorf("%+v", m)
 	}
 }
