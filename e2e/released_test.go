@@ -15,8 +15,9 @@ import (
 
 // The directory and hub with which the archives in testdata/released were made.
 const (
-	releasedDir = "/home/dana/released"
-	releasedHub = "http://127.0.0.1:18510"
+	releasedDir  = "/home/dana/released"
+	releasedHub  = "http://127.0.0.1:18510"
+	releasedBase = "http://localhost:18510" // in the hub's own links
 )
 
 // unpackReleased returns a directory with the files of a release: hub, backup.tgz, home, project, and the responses of
@@ -53,7 +54,7 @@ func TestReleasedHub(t *testing.T) {
 		}
 
 		for _, data := range []string{filepath.Join(dir, "hub"), restored} {
-			h, err := startHub(data, os.Environ(), "--starter=false")
+			h, err := startHub(data, os.Environ(), "--starter=false", "--base-url", releasedBase)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -63,6 +64,7 @@ func TestReleasedHub(t *testing.T) {
 			sameAnswer(t, filepath.Join(dir, "v1.json"), h.url+"/api/v1/servers?limit=100")
 			sameAnswer(t, filepath.Join(dir, "v01.json"), h.url+"/v0.1/servers?limit=100")
 			signedIn(t, h.url, dir)
+			sameRecorded(t, h.url, dir)
 
 			if err := h.stop(); err != nil {
 				t.Error(err)
@@ -133,37 +135,81 @@ func lostFrom(was, is any, at string) string {
 func signedIn(t *testing.T, hubURL, dir string) {
 	t.Helper()
 
-	resp, err := http.Post(hubURL+"/api/v1/auth/login", "application/json", strings.NewReader(`{"user":"dana","password":"correct horse battery"}`))
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	resp.Body.Close()
-
-	if resp.StatusCode != http.StatusOK {
-		t.Errorf("the password answers with status %d", resp.StatusCode)
-	}
-
 	key, err := os.ReadFile(filepath.Join(dir, "key"))
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, hubURL+"/api/v1/me", nil)
+	for _, token := range []string{releasedToken(t, hubURL, "dana"), strings.TrimSpace(string(key))} {
+		answerFor(t, token, hubURL+"/api/v1/me")
+	}
+}
+
+// releasedToken signs in to an account of a release.
+func releasedToken(t *testing.T, hubURL, user string) string {
+	t.Helper()
+
+	resp, err := http.Post(hubURL+"/api/v1/auth/login", "application/json", strings.NewReader(`{"user":"`+user+`","password":"correct horse battery"}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+
+	var session struct{ AccessToken string }
+	if err := json.NewDecoder(resp.Body).Decode(&session); err != nil || session.AccessToken == "" {
+		t.Fatalf("the password of %s answers with status %d: %v", user, resp.StatusCode, err)
+	}
+
+	return session.AccessToken
+}
+
+// answerFor returns the JSON that the hub answers to the holder of a token.
+func answerFor(t *testing.T, token, url string) (answer any) {
+	t.Helper()
+
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	req.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(key)))
+	req.Header.Set("Authorization", "Bearer "+token)
 
-	if resp, err = http.DefaultClient.Do(req); err != nil {
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
 		t.Fatal(err)
 	}
+	defer resp.Body.Close()
 
-	resp.Body.Close()
+	if err := json.NewDecoder(resp.Body).Decode(&answer); err != nil || resp.StatusCode != http.StatusOK {
+		t.Errorf("%s: status %d: %v, %v", url, resp.StatusCode, answer, err)
+	}
 
-	if resp.StatusCode != http.StatusOK {
-		t.Errorf("the API key answers with status %d", resp.StatusCode)
+	return answer
+}
+
+// sameRecorded repeats the requests in the folder recorded. The first archive has none.
+func sameRecorded(t *testing.T, hubURL, dir string) {
+	t.Helper()
+
+	files, _ := filepath.Glob(filepath.Join(dir, "recorded", "*.json"))
+	if len(files) == 0 && !strings.HasSuffix(t.Name(), "/5065b58") {
+		t.Error("the archive has no recorded answers")
+	}
+
+	for _, file := range files {
+		var was struct {
+			User, Path string
+			Answer     any
+		}
+
+		text, err := os.ReadFile(file)
+		if err != nil || json.Unmarshal(text, &was) != nil {
+			t.Fatal(file, "cannot be read", err)
+		}
+
+		if lost := lostFrom(was.Answer, answerFor(t, releasedToken(t, hubURL, was.User), hubURL+was.Path), ""); lost != "" {
+			t.Errorf("%s: %s", was.Path, lost)
+		}
 	}
 }
 
