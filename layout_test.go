@@ -63,7 +63,7 @@ var mayImport = map[string][]string{
 	"internal/migrate":            {"hub", "manifest", "hosts", "bundle"},
 	"internal/snippet":            {"hub", "manifest", "hosts", "migrate"},
 	// services of a user's machine
-	"internal/launcher":          {"hub", "manifest", "install", "packages", "values", "gateway", "sandbox", "advisory/local"},
+	"internal/launcher":          {"hub", "manifest", "install", "packages", "values", "gateway", "sandbox", "advisory/local", "hosts"},
 	"internal/installer":         {"hub", "manifest", "digest", "install", "packages", "versions", "launcher"},
 	"internal/trial":             {"hub", "manifest", "resolve", "install", "packages", "values", "launcher", "gateway", "snippet", "migrate", "bundle"},
 	"internal/project":           {"hub", "manifest", "install", "packages", "bundle"},

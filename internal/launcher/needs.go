@@ -116,6 +116,7 @@ func (sv *Supervisor) lacksPath(s *gateway.Server, f Failure) (permission, actio
 		return "", ""
 	}
 
+	at.Server = string(sv.in.Name)
 	refusedWrite := readOnly.MatchString(f.Message)
 	write := refusedWrite || changing.MatchString(f.Tool)
 

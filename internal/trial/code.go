@@ -9,6 +9,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/launcher"
+	"github.com/mcphub/mcphub/internal/launcher/learn"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages"
@@ -19,16 +20,23 @@ import (
 const (
 	maxSource = 4 << 20 // bytes of one file
 	maxRead   = 2_000   // files
+	maxBefore = 200     // bytes in front of an address
 	maxHosts  = 8       // of a package with more, only those that are called like it
 )
 
-// hostRE matches addresses in code. Those of local servers and examples have no dot, or are excluded by name.
-var hostRE = lazyregexp.New(`(?:https|wss)://([a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*\.[a-z]{2,24})(?:[/:"'` + "`" + `?]|$)`)
+// textBefore matches the start of a line in which an address is only mentioned: in a comment, as an example, or as a link
+// for people.
+var textBefore = lazyregexp.New(`(?i)^\s*(//|/?\*|#|>>>)|(e\.g\.?|such as|like|example|placeholder|homepage|website|funding|donate|licen[sc]e|bugs|author|docs?|documentation|help|\$schema|\$id|xmlns|href)` +
+	`([_-]?(url|uri|link))?s?\\?["']?\s*[:=,(]?\s*\[?$`)
+
+// hostRE matches addresses at the start of a string. Others are part of a comment or a message. Those of local servers have
+// no dot.
+var hostRE = lazyregexp.New(`["'` + "`" + `](?:https|wss)://([a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*\.[a-z]{2,24})(?:[/:"'` + "`" + `?]|$)`)
 
 // references are hosts to which code refers without connecting: documentation, schemas, and repositories.
 var references = []string{
-	"github.com", "githubusercontent.com", "python.org", "nodejs.org", "mozilla.org", "w3.org", "json-schema.org", "schema.org", "ietf.org",
-	"modelcontextprotocol.io", "example.com", "example.org", "example.net", "stackoverflow.com", "wikipedia.org", "readthedocs.io", "opensource.org", "apache.org", "spdx.org", "shields.io",
+	"python.org", "nodejs.org", "mozilla.org", "w3.org", "json-schema.org", "schema.org", "ietf.org",
+	"modelcontextprotocol.io", "stackoverflow.com", "wikipedia.org", "opensource.org", "apache.org", "spdx.org", "shields.io",
 	"typescriptlang.org", "zod.dev", "swagger.io", "openapis.org", "medium.com", "discord.gg", "twitter.com", "x.com", "linkedin.com", "youtube.com",
 }
 
@@ -37,6 +45,7 @@ var documentation = []string{"docs.", "doc.", "developer.", "developers.", "help
 
 // uses is what the code of a package needs. A start does not show it, since servers only act when a tool is called.
 type uses struct {
+	server   string // its name
 	hosts    []string
 	programs bool
 	browser  bool
@@ -56,9 +65,17 @@ func (u *uses) read(code string) {
 		return has(word) && (strings.Contains(word, ".launch") || has("from "+word) || has("require("+word))
 	})
 
-	for _, m := range hostRE.FindAllStringSubmatch(code, -1) {
-		if connects(m[1]) && len(u.hosts) < maxRead && !slices.Contains(u.hosts, m[1]) {
-			u.hosts = append(u.hosts, m[1])
+	for from := 0; ; {
+		at := hostRE.FindStringSubmatchIndex(code[from:])
+		if at == nil {
+			return
+		}
+
+		host, before := code[from+at[2]:from+at[3]], code[max(0, from+at[0]-maxBefore):from+at[0]]
+		before, from = before[strings.LastIndexByte(before, '\n')+1:], from+at[1]
+
+		if connects(host) && !textBefore.MatchString(before) && learn.Doubt(host, u.server) == "" && len(u.hosts) < maxRead && !slices.Contains(u.hosts, host) {
+			u.hosts = append(u.hosts, host)
 		}
 	}
 }
@@ -102,9 +119,7 @@ func usesIn(tree string, name hub.Name) uses {
 		dirs = pythonDirs(tree, project)
 	}
 
-	var u uses
-
-	files := 0
+	u, files := uses{server: string(name)}, 0
 
 	for _, dir := range dirs {
 		_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error { // what cannot be read has no hosts
@@ -139,7 +154,7 @@ func usesIn(tree string, name hub.Name) uses {
 	if len(u.hosts) > maxHosts {
 		own, _, _ := strings.Cut(hub.Nickname(string(name)), "-")
 		u.hosts = slices.DeleteFunc(u.hosts, func(host string) bool { return !strings.Contains(host, own) })
-		u.hosts = u.hosts[:min(len(u.hosts), maxHosts)]
+		u.hosts = u.hosts[:min(len(u.hosts), maxHosts)] // the user is asked when the server needs another one
 	}
 
 	slices.Sort(u.hosts)
@@ -193,8 +208,8 @@ func connects(host string) bool {
 	}
 
 	refers := slices.ContainsFunc(references, func(r string) bool {
-		return host == r || strings.HasSuffix(host, "."+r) && r != "github.com" && r != "x.com"
+		return host == r || strings.HasSuffix(host, "."+r) && r != "x.com"
 	})
 
-	return !refers && !strings.HasSuffix(host, ".example") && !slices.ContainsFunc(documentation, func(front string) bool { return strings.HasPrefix(host, front) })
+	return !refers && learn.Public(host) && !slices.ContainsFunc(documentation, func(front string) bool { return strings.HasPrefix(host, front) })
 }

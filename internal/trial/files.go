@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/launcher/learn"
 	"github.com/mcphub/mcphub/internal/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
@@ -25,6 +26,21 @@ func withoutProbes(p manifest.Permissions) manifest.Permissions {
 	return p
 }
 
+// notProposed describes the hosts and files that a server tried to use, and that only the user can allow.
+func notProposed(l *learn.Learned) (out []string) {
+	for _, d := range l.Doubtful {
+		out = append(out, d.Rule+" ("+d.Reason+")")
+	}
+
+	for _, path := range l.Secrets {
+		if !strings.HasPrefix(path, "${workspace}/.env") { // libraries look for it in every project
+			out = append(out, path+" (it contains secrets)")
+		}
+	}
+
+	return out
+}
+
 // ownDirs returns permissions for the new directories with its name that a server created in the home directory. Without
 // them, its data would be lost when it ends.
 func ownDirs(name hub.Name, home string, written []string) (out []manifest.PathPermission) {
@@ -32,7 +48,8 @@ func ownDirs(name hub.Name, home string, written []string) (out []manifest.PathP
 		_, err := os.Lstat(path)
 		own := strings.Contains(strings.ReplaceAll(strings.ToLower(filepath.Base(path)), "_", "-"), hub.Nickname(string(name)))
 
-		if f := (manifest.PathPermission{Path: Place{Home: home}.portable(path), Access: "write"}); err != nil && own && sandboxpolicy.DataDir(home, path) && !slices.Contains(out, f) {
+		if f := (manifest.PathPermission{Path: Place{Home: home}.portable(path), Access: "write"}); err != nil && own && sandboxpolicy.DataDir(home, path) &&
+			!(learn.Place{Home: home}).Foreign(path) && !slices.Contains(out, f) {
 			out = append(out, f)
 		}
 	}

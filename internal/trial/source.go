@@ -13,14 +13,14 @@ import (
 
 // ProposeForSource adds the permissions that the files of a server's project seem to need to its manifest.
 func ProposeForSource(m *manifest.Manifest, dir string, files []bundle.File) {
-	var u uses
+	u := uses{server: m.Name}
 
 	code := slices.DeleteFunc(slices.Clone(files), func(f bundle.File) bool {
 		return !slices.Contains([]string{".js", ".mjs", ".cjs", ".py", ".go"}, filepath.Ext(f.Path)) || isTest(filepath.Base(f.Path)) ||
 			strings.HasSuffix(f.Path, "_test.go") || strings.Contains(f.Path, "node_modules/") || strings.HasPrefix(f.Path, "vendor/")
 	})
 
-	for _, f := range code[:min(len(code), maxRead)] {
+	for _, f := range code[:min(len(code), maxRead)] { // the author checks the proposal
 		if text, err := install.ReadFile(filepath.Join(dir, f.Path), maxSource); err == nil { // what cannot be read has no hosts
 			u.read(string(text))
 		}

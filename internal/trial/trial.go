@@ -194,6 +194,10 @@ func (t *Trial) start(ctx context.Context, name hub.Name, m *manifest.Manifest, 
 
 	m.Permissions = widest(m.Permissions, first.needs)
 
+	if len(first.refused) > 0 {
+		t.Report.Warnf("%s also tried to use %s. mcpm does not propose this; if the server needs it, use mcpm allow", name, report.Clean(hub.Some(first.refused, maxHosts)))
+	}
+
 	if first.report == nil {
 		if asked := settingsIn(first.failure, t.getenv(m)); t.asked() && first.needs.Network == nil {
 			ask(m, first.key, asked)
@@ -266,6 +270,7 @@ type outcome struct {
 	report  *gateway.Report // nil if it did not answer
 	failure error           // why it did not answer
 	needs   manifest.Permissions
+	refused []string // what it tried to use, and is never proposed
 }
 
 // once starts a server with the permissions in its manifest.
@@ -308,7 +313,10 @@ func (t *Trial) once(ctx context.Context, name hub.Name, m *manifest.Manifest, e
 		return nil, err
 	}
 
-	o.needs = withoutProbes(seen.Learned(place, nil).Permissions)
+	place.Server = string(name)
+	learned := seen.Learned(place, nil)
+
+	o.needs, o.refused = withoutProbes(learned.Permissions), notProposed(learned)
 	o.needs.Filesystem = append(o.needs.Filesystem, ownDirs(name, place.Home, seen.Written())...)
 
 	return o, nil

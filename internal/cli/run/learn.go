@@ -48,6 +48,8 @@ func (l *learning) end() error {
 		return err
 	}
 
+	at.Server = string(l.in.Name)
+
 	out := l.Learned(at, l.in.Manifest.Permissions)
 	out.Name, out.Version, out.Container = l.in.Name.String(), l.in.Version(), l.server.Sandbox.Container != nil
 

@@ -48,8 +48,12 @@ func showLearned(io *term.IO, l *learn.Learned) {
 		label("unused", "%s, which its mcp.json declares", u)
 	}
 
+	for _, d := range l.Doubtful {
+		io.Warnf("mcpm does not propose %s, because %s", report.Clean(d.Rule), d.Reason)
+	}
+
 	for _, s := range l.Secrets {
-		io.Warnf("it tried to read %s, which contains secrets; mcpm never allows this", report.Clean(s))
+		io.Warnf("it tried to read %s, which contains secrets; mcpm never proposes this", report.Clean(s))
 	}
 
 	if l.Container {

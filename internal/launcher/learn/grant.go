@@ -26,7 +26,7 @@ func (at Place) Grant(path string, write bool) string {
 	}
 
 	info, err := os.Stat(real)
-	if err != nil || !info.IsDir() && !info.Mode().IsRegular() || at.wide(real) || slices.Contains(scratch, real) {
+	if err != nil || !info.IsDir() && !info.Mode().IsRegular() || at.wide(real) || slices.Contains(scratch, real) || at.Foreign(real) {
 		return ""
 	}
 

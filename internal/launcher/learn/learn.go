@@ -95,14 +95,21 @@ type Learned struct {
 	Version     string               `json:"version,omitempty"`
 	Permissions manifest.Permissions `json:"permissions"` // the minimal permissions for everything that it tried
 	Hosts       []Host               `json:"hosts"`
-	Files       []File               `json:"files"`    // the files behind the permissions
-	Programs    []string             `json:"programs"` // programs that it started
-	Secrets     []string             `json:"secrets"`  // paths with keys; never suggested
-	Wide        []string             `json:"wide"`     // directories that contain too much to be suggested
-	Lost        []string             `json:"lost"`     // files that it saved in its temporary home
-	Unused      []string             `json:"unused"`   // permissions in its mcp.json that it did not use
+	Files       []File               `json:"files"`              // the files behind the permissions
+	Programs    []string             `json:"programs"`           // programs that it started
+	Secrets     []string             `json:"secrets"`            // paths with keys; never suggested
+	Doubtful    []Doubtful           `json:"doubtful,omitempty"` // hosts that are never suggested
+	Wide        []string             `json:"wide"`               // directories that contain too much to be suggested
+	Lost        []string             `json:"lost"`               // files that it saved in its temporary home
+	Unused      []string             `json:"unused"`             // permissions in its mcp.json that it did not use
 	Container   bool                 `json:"container,omitempty"`
 	CutOff      bool                 `json:"cutOff,omitempty"` // it tried more than was recorded
+}
+
+// Doubtful is a host that the server tried to reach, and that the user has to allow explicitly.
+type Doubtful struct {
+	Rule   string `json:"rule"`
+	Reason string `json:"reason"`
 }
 
 // File is a path that the server used.
@@ -122,6 +129,7 @@ func (r *Recorder) Learned(at Place, declared *manifest.Permissions) *Learned {
 		out.Hosts = []Host{}
 	}
 
+	at.checked = map[string]bool{}
 	needs := at.sort(seen, out)
 
 	p := &out.Permissions
@@ -133,7 +141,7 @@ func (r *Recorder) Learned(at Place, declared *manifest.Permissions) *Learned {
 		out.Files = append(out.Files, File{at.named(path), needs[path]})
 	}
 
-	if rules := outbound(hosts); len(rules) > 0 {
+	if rules := at.outbound(hosts, out); len(rules) > 0 {
 		p.Network = &manifest.NetworkPermissions{Outbound: rules}
 	}
 
@@ -147,8 +155,8 @@ func (r *Recorder) Learned(at Place, declared *manifest.Permissions) *Learned {
 	return out
 }
 
-// outbound returns the rules for the hosts, except for those that no rule can allow.
-func outbound(hosts []Host) []string {
+// outbound returns the rules for the hosts, except for those that no rule can allow. It adds the doubtful ones to l.
+func (at Place) outbound(hosts []Host, l *Learned) []string {
 	var out []string
 
 	for _, h := range hosts {
@@ -157,7 +165,11 @@ func outbound(hosts []Host) []string {
 			continue
 		}
 
-		out = append(out, rule)
+		if d := (Doubtful{rule, Doubt(h.Host, at.Server)}); d.Reason == "" {
+			out = append(out, rule)
+		} else if !slices.Contains(l.Doubtful, d) {
+			l.Doubtful = append(l.Doubtful, d)
+		}
 	}
 
 	slices.Sort(out)

@@ -121,14 +121,14 @@ func TestHosts(t *testing.T) {
 	)
 	r.Into(&s, nil, true)
 
-	for _, h := range []string{"api.example.com:443", "169.254.169.254:80", "10.0.0.7:5432", "localhost:5432", "[2001:db8::1]:443", "bad host:1"} {
+	for _, h := range []string{"api.acme.example:443", "169.254.169.254:80", "10.0.0.7:5432", "localhost:5432", "[2001:db8::1]:443", "bad host:1"} {
 		i := strings.LastIndex(h, ":")
 		s.Denied(egress.Denial{Host: h[:i], Port: h[i+1:], Reason: egress.NoRule})
 	}
 
 	s.Denied(egress.Denial{Host: "inner.example.com", Port: "443", Reason: "it is in a private network"})
 	s.Learn.Passed("API.example.com.", "443")
-	s.Learn.Saw(trace.Attempt{Kind: trace.Connect, Host: "direct.example.com", Port: "8443"})
+	s.Learn.Saw(trace.Attempt{Kind: trace.Connect, Host: "direct.acme.example", Port: "8443"})
 	s.Learn.Saw(trace.Attempt{Kind: trace.Connect, Host: "127.0.0.1", Port: "3000"})
 	s.Learn.Saw(trace.Attempt{Kind: trace.More})
 
@@ -138,7 +138,7 @@ func TestHosts(t *testing.T) {
 	}
 	l := r.Learned(learn.Place{Home: "/home/x", Workspace: "/home/x/work"}, declared)
 
-	want := []string{"10.0.0.7:5432", "[2001:db8::1]:443", "api.example.com:443", "direct.example.com:8443", "localhost:5432"}
+	want := []string{"10.0.0.7:5432", "[2001:db8::1]:443", "api.acme.example:443", "direct.acme.example:8443", "localhost:5432"}
 	if l.Permissions.Network == nil || !slices.Equal(l.Permissions.Network.Outbound, want) {
 		t.Errorf("%+v, want %q", l.Permissions.Network, want)
 	}

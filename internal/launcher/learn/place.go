@@ -21,6 +21,9 @@ type Place struct {
 	Store     string   // MCPM_HOME
 	Program   string   // path of the started program
 	Own       []string // paths that the server can always read: its packages and its program
+	Server    string   // its name
+
+	checked map[string]bool // results of Foreign, or nil
 }
 
 // scratch are directories that are empty in a sandbox, or that belong to the system.
@@ -189,7 +192,9 @@ func (at Place) read(a trace.Attempt, needs map[string]string, out *Learned) {
 		return // a device or socket
 	}
 
-	if needs[a.Path] == "" {
+	if at.Foreign(a.Path) {
+		add(&out.Secrets, at.named(a.Path))
+	} else if needs[a.Path] == "" {
 		needs[a.Path] = "read"
 	}
 }
@@ -222,8 +227,12 @@ func (at Place) written(path string, needs map[string]string, out *Learned) {
 			default:
 				add(&out.Wide, at.named(p))
 			}
-		default:
+		case !at.Foreign(p):
 			needs[p] = "write"
+		case at.ownBelow(p, path) != "":
+			needs[at.ownBelow(p, path)] = "write"
+		default:
+			add(&out.Secrets, at.named(p))
 		}
 
 		return
@@ -273,7 +282,7 @@ func collapse(at Place, needs map[string]string) []File {
 		groups := map[string][]string{}
 
 		for _, path := range slices.Sorted(maps.Keys(left)) {
-			if dir := filepath.Dir(path); !at.wide(dir) && !at.private(dir) && !withinAny(dir, scratchOf(at)) {
+			if dir := filepath.Dir(path); !at.wide(dir) && !at.private(dir) && !withinAny(dir, scratchOf(at)) && !at.Foreign(dir) {
 				groups[dir] = append(groups[dir], path)
 			}
 		}
