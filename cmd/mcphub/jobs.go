@@ -11,9 +11,6 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// mostJobs is how many jobs are listed.
-const mostJobs = 1000
-
 func newAdminJobs() *cobra.Command {
 	cmd := &cobra.Command{Use: "jobs", Short: "Show and retry unfinished publishes", RunE: needsVerb}
 	cmd.AddCommand(
@@ -26,7 +23,7 @@ func newAdminJobs() *cobra.Command {
 
 func listJobs(cmd *cobra.Command, _ []string) error {
 	return atDesk(cmd, func(ctx context.Context, d *desk) error {
-		jobs, err := d.store.Queue(ctx, mostJobs)
+		jobs, err := d.store.Queue(ctx, hub.NoLimit)
 		if err != nil {
 			return err
 		}

@@ -128,8 +128,13 @@ func openMirror(cmd *cobra.Command, c *config, log *slog.Logger) (*registry.Serv
 
 // printSync says what a run did.
 func printSync(out io.Writer, base string, r *registry.SyncReport) {
-	for _, e := range r.Entries[:min(len(r.Entries), mostNamed)] {
+	named, more := hub.First(r.Entries, mostNamed)
+	for _, e := range named {
 		fmt.Fprintf(out, "refused  %s  %s\n", report.Clean(e.Name), report.Clean(e.Reason))
+	}
+
+	if more > 0 {
+		fmt.Fprintf(out, "refused  and %d more\n", more)
 	}
 
 	fmt.Fprintf(out, "%s: %d pages, %d imported, %d updated, %d unchanged, %d refused.\n", base, r.Pages, r.Imported, r.Updated, r.Unchanged, r.Refused)

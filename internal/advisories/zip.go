@@ -129,7 +129,7 @@ func nextEntry(directory *bufio.Reader) (entry []byte, name string, err error) {
 
 	// Some programs move the sizes and the offset to a ZIP64 field even if they are small.
 	for extra := rest[n:][:le.Uint16(entry[30:])]; len(extra) >= 4; {
-		values := extra[4:][:min(int(le.Uint16(extra[2:])), len(extra)-4)]
+		values := extra[4:][:min(int(le.Uint16(extra[2:])), len(extra)-4)] // the bytes of one field
 		zip64 := le.Uint16(extra) == 1
 		extra = extra[4+len(values):]
 

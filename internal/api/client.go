@@ -99,7 +99,7 @@ func (s *server) ofClient(r *http.Request) *http.Request {
 	const maxAgent = 200 // bytes
 
 	address, agent := s.proxies.client(r), r.UserAgent()
-	c := hub.Client{Address: address, Network: network(address), UserAgent: strings.ToValidUTF8(agent[:min(len(agent), maxAgent)], "")}
+	c := hub.Client{Address: address, Network: network(address), UserAgent: strings.ToValidUTF8(agent[:min(len(agent), maxAgent)], "")} // a text, not a list
 
 	return r.WithContext(hub.WithClient(r.Context(), c))
 }

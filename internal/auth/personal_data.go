@@ -24,6 +24,7 @@ type PersonalData struct {
 	Keys      []exportedKey     `json:"keys"`
 	Sessions  []hub.Login       `json:"sessions"`
 	Events    []exportedEvent   `json:"events"`
+	Notice    string            `json:"notice,omitempty"` // what is left out
 }
 
 type exportedAccount struct {
@@ -92,9 +93,14 @@ func (s *Service) Export(ctx context.Context, actor hub.Actor) (*PersonalData, e
 		d.Sessions = append(d.Sessions, t.Login)
 	}
 
-	events, err := s.store.AccountEvents(ctx, a.ID, maxExportedEvents)
+	events, err := s.store.AccountEvents(ctx, a.ID, maxExportedEvents+1)
 	if err != nil {
 		return nil, err
+	}
+
+	events, more := hub.First(events, maxExportedEvents)
+	if more > 0 {
+		d.Notice = "This file has the newest " + hub.Plural(maxExportedEvents, "event") + ". An administrator can export the older ones from the audit log."
 	}
 
 	for _, e := range events {

@@ -93,7 +93,7 @@ func (s *Service) popular(ctx context.Context, servers Popularity, target string
 	if strings.Contains(target, "/") {
 		list[0], err = servers.Server(ctx, target)
 	} else {
-		list, err = servers.List(ctx, hub.ServerQuery{Scope: target, Sort: hub.SortInstalls, Limit: 100})
+		list, err = servers.List(ctx, hub.ServerQuery{Scope: target, Sort: hub.SortInstalls, Limit: 100}) // if none of these is popular, no other is
 	}
 
 	if hub.KindOf(err) == hub.NotFound {

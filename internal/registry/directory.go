@@ -290,7 +290,7 @@ func (d *Directory) InCategory(ctx context.Context, slug string, limit int) (Cat
 	u, ids := categories[i], o.lists[i]
 	u.Servers = len(ids)
 
-	return u, append([]string{}, ids[:min(limit, len(ids))]...), nil
+	return u, append([]string{}, ids[:min(limit, len(ids))]...), nil // u.Servers tells about the others
 }
 
 // Named is the name of a server and the time of its last change.

@@ -17,7 +17,12 @@ func (s *Service) ByIDs(ctx context.Context, ids []string) ([]*hub.Server, error
 	return s.byIDs(ctx, ids)
 }
 
-// Mine returns the servers for which the actor has a role, sorted by namespace and name, at most 100 per namespace. It fails
+// InNamespace returns all servers of a namespace that the viewer can see, sorted by name.
+func (s *Service) InNamespace(ctx context.Context, scope string) ([]*hub.Server, error) {
+	return hub.Collect(hub.AllServers(ctx, s.store, hub.ServerQuery{Scope: scope}))
+}
+
+// Mine returns the servers for which the actor has a role, sorted by namespace and name. It fails
 // with Unauthenticated without an actor.
 func (s *Service) Mine(ctx context.Context, actor hub.Actor) ([]*hub.Server, error) {
 	if actor.Anonymous() {
@@ -35,7 +40,7 @@ func (s *Service) Mine(ctx context.Context, actor hub.Actor) ([]*hub.Server, err
 	own.Role = hub.RoleUser // not everything belongs to an administrator
 
 	for _, scope := range scopes {
-		rows, err := s.store.List(ctx, hub.ServerQuery{Sort: hub.SortName, Limit: 100, Scope: scope})
+		rows, err := s.InNamespace(ctx, scope)
 		if err != nil {
 			return nil, err
 		}

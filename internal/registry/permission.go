@@ -104,5 +104,5 @@ func publishable(actor hub.Actor) string {
 		return "nothing"
 	}
 
-	return strings.Join(out[:min(len(out), 20)], ", ")
+	return hub.Some(out, 20)
 }

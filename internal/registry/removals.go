@@ -127,7 +127,7 @@ func (s *Service) allowOwn(ctx context.Context, actor hub.Actor, ref string) ([]
 			continue
 		}
 
-		events, err := s.store.EventsOf(ctx, v.ID, maxVersions)
+		events, err := s.store.EventsOf(ctx, v.ID, hub.NoLimit)
 		if err != nil {
 			return nil, err
 		}
@@ -154,7 +154,7 @@ func (s *Service) notRemoved(ctx context.Context, actor hub.Actor, v *hub.Versio
 		return nil
 	}
 
-	events, err := s.store.EventsOf(ctx, v.ID, maxVersions)
+	events, err := s.store.EventsOf(ctx, v.ID, hub.NoLimit)
 	if err != nil {
 		return err
 	}

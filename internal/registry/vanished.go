@@ -137,7 +137,7 @@ func (s *Service) eachMirrored(ctx context.Context, fn func(*hub.Server) error) 
 // cameFrom reports whether the last import of a version was from origin. Another version of the same server may come
 // from a file.
 func (s *Service) cameFrom(ctx context.Context, v *hub.Version, origin string) (bool, error) {
-	events, err := s.store.EventsOf(ctx, v.ServerID, 2*maxVersions)
+	events, err := s.store.EventsOf(ctx, v.ServerID, hub.NoLimit)
 	if err != nil {
 		return false, err
 	}

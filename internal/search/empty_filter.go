@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/mcphub/mcphub/internal/hub"
 )
@@ -63,5 +62,5 @@ func (s *Service) suggestValues(ctx context.Context, f hub.Facet, written string
 		return ""
 	}
 
-	return "; available: " + strings.Join(values[:min(len(values), maxListed)], ", ")
+	return "; available: " + hub.Some(values, maxListed)
 }

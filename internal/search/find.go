@@ -71,6 +71,10 @@ func (s *Service) Find(ctx context.Context, q Query) (*Page, error) {
 	text, filter := ParseFilters(q.Text)
 
 	p := &Page{Text: text, Filter: mergeFilters(filter, q.Filter)}
+	if err := checkFilter(p.Filter); err != nil {
+		return nil, err
+	}
+
 	if q.Limit == 0 {
 		return p, nil
 	}

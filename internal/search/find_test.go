@@ -153,9 +153,9 @@ func TestComma(t *testing.T) {
 func TestUnknownValue(t *testing.T) {
 	f := catalog(t)
 	for text, want := range map[string]string{
-		"transport:bogus": "no server has transport:bogus; available: stdio, streamable-http",
+		"transport:bogus": "no server has transport:bogus; available: stdio and streamable-http",
 		"publisher:acm":   "no server has publisher:acm; available: acme", "publisher:nobody": "no server has publisher:nobody",
-		"transport:stdio zzzzz lang:go": "no server has lang:go; available: javascript, python", "transport:stdio lang:python zzzzzz": "",
+		"transport:stdio zzzzz lang:go": "no server has lang:go; available: javascript and python", "transport:stdio lang:python zzzzzz": "",
 	} {
 		if p := f.page(search.Query{Text: text, Exact: true}); p.Notice != want {
 			t.Errorf("%q: %q, want %q", text, p.Notice, want)

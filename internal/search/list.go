@@ -19,6 +19,10 @@ func (s *Service) List(ctx context.Context, q hub.ServerQuery, filter hub.Labels
 		return nil, nil, hub.Errorf(hub.Unavailable, "these filters need the search index, which is being built").WithHint("try again in a minute")
 	}
 
+	if err := checkFilter(filter); err != nil {
+		return nil, nil, err
+	}
+
 	ctx, release, err := s.limiter.Acquire(ctx)
 	if err != nil {
 		return nil, nil, err

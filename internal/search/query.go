@@ -68,16 +68,27 @@ func ParseFilters(text string) (rest string, filter hub.Labels) {
 	return strings.Join(words, " "), filter
 }
 
-// MaxFilter is how many values of one facet a filter may have.
+// MaxFilter is how many values of one facet a filter may have. AddFilter keeps one more, so that checkFilter can refuse it.
 const MaxFilter = 50
 
 // AddFilter adds the values that a user wrote for a facet, separated by commas.
 func AddFilter(filter hub.Labels, facet hub.Facet, written string) {
 	for v := range strings.SplitSeq(written, ",") {
-		if v = NormalizeValue(facet, v); v != "" && !slices.Contains(filter[facet], v) && len(filter[facet]) < MaxFilter {
+		if v = NormalizeValue(facet, v); v != "" && !slices.Contains(filter[facet], v) && len(filter[facet]) <= MaxFilter {
 			filter[facet] = append(filter[facet], v)
 		}
 	}
+}
+
+// checkFilter refuses a filter with too many values, because results without them would look complete.
+func checkFilter(filter hub.Labels) error {
+	for facet, values := range filter {
+		if len(values) > MaxFilter {
+			return hub.Errorf(hub.Invalid, "the filter %s has more than %d values", facet, MaxFilter).WithHint("search for them in several parts")
+		}
+	}
+
+	return nil
 }
 
 // splitUnquoted splits a text at spaces outside double quotes.

@@ -236,6 +236,6 @@ type capped struct {
 
 // Write never fails, so that the writer is not blocked.
 func (c *capped) Write(p []byte) (int, error) {
-	c.text = append(c.text, p[:min(len(p), c.room-len(c.text))]...)
+	c.text = append(c.text, p[:min(len(p), c.room-len(c.text))]...) // the start of an error message
 	return len(p), nil
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
@@ -13,11 +14,20 @@ import (
 // maxForm bounds the body of a form, in bytes.
 const maxForm = 16 << 10
 
+// pastedFields are the fields with a name, address, or code, which people copy from emails and chats.
+var pastedFields = []string{"user", "email", "code", "token", "who", "to", "owner", "namespace", "member", "holder", "team", "target", "tag", "issuer", "url", "webhook"}
+
 // form reads the fields of a form.
 func (s *site) form(w http.ResponseWriter, r *http.Request) (url.Values, error) {
 	r.Body = http.MaxBytesReader(nil, r.Body, maxForm)
 	if err := r.ParseForm(); err != nil {
 		return nil, hub.Errorf(hub.Malformed, "cannot read the form").WithHint("reload the page and try again")
+	}
+
+	for _, name := range pastedFields {
+		for i, value := range r.PostForm[name] {
+			r.PostForm[name][i] = input.Pasted(value)
+		}
 	}
 
 	return r.PostForm, nil
@@ -33,7 +43,8 @@ type accountView struct {
 	Errors   fieldErrors
 	Servers  []*hub.Server
 	Feedback []registry.Feedback // for each of them
-	Names    string              // featured, one a line
+	Paging   paging
+	Names    string // featured, one a line
 	Saved    bool
 }
 

@@ -12,9 +12,6 @@ import (
 // Setting is a setting of the hub, with secrets masked.
 type Setting struct{ Name, Value, From string }
 
-// shownRows is how many people, namespaces, or jobs a page lists.
-const shownRows = 200
-
 var adminTabs = []choice{
 	{Label: "People", URL: "/admin"}, {Label: "Invitations", URL: "/admin/invitations"}, {Label: "Namespaces", URL: "/admin/namespaces"},
 	{Label: "Settings", URL: "/admin/settings"}, {Label: "Jobs", URL: "/admin/jobs"}, {Label: "Audit log", URL: "/admin/audit"},
@@ -79,28 +76,32 @@ func (s *site) adminPeople(c *consoleRequest) (templ.Component, error) {
 		return !strings.Contains(a.Name+" "+a.Email+" "+standingOf(a), strings.ToLower(c.filter()))
 	})
 
-	return adminPeoplePage(c, all[:min(len(all), shownRows)], len(all)), err
+	rows, p := paged(c.Request, all)
+
+	return adminPeoplePage(c, rows, p), err
 }
 
 func (s *site) adminNamespaces(c *consoleRequest) (templ.Component, error) {
 	c.titled("Administration", "")
 
 	accounts, err := s.Registry.Accounts(c.ctx, c.actor)
-	namespaces, other := s.Registry.AllNamespaces(c.ctx, c.actor, c.filter(), shownRows)
+	namespaces, other := s.Registry.AllNamespaces(c.ctx, c.actor, c.filter(), hub.NoLimit)
+	rows, p := paged(c.Request, namespaces)
 
 	owners := map[string]string{}
 	for _, a := range accounts {
 		owners[a.ID] = a.Name
 	}
 
-	return adminNamespacesPage(c, namespaces, owners), cmp.Or(err, other)
+	return adminNamespacesPage(c, rows, p, owners), cmp.Or(err, other)
 }
 
 func (s *site) adminJobs(c *consoleRequest) (templ.Component, error) {
 	c.titled("Administration", "")
 
-	jobs, err := s.Registry.Queue(c.ctx, c.actor, hub.MaxRecords)
+	jobs, err := s.Registry.Queue(c.ctx, c.actor, hub.NoLimit)
 	failed := slices.DeleteFunc(slices.Clone(jobs), func(j hub.QueuedJob) bool { return !j.Parked })
+	rows, p := paged(c.Request, failed)
 
-	return adminJobsPage(c, failed[:min(len(failed), shownRows)], len(jobs)-len(failed)), err
+	return adminJobsPage(c, rows, p, len(jobs)-len(failed)), err
 }

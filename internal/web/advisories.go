@@ -180,7 +180,7 @@ func (s *site) advisoryFeed(w http.ResponseWriter, r *http.Request) error {
 
 	var entries []atomEntry
 
-	for _, a := range all[:min(len(all), feedSize)] {
+	for _, a := range all[:min(len(all), feedSize)] { // a feed has the newest entries
 		link := s.BaseURL + a.Path()
 		entries = append(entries, atomEntry{Title: a.Server.String() + ": " + a.Summary + " (" + advisoryWord(a) + ")", ID: link,
 			Updated: a.ModifiedAt.UTC().Format(time.RFC3339), Link: atomLink{Rel: "alternate", Type: "text/html", Href: link},

@@ -169,7 +169,7 @@ func (v *resultsView) list(categories []category) {
 	}
 
 	v.Facets[i].Values = nil
-	for _, c := range categories[:min(len(categories), homeCategories)] {
+	for _, c := range categories[:min(len(categories), homeCategories)] { // the navigation leads to all categories
 		v.Facets[i].Values = append(v.Facets[i].Values, facetValue{Value: c.Slug, Label: c.Label, URL: "/categories/" + c.Slug, Count: int64(c.Servers)})
 	}
 }
@@ -200,6 +200,10 @@ func (s *site) category(w http.ResponseWriter, r *http.Request) error {
 	path := "/categories/" + u.Slug
 	v := &resultsView{Frame: s.frame(r, u.Label, "MCP servers for "+strings.ToLower(u.Label)+".", path), Heading: u.Label, Lede: "Based on the categories and keywords that publishers set."}
 	v.Section = "browse"
+
+	if u.Servers > len(ids) {
+		v.Lede += " These are the " + hub.Thousands(len(ids)) + " most popular of " + hub.Plural(u.Servers, "server") + "; search to find others."
+	}
 
 	found, err := s.find(w, r, path, search.Query{Filter: filterOf(r.URL.Query()), Among: ids}, v)
 	if found == nil || err != nil {

@@ -45,6 +45,9 @@ func (s *site) mine(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
+	v.Servers, v.Paging = paged(r, v.Servers) // after the alerts, which are about all servers
+	v.Feedback = v.Feedback[v.Paging.From:v.Paging.To]
+
 	return s.show(w, r, http.StatusOK, minePage(v, alerts))
 }
 

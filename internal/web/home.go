@@ -83,7 +83,7 @@ func (s *site) newest(ctx context.Context, v *homeView) error {
 		return nil
 	}
 
-	newest, err := s.Registry.ByIDs(ctx, v.Overview.Newest[:min(2*homeShort, len(v.Overview.Newest))])
+	newest, err := s.Registry.ByIDs(ctx, v.Overview.Newest[:min(2*homeShort, len(v.Overview.Newest))]) // a selection, with a link to all
 	if err != nil {
 		return err
 	}
@@ -107,7 +107,7 @@ func (s *site) shortList(ctx context.Context, list []*hub.Server) ([]*hub.Server
 	merged, err := s.Search.WithoutCopies(ctx, list)
 
 	var out []*hub.Server
-	for _, res := range merged[:min(homeShort, len(merged))] {
+	for _, res := range merged[:min(homeShort, len(merged))] { // a selection, with a link to all
 		out = append(out, res.Server)
 	}
 

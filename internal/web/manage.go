@@ -80,6 +80,7 @@ type managedView struct {
 	Manages, Maintains bool
 	Visibility         hub.Visibility
 	Shares             []hub.Share
+	Paging             paging // of the servers or versions
 
 	Scope        string
 	Transferable bool
@@ -90,9 +91,6 @@ type managedView struct {
 	Installs chart
 	Feedback registry.Feedback
 }
-
-// shownVersions is how many versions of a server can be changed on its page.
-const shownVersions = 100
 
 func (s *site) managed(c *consoleRequest, target string) (v *managedView, err error) {
 	v = &managedView{Manages: c.may(hub.MayManage, target), Maintains: c.may(hub.MayMaintain, target)}
@@ -121,7 +119,8 @@ func (s *site) manageNamespace(c *consoleRequest) (templ.Component, error) {
 		return nil, err
 	}
 
-	v.Servers, err = s.Registry.Servers(c.ctx, hub.ServerQuery{Sort: hub.SortName, Limit: 100, Scope: n.Scope})
+	all, err := s.Registry.InNamespace(c.ctx, n.Scope)
+	v.Servers, v.Paging = paged(c.Request, all)
 
 	return namespacePage(c, v), err
 }
@@ -144,7 +143,7 @@ func (s *site) manageServer(c *consoleRequest) (templ.Component, error) {
 	var failed [3]error
 
 	v.Versions, failed[0] = s.Registry.VersionsOf(c.ctx, srv)
-	v.Versions = v.Versions[:min(len(v.Versions), shownVersions)]
+	v.Versions, v.Paging = paged(c.Request, v.Versions)
 
 	days, err := s.Registry.InstallsByDay(c.ctx, srv.ID, chartDays)
 	v.Installs, failed[1] = newChart(days, chartDays, s.Now()), err

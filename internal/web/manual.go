@@ -133,8 +133,6 @@ func sectionsOf(p manualPage) []manualSection {
 // manualHit is one section that has all the words.
 type manualHit struct{ Page, Title, Path, Excerpt string }
 
-const maxManualHits = 30
-
 // find returns the sections that have all words, those that have them in the title first.
 func (m *manual) find(query string) []manualHit {
 	words := strings.Fields(strings.ToLower(query))
@@ -168,9 +166,7 @@ func (m *manual) find(query string) []manualHit {
 		}
 	}
 
-	all := append(first, second...)
-
-	return all[:min(len(all), maxManualHits)]
+	return append(first, second...)
 }
 
 func excerpt(text string, words []string) string {
@@ -190,10 +186,11 @@ func excerpt(text string, words []string) string {
 
 type docsView struct {
 	*ui.Frame
-	Pages []manualPage
-	Page  *manualPage
-	Find  string
-	Hits  []manualHit
+	Pages  []manualPage
+	Page   *manualPage
+	Find   string
+	Hits   []manualHit
+	Paging paging
 }
 
 func (s *site) docs(w http.ResponseWriter, r *http.Request) error {
@@ -203,7 +200,8 @@ func (s *site) docs(w http.ResponseWriter, r *http.Request) error {
 	if slug == "" {
 		v.Frame = s.frame(r, "Manual", "How to find, install, publish, and host MCP servers with mcphub and mcpm.", "/docs")
 		if v.Find != "" {
-			v.Hits, v.Path = s.manual().find(v.Find), ""
+			v.Hits, v.Paging = paged(r, s.manual().find(v.Find))
+			v.Path = ""
 		}
 
 		v.Section = "docs"

@@ -97,7 +97,7 @@ func (s *site) suggestInstead(r *http.Request, v *problemView, kind hub.Kind) {
 	}
 
 	near = slices.DeleteFunc(near, func(srv *hub.Server) bool { return !similarName(v.Searched, srv.Name) })
-	v.Near = near[:min(len(near), 6)]
+	v.Near = near[:min(len(near), 6)] // suggestions
 }
 
 // similarName reports whether a word of what was looked for is in a name, perhaps with a typo.

@@ -63,7 +63,7 @@ type logEntry struct {
 // Summary returns what the other columns do not show.
 func (e logEntry) Summary() string {
 	if e.Manifest != "" {
-		return "manifest " + e.Manifest[:min(len(e.Manifest), 19)]
+		return "manifest " + e.Manifest[:min(len(e.Manifest), 19)] // a short digest
 	}
 
 	var parts []string
@@ -113,7 +113,7 @@ func (s *site) transparencyLog(w http.ResponseWriter, r *http.Request) (err erro
 			return hub.Errorf(hub.Unavailable, "cannot read the transparency log").WithCause(err)
 		}
 
-		for _, text := range entries[:min(int64(len(entries)), last+1-index)] {
+		for _, text := range entries[:min(int64(len(entries)), last+1-index)] { // the rest is on the page of newer entries
 			e := logEntry{Index: index}
 			if err := json.Unmarshal(text, &e.Entry); err != nil {
 				return err

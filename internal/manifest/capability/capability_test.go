@@ -62,7 +62,7 @@ func TestFields(t *testing.T) {
 		wide = append(wide, fmt.Sprintf(`"f%d": {}`, i))
 	}
 
-	if n := len(capability.Fields(json.RawMessage(`{"properties": {` + strings.Join(wide, ",") + `}}`))); n != 200 {
+	if n := len(capability.Fields(json.RawMessage(`{"properties": {` + strings.Join(wide, ",") + `}}`))); n != capability.MaxFields {
 		t.Errorf("a wide schema has %d fields", n)
 	}
 }

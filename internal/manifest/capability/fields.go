@@ -24,7 +24,7 @@ type Field struct {
 // Limits for one schema.
 const (
 	maxDepth  = 5
-	maxFields = 200
+	MaxFields = 1000
 	maxRead   = 100 // decoded bytes, as a multiple of the schema's size
 )
 
@@ -62,7 +62,7 @@ func arguments(raw json.RawMessage) []Field {
 	}
 
 	var out []Field
-	for _, a := range list[:min(len(list), maxFields)] {
+	for _, a := range list[:min(len(list), MaxFields)] { // pages say when there are MaxFields
 		out = append(out, Field{Name: a.Name, Type: "string", Meaning: a.Description, Required: a.Required})
 	}
 
@@ -114,7 +114,7 @@ func (r *reader) object(raw json.RawMessage, prefix string, depth int) {
 	}
 
 	for _, m := range members(n.Properties) {
-		if len(r.out) >= maxFields {
+		if len(r.out) >= MaxFields {
 			return
 		}
 

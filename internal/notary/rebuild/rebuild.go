@@ -207,9 +207,14 @@ func differences(published, built map[string]string) (paths []string) {
 	maps.Copy(all, built)
 
 	for _, path := range slices.Sorted(maps.Keys(all)) {
-		if a, b := published[path], built[path]; (a != b || a == "") && len(paths) < maxDifferent {
+		if a, b := published[path], built[path]; a != b || a == "" {
 			paths = append(paths, clean(path))
 		}
+	}
+
+	paths, more := hub.First(paths, maxDifferent)
+	if more > 0 {
+		paths = append(paths, "and "+hub.Plural(more, "other file"))
 	}
 
 	return paths

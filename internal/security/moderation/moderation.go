@@ -34,7 +34,7 @@ type Service struct {
 // MaxText is the maximum length of a report or an appeal, in characters.
 const MaxText = 1500
 
-// ShownCases is how many cases a list has at most.
+// ShownCases is how many cases the queue shows at most.
 const ShownCases = 200
 
 // Cases and bans are not owned by their server, since a transfer would delete them.
@@ -62,7 +62,7 @@ func (s *Service) Queue(ctx context.Context, actor hub.Actor) (all []*Case, tota
 		}
 	}
 
-	for _, row := range rows[:min(len(rows), ShownCases)] {
+	for _, row := range rows[:min(len(rows), ShownCases)] { // total tells about the others
 		id, _, _ := strings.Cut(row.Key, " ")
 
 		c, err := s.cases().Get(ctx, id)
@@ -127,7 +127,7 @@ func (s *Service) History(ctx context.Context, actor hub.Actor, serverID string)
 
 	slices.Reverse(rows)
 
-	return s.shown(ctx, actor, rows[:min(len(rows), ShownCases)]...)
+	return s.shown(ctx, actor, rows...)
 }
 
 // shown returns cases of one server as the actor may read them.

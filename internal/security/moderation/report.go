@@ -86,7 +86,7 @@ func (s *Service) Flag(ctx context.Context, v *hub.Version, trouble string, evid
 	if !known {
 		c, err := s.update(ctx, v, func(c *Case) (hub.Event, error) {
 			c.reopen()
-			c.Trouble, c.Evidence = trouble, evidence[:min(len(evidence), keptEvidence)]
+			c.Trouble, c.Evidence = trouble, evidence[:min(len(evidence), keptEvidence)] // the case links to the whole scan
 
 			return hub.Event{}, nil
 		})

@@ -118,7 +118,9 @@ const maxRunes = 500
 func (s style) printable(text string) []rune {
 	runes := []rune(strings.Join(strings.Fields(text), " "))
 
-	return slices.DeleteFunc(runes[:min(len(runes), maxRunes)], func(r rune) bool {
+	runes = runes[:min(len(runes), maxRunes)] // more than a card has room for
+
+	return slices.DeleteFunc(runes, func(r rune) bool {
 		return !unicode.IsGraphic(r) || r > 0xffff || s.find(r) == nil
 	})
 }

@@ -1,0 +1,52 @@
+package web
+
+import (
+	"net/http"
+	"strconv"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// pageRows is how many rows a table shows at once.
+const pageRows = 100
+
+// paging is the place of a page in a list.
+type paging struct {
+	From, To, Total int    // From is the number of rows before the page
+	Previous, Next  string // addresses; "" for none
+}
+
+// paged returns the rows on the page that a request asks for. Tables use it instead of a limit, so that every row can be
+// reached.
+func paged[T any](r *http.Request, all []T) ([]T, paging) {
+	query := r.URL.Query()
+	number, _ := strconv.Atoi(query.Get("page")) // anything else is the first page
+	number = max(1, min(number, (len(all)+pageRows-1)/pageRows))
+
+	address := func(number int) string {
+		query.Del("saved")
+		query.Set("page", strconv.Itoa(number))
+
+		return "?" + query.Encode()
+	}
+
+	p := paging{From: (number - 1) * pageRows, To: min(number*pageRows, len(all)), Total: len(all)}
+	if p.From > 0 {
+		p.Previous = address(number - 1)
+	}
+
+	if p.To < p.Total {
+		p.Next = address(number + 1)
+	}
+
+	return all[p.From:p.To], p
+}
+
+// count says how many rows there are, and which of them are shown: "101 to 200 of 250 servers".
+func (p paging) count(noun string) string {
+	if p.Total <= pageRows {
+		return hub.Plural(p.Total, noun)
+	}
+
+	return hub.Thousands(p.From+1) + " to " + hub.Thousands(p.To) + " of " + hub.Plural(p.Total, noun)
+}
