@@ -3,6 +3,7 @@ package mcphub
 import (
 	"go/ast"
 	"go/types"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -97,6 +98,58 @@ func TestStatusesAreExplained(t *testing.T) {
 			})
 			if bare && len(f.callsOf("neterr.Status")) == 0 && !strings.HasPrefix(f.dir, "internal/sandbox") { // it imports nothing of this module
 				f.report(t, c, "use neterr.Describe or neterr.Status")
+			}
+		}
+	}
+}
+
+// Editors on Windows save text with a byte order mark, or as UTF-16.
+func TestTextIsDecodedByInput(t *testing.T) {
+	for _, f := range functions(t, "cmd", "internal") {
+		for _, c := range f.callsOf("bytes.TrimPrefix") {
+			if mark := strings.ToLower(types.ExprString(c.Args[1])); (strings.Contains(mark, `\ufeff`) || strings.Contains(mark, `\xef\xbb\xbf`)) && !f.explained(c) {
+				f.report(t, c, "use input.Text or input.Decoded, which also read UTF-16")
+			}
+		}
+
+		parses := f.callsOf("json.Unmarshal", "json.NewDecoder", "toml.Unmarshal", "yaml.Unmarshal", "pem.Decode", "pool.AppendCertsFromPEM")
+		if len(parses) == 0 || len(f.callsOf("input.Text", "input.Decoded")) > 0 || slices.ContainsFunc(ownFiles, func(dir string) bool { return strings.HasPrefix(f.path, dir) }) {
+			continue
+		}
+
+		for _, c := range f.callsOf("os.ReadFile", "install.ReadFile", "ReadFile", "root.ReadFile", "fs.ReadFile") {
+			if !f.explained(c) {
+				f.report(t, c, "decode the file with input.Unmarshal, which also says where a mistake is, or with input.Text or input.Decoded")
+			}
+		}
+	}
+}
+
+// ownFiles are the parts of the programs that only read files that they wrote themselves, and that people do not edit.
+var ownFiles = []string{
+	"internal/advisory/local/kept.go", "internal/cli/gatewaycmd/memory.go", "internal/guard/pins/", "internal/install/history/", "internal/launcher/runtimes/runtimes.go", "internal/launcher/try.go",
+	"internal/notary/witness/", "internal/packages/fetch/document.go", "internal/packages/mirror/", "internal/verify/",
+}
+
+// A hint with a range, a path, or what the user typed only works in a shell with quotes.
+func TestHintsAreQuoted(t *testing.T) {
+	unsafe := regexp.MustCompile(`^(\w+\.)*(args\[\w+\]|arg|[rR]ng|[dD]ir|[fF]ile|[pP]ath|Command)$`)
+
+	for _, f := range functions(t, "cmd", "internal") {
+		for _, c := range f.calls {
+			if !strings.HasSuffix(types.ExprString(c.Fun), ".WithHint") {
+				continue
+			}
+
+			// The command is what follows "mcpm" or "mcphub", up to the end of the clause.
+			format := types.ExprString(c.Args[0])
+			for _, at := range regexp.MustCompile(`\bmcp(m|hub) [a-z-][^,;]*`).FindAllStringIndex(format, -1) {
+				first := 1 + strings.Count(format[:at[0]], "%")
+				for _, arg := range c.Args[min(first, len(c.Args)):min(first+strings.Count(format[at[0]:at[1]], "%"), len(c.Args))] {
+					if unsafe.MatchString(types.ExprString(arg)) {
+						f.report(t, arg, "use report.Quote("+types.ExprString(arg)+")")
+					}
+				}
 			}
 		}
 	}

@@ -11,12 +11,12 @@ import (
 
 	"github.com/mcphub/mcphub/internal/digest"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/input"
 )
 
 // Limits for the files in the root directory that Check returns.
 const (
-	MaxManifest = 1 << 20   // bytes of mcp.json; larger files are rejected
-	MaxReadme   = 256 << 10 // bytes of the readme; larger files are truncated
+	MaxManifest = 1 << 20 // bytes of mcp.json; larger files are rejected
 )
 
 // Info is the result of Check.
@@ -24,7 +24,7 @@ type Info struct {
 	hub.Bundle         // digest, integrity, packed size and number of files
 	Unpacked   int64   // total size of the files
 	Manifest   []byte  // mcp.json in the root directory, or nil
-	Readme     []byte  // readme in the root directory, at most MaxReadme bytes; untrusted
+	Readme     []byte  // readme in the root directory, at most hub.MaxReadme bytes; untrusted
 	Entries    []Entry // all files in the order of the archive
 }
 
@@ -176,7 +176,7 @@ func (w *walker) entry(h *tar.Header, body io.Reader) error {
 func (w *walker) body(e Entry, body io.Reader) error {
 	var kept *[]byte
 
-	limit := int64(MaxReadme)
+	limit := int64(4 * hub.MaxReadme) // in UTF-32
 
 	switch {
 	case e.Path == "mcp.json":
@@ -207,12 +207,18 @@ func (w *walker) body(e Entry, body io.Reader) error {
 		return w.broken(err)
 	}
 
-	*kept = bytes.ToValidUTF8(head, nil)
-	if e.Path == "mcp.json" {
-		*kept = head // it is identified by its digest; its parser checks the encoding
+	*kept = head // mcp.json is identified by its digest; its parser checks the encoding
+	if e.Path != "mcp.json" {
+		*kept = Readme(head)
 	}
 
 	return nil
+}
+
+// Readme returns what a hub keeps of a readme file, as UTF-8. Bytes of other encodings show as U+FFFD.
+func Readme(file []byte) []byte {
+	text := bytes.ToValidUTF8(input.Decoded(file), []byte("\ufffd"))
+	return bytes.ToValidUTF8(text[:min(len(text), hub.MaxReadme)], nil) // Version.ShownReadme tells readers
 }
 
 // betterReadme reports whether name is a readme in the root directory with higher priority than the previous one.

@@ -208,12 +208,7 @@ func (e *Entry) license(s string) string {
 		return ""
 	}
 
-	for _, id := range []string{s, strings.TrimSuffix(strings.TrimSuffix(s, " License"), " license"), strings.ReplaceAll(s, " ", "-")} {
-		if near := spdx.Nearest(id); near != "" {
-			return near
-		}
-	}
-
+	s = spdx.Canonical(s)
 	if unknown, err := spdx.Check(s); err == nil && len(unknown) == 0 {
 		return s
 	}

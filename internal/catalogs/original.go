@@ -17,7 +17,6 @@ import (
 
 const (
 	maxDetailBytes = 8 << 20
-	maxReadme      = 256 << 10
 )
 
 // ErrServerError is the cause of errors about a file that a hub keeps answering with 5xx. Its other files may be fine.
@@ -70,7 +69,7 @@ func (m *Mirror) Original(ctx context.Context, base string, e *Entry) error {
 		return hub.Errorf(hub.Integrity, "the mcp.json is that of %q %q", cut(parsed.Name, 80), cut(parsed.Version, 80))
 	}
 
-	if len(detail.Readme) <= maxReadme {
+	if len(detail.Readme) <= hub.MaxReadme {
 		e.Version.Readme = detail.Readme
 	}
 

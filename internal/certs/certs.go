@@ -10,6 +10,8 @@ import (
 	"os"
 	"slices"
 	"sync"
+
+	"github.com/mcphub/mcphub/internal/input"
 )
 
 // maxFile is the largest file with certificates in bytes.
@@ -52,7 +54,7 @@ func fill(pool *x509.CertPool, files []string) {
 		}
 
 		if text, err := os.ReadFile(path); err == nil {
-			pool.AppendCertsFromPEM(text)
+			pool.AppendCertsFromPEM(input.Decoded(text))
 		}
 	}
 }

@@ -112,7 +112,7 @@ func TestMeant(t *testing.T) {
 
 	for args, want := range map[string]string{
 		"install @modelcontextprotocol/postgres":     "hint: did you mean mcpm install @acme/postgres?",
-		"install @postgres/postgres-mcp@^1":          "hint: did you mean mcpm install @acme/postgres@^1?",
+		"install @postgres/postgres-mcp@^1":          "hint: did you mean mcpm install '@acme/postgres@^1'?",
 		"info @acme/postgre":                         "hint: did you mean mcpm info @acme/postgres?",
 		"open mcp-postgres --print":                  "hint: did you mean mcpm open @acme/postgres?",
 		"install @acme/nothing-like-it":              "hint: mcpm search nothing-like-it",

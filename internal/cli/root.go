@@ -36,6 +36,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/run"
 	"github.com/mcphub/mcphub/internal/cli/scancmd"
 	"github.com/mcphub/mcphub/internal/cli/searchcmd"
+	"github.com/mcphub/mcphub/internal/cli/serverref"
 	"github.com/mcphub/mcphub/internal/cli/stats"
 	"github.com/mcphub/mcphub/internal/cli/trustcmd"
 	"github.com/mcphub/mcphub/internal/cli/updatecheck"
@@ -185,6 +186,7 @@ func newRoot(a *app.App) *cobra.Command {
 	f.BoolVar(&a.Offline, "offline", false, "do not use the network")
 	f.StringVarP(&a.DirFlag, "dir", "C", "", "run in `DIR`")
 	addCommands(root, a)
+	serverref.AcceptPasted(a, root)
 	root.SetHelpCommand(newHelp(a))
 	root.SetHelpCommandGroupID(groupAccount)
 	fitHelp(root, a)

@@ -1,18 +1,22 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
 	"os"
 	"os/exec"
 	"os/signal"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"syscall"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/report"
+	"github.com/mcphub/mcphub/internal/sandbox/executables"
 )
 
 // process is a running server.
@@ -102,6 +106,20 @@ func startProcess(s *Server, in, out, errw *os.File) (process, error) {
 		return nil, err
 	}
 
+	if err := checkInterpreter(s, path); err != nil {
+		return nil, err
+	}
+
+	p, err := startProgram(s, path, in, out, errw)
+	if err != nil && executables.Foreign(path) != "" {
+		return nil, hub.Errorf(hub.Invalid, "%s cannot be started: it was built for %s", report.Clean(filepath.Base(path)), executables.Foreign(path)).
+			WithHint("ask its publisher for a build for %s/%s", runtime.GOOS, runtime.GOARCH).WithCause(err)
+	}
+
+	return p, err
+}
+
+func startProgram(s *Server, path string, in, out, errw *os.File) (process, error) {
 	if s.Sandbox != nil {
 		return startSandboxed(s, path, in, out, errw)
 	}
@@ -148,29 +166,62 @@ func lookPath(s *Server) (string, error) {
 	e := hub.Errorf(hub.NotFound, "%s is not on your PATH", s.Command).WithCause(err)
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		return "", hub.Errorf(hub.NotFound, "%s is not executable", s.Command).WithHint("chmod +x %s", s.Command).WithCause(err)
+		return "", hub.Errorf(hub.NotFound, "%s is not executable", s.Command).WithHint("chmod +x %s", report.Quote(s.Command)).WithCause(err)
 	case strings.ContainsAny(s.Command, `/\`):
 		return "", hub.Errorf(hub.NotFound, "the program %s does not exist", s.Command).
 			WithHint("build it or fix the command in mcp.json").WithCause(err)
 	}
 
-	if hint := installHints[s.Command]; hint != "" {
-		return "", e.WithHint("%s", hint)
+	return "", e.WithHint("%s", installHint(s.Command))
+}
+
+// checkInterpreter finds what the system would only report as "no such file" or "exec format error" about the program itself.
+func checkInterpreter(s *Server, path string) error {
+	if runtime.GOOS == "windows" {
+		return nil
 	}
 
-	return "", e.WithHint("install %s, or see mcpm info NAME for another way to run this server", s.Command)
+	env := s.Env
+	if env == nil {
+		env = os.Environ()
+	}
+
+	name, missing := report.Clean(filepath.Base(path)), executables.Missing(path, env)
+
+	switch base := filepath.Base(missing); {
+	case strings.HasSuffix(missing, "\r"):
+		return hub.Errorf(hub.Invalid, "%s cannot be started: its first line ends with a carriage return, as on Windows", name).
+			WithHint("save it with Unix line endings, or ask its publisher to")
+	case strings.HasPrefix(base, "ld-"):
+		return hub.Errorf(hub.Invalid, "%s was built for another system: it needs %s", name, report.Clean(missing)).
+			WithHint("ask its publisher for a build for this system, or a static one")
+	case missing != "" && base != missing:
+		return hub.Errorf(hub.NotFound, "%s needs %s, which does not exist", name, report.Clean(missing)).WithHint("%s", installHint(report.Clean(base)))
+	case missing != "":
+		return hub.Errorf(hub.NotFound, "%s needs %s, which is not on your PATH", name, report.Clean(missing)).WithHint("%s", installHint(report.Clean(base)))
+	}
+
+	return nil
+}
+
+func installHint(program string) string {
+	return cmp.Or(installHints[program], "install "+program+", or see mcpm info NAME for another way to run this server")
 }
 
 // installHints say how to install the programs that start most servers.
 var installHints = map[string]string{
-	"npx":    "install Node.js: https://nodejs.org",
-	"node":   "install Node.js: https://nodejs.org",
-	"uvx":    "install uv: https://docs.astral.sh/uv",
-	"uv":     "install uv: https://docs.astral.sh/uv",
-	"python": "install Python: https://www.python.org",
-	"docker": "install Docker: https://docs.docker.com/get-docker",
-	"podman": "install Podman: https://podman.io",
-	"dnx":    "install .NET 10: https://dotnet.microsoft.com",
+	"npx":     "install Node.js: https://nodejs.org",
+	"node":    "install Node.js: https://nodejs.org",
+	"uvx":     "install uv: https://docs.astral.sh/uv",
+	"uv":      "install uv: https://docs.astral.sh/uv",
+	"python":  "install Python: https://www.python.org",
+	"docker":  "install Docker: https://docs.docker.com/get-docker",
+	"podman":  "install Podman: https://podman.io",
+	"python3": "install Python: https://www.python.org",
+	"bun":     "install Bun: https://bun.sh",
+	"bunx":    "install Bun: https://bun.sh",
+	"deno":    "install Deno: https://deno.com",
+	"dnx":     "install .NET 10: https://dotnet.microsoft.com",
 }
 
 func errorReason(err error) string {

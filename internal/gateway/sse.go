@@ -38,7 +38,7 @@ func readEvents(r io.Reader, fn func(event) error) error {
 		}
 
 		if first {
-			line = bytes.TrimPrefix(line, []byte("\xEF\xBB\xBF"))
+			line = bytes.TrimPrefix(line, []byte("\xEF\xBB\xBF")) // event streams are always UTF-8
 		}
 
 		if len(line) == 0 {

@@ -32,3 +32,11 @@ func FuzzUnmarshal(f *testing.F) {
 	f.Add([]byte("\ufeff{\"a\": [1,"))
 	f.Fuzz(func(_ *testing.T, data []byte) { _ = input.Unmarshal(data, new(map[string][]int)) })
 }
+
+func TestDecoded(t *testing.T) {
+	for text, want := range map[string]string{"a": "a", "\ufeffa\xe9": "a\xe9", "\xff\xfea\x00b": "a", "\xfe\xff\x00a": "a", "": ""} {
+		if got := string(input.Decoded([]byte(text))); got != want {
+			t.Errorf("%q: %q, want %q", text, got, want)
+		}
+	}
+}

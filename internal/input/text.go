@@ -67,6 +67,20 @@ func Text(data []byte) ([]byte, error) {
 	return data, nil
 }
 
+// Decoded is Text for a file that others wrote, such as the package.json of a dependency, in which one wrong byte must not
+// stop anything. The result can be invalid UTF-8.
+func Decoded(data []byte) []byte {
+	for _, e := range encodings {
+		if body, found := bytes.CutPrefix(data, []byte(e.mark)); found && e.width == 1 {
+			return body
+		} else if found {
+			return decode(body[:len(body)-len(body)%e.width], e.width, e.order)
+		}
+	}
+
+	return data
+}
+
 // decode converts code units of 2 or 4 bytes to UTF-8. Invalid units become the byte 0xff, which UTF-8 never contains,
 // instead of U+FFFD, which the text may contain.
 func decode(body []byte, width int, order binary.ByteOrder) []byte {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/input"
 	"github.com/rogpeppe/go-internal/lockedfile"
 )
 
@@ -257,9 +258,9 @@ func readJSON(path string, out any) error {
 		return err
 	}
 
-	if err := json.Unmarshal(data, out); err != nil {
-		return hub.Errorf(hub.Invalid, "cannot read %s: %v", path, err).
-			WithHint("this file belongs to mcpm; move it away to start over")
+	if err := input.Unmarshal(data, out); err != nil {
+		return hub.Errorf(hub.Invalid, "%s %v", path, err).
+			WithHint("this file belongs to mcpm; correct it, or move it away to start over")
 	}
 
 	return nil

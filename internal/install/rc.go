@@ -259,6 +259,8 @@ func (s *Settings) unknown(key, file string) {
 }
 
 func (s *Settings) set(key, value, from string) error {
+	value = input.Pasted(value) // variables keep the quotes of cmd.exe, and the carriage returns of .env files
+
 	if scope, ok := strings.CutSuffix(key, ":registry"); ok && strings.HasPrefix(key, "@") {
 		name, err := hub.ParseScope(scope)
 		if err != nil {

@@ -8,12 +8,13 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 )
 
 // Registry validates the URL of a hub. from is the file or variable that set it.
 func Registry(value, from, key string) (string, error) {
-	value = strings.TrimRight(value, "/")
+	value = strings.TrimRight(input.Pasted(value), "/")
 
 	u, err := url.Parse(value)
 	if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") || u.User != nil || u.RawQuery != "" || u.Fragment != "" {

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages"
@@ -46,7 +47,7 @@ func (ln *Launcher) NPMFiles(e *install.Locked, m *manifest.Manifest, spec manif
 		return nil, err
 	}
 
-	program, err := programIn(raw, doc.Name, r.Command)
+	program, err := programIn(input.Decoded(raw), doc.Name, r.Command)
 	if err != nil {
 		return nil, err
 	}

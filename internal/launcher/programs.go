@@ -16,6 +16,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/gateway"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages"
@@ -31,6 +32,8 @@ func startNPM(doc *packages.Document, r manifest.Runner, s *gateway.Server, k Co
 	if err != nil {
 		return err
 	}
+
+	raw = input.Decoded(raw)
 
 	program, err := programIn(raw, doc.Name, r.Command)
 	if err != nil {

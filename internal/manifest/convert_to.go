@@ -229,7 +229,7 @@ func AtVersion(s hub.Server, m *Manifest) hub.Server {
 // ServerFacts returns the facts of a server that lists and pages show. The caller sets ID, name, timestamps and origin.
 func ServerFacts(m *Manifest) hub.Server {
 	s := hub.Server{
-		Title: hub.WithoutBidi(m.Title), Description: m.Description, License: m.License, Homepage: m.Homepage,
+		Title: hub.WithoutBidi(m.Title), Description: m.Description, License: License(m.License), Homepage: m.Homepage,
 		Keywords: withoutBidi(m.Keywords), Categories: withoutBidi(m.Categories),
 	}
 	if m.Repository != nil {

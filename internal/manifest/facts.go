@@ -120,15 +120,8 @@ func CapabilitiesOf(m *Manifest) []hub.Capability {
 	return out
 }
 
-// License returns an SPDX expression in its stored form: "mit" becomes MIT. Anything other than a single known
-// identifier is returned unchanged.
-func License(s string) string {
-	if id := spdx.Nearest(s); id != "" {
-		return id
-	}
-
-	return s
-}
+// License returns an SPDX expression in its stored form: "mit" becomes MIT.
+func License(s string) string { return spdx.Canonical(s) }
 
 // Declare returns the capabilities that a server listed, sorted by name, for one of its entries.
 func Declare(list []hub.Capability) *Capabilities {

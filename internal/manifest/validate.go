@@ -183,7 +183,7 @@ func (v *validator) license(expr string) {
 		return
 	}
 
-	unknown, err := spdx.Check(expr)
+	unknown, err := spdx.Check(License(expr))
 	if err != nil {
 		v.warn(CodeLicense, "license", "%s is not an SPDX expression: %v", jsonc.Quote(expr), err)
 		return

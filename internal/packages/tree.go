@@ -143,7 +143,7 @@ func (pm *Manager) unpack(ctx context.Context, b *contentstore.Builder, note *Tr
 
 	skipped, err := engine.RunScripts(ctx, doc.Packages, b)
 	if len(skipped) > 0 {
-		pm.Report.Notef("%s: skipped the install scripts of %s.\n", doc.Name, hub.List(skipped[:min(len(skipped), 5)]))
+		pm.Report.Notef("%s: skipped the install scripts of %s.\n", doc.Name, hub.Some(skipped, 20))
 	}
 
 	return err

@@ -2,6 +2,7 @@ package project
 
 import (
 	"bytes"
+	"fmt"
 	"io/fs"
 	"net/url"
 	"os"
@@ -12,6 +13,8 @@ import (
 
 	"github.com/mcphub/mcphub/internal/bundle"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/input"
+	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages"
@@ -30,7 +33,7 @@ var (
 // Without a readme in the project, it takes that of the server's package, if in has one. in may be nil.
 func (k *Packer) Page(m *manifest.Manifest, in *Installed) ([]bundle.File, error) {
 	name := firstFile(k.Dir, readmes...)
-	readme := readText(k.Dir, name)
+	readme := readmeIn(k.Dir)
 
 	if len(bytes.TrimSpace(readme)) == 0 && in != nil {
 		name, readme = "README.md", k.readmeOfPackage(in)
@@ -39,7 +42,7 @@ func (k *Packer) Page(m *manifest.Manifest, in *Installed) ([]bundle.File, error
 	var files []bundle.File
 
 	if len(bytes.TrimSpace(readme)) > 0 {
-		files = append(files, Generated(name, readme[:min(len(readme), bundle.MaxReadme)]))
+		files = append(files, Generated(name, bundle.Readme(readme)))
 	}
 
 	wanted := icons(m)
@@ -96,7 +99,7 @@ func (k *Packer) readmeOfPackage(in *Installed) []byte {
 
 		if art.Type == model.RegistryTypeNPM {
 			dir := filepath.Join(tree.Dir, "node_modules", filepath.FromSlash(art.Identifier))
-			return readText(dir, firstFile(dir, readmes...))
+			return readmeIn(dir)
 		}
 
 		found, _ := fs.Glob(os.DirFS(tree.Dir), "*.dist-info/METADATA") // the pattern is valid
@@ -110,4 +113,24 @@ func (k *Packer) readmeOfPackage(in *Installed) []byte {
 	}
 
 	return nil
+}
+
+// readmeIn returns the text of the readme in a directory, or nil.
+func readmeIn(dir string) []byte {
+	data, _ := install.ReadFile(filepath.Join(dir, firstFile(dir, readmes...)), maxFile) // a server needs no readme
+	return input.Decoded(data)
+}
+
+// ReadmeProblem says why the page of a server will not show its readme as it is, or returns "".
+func ReadmeProblem(dir string) string {
+	name, text := firstFile(dir, readmes...), readmeIn(dir)
+	if _, err := input.Text(text); err != nil {
+		return fmt.Sprintf("%s %v, so its page will show wrong characters; save it as UTF-8", name, err)
+	}
+
+	if len(text) > hub.MaxReadme {
+		return fmt.Sprintf("%s has %d KiB; its page will only show the first %d KiB", name, len(text)>>10, hub.MaxReadme>>10)
+	}
+
+	return ""
 }

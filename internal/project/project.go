@@ -4,14 +4,18 @@
 package project
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages"
+	"github.com/pelletier/go-toml/v2"
 )
 
 // maxFile is the maximum size of a package.json, a lockfile, or a similar file, in bytes.
@@ -38,19 +42,52 @@ func Read(dir string) Project {
 	return Project{}
 }
 
-// Unreadable returns the files in a directory that Read ignores because of their syntax or encoding.
-func Unreadable(dir string) (names []string) {
-	var anything map[string]any
+// Unreadable returns what is wrong with each file in a directory that Read ignores because of its syntax or encoding.
+func Unreadable(dir string) (problems []string) {
+	for name, check := range map[string]func([]byte) error{"package.json": checkJSON, "pyproject.toml": checkTOML} {
+		if firstFile(dir, name) == "" {
+			continue
+		}
 
-	for name, decode := range map[string]func([]byte, any) bool{"package.json": decodeJSON, "pyproject.toml": decodeTOML} {
-		if firstFile(dir, name) != "" && !decode(readText(dir, name), &anything) {
-			names = append(names, name)
+		text, err := input.File(filepath.Join(dir, name), maxFile)
+		if err == nil {
+			err = check(text)
+		}
+
+		if err != nil {
+			problems = append(problems, name+" "+err.Error())
 		}
 	}
 
-	slices.Sort(names)
+	slices.Sort(problems)
 
-	return names
+	return problems
+}
+
+func checkJSON(text []byte) error {
+	if _, err := input.JSON(text); err != nil {
+		return fmt.Errorf("is not valid JSON: %s", strings.TrimPrefix(err.Error(), "hujson: "))
+	}
+
+	return nil
+}
+
+func checkTOML(text []byte) error {
+	if err := input.FewKeys(text); err != nil {
+		return err
+	}
+
+	err := toml.Unmarshal(text, new(map[string]any))
+	if at, ok := errors.AsType[*toml.DecodeError](err); ok {
+		line, column := at.Position()
+		err = fmt.Errorf("line %d, column %d: %w", line, column, err)
+	}
+
+	if err != nil {
+		return fmt.Errorf("is not valid TOML: %w", err)
+	}
+
+	return nil
 }
 
 // Icon returns the file in a directory that is probably the project's icon, or "".

@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/manifest"
 )
 
 // Facts are the facts of a server that its owner can change without a new version. nil keeps the current value.
@@ -52,6 +53,8 @@ func (s *Service) SetFacts(ctx context.Context, actor hub.Actor, ref string, f F
 
 		*field.to = *field.in
 	}
+
+	srv.License = manifest.License(srv.License)
 
 	if strings.TrimSpace(srv.Description) == "" {
 		return nil, hub.Errorf(hub.Invalid, "the description is empty").WithHint("describe in one sentence what the server does")

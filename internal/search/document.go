@@ -34,8 +34,8 @@ func Document(srv *hub.Server, v *hub.Version) hub.Document {
 	}
 
 	d.Labels = hub.Labels{
-		hub.FacetCategory: normalizeValues(hub.FacetCategory, srv.Categories), hub.FacetPackage: srv.Latest.PackageTypes, hub.FacetTransport: srv.Latest.Transports,
-		hub.FacetRuntime: listOf(srv.Latest.Runtime), hub.FacetLicense: listOf(srv.License), hub.FacetPublisher: listOf(NormalizeValue(hub.FacetPublisher, srv.Name.Scope())),
+		hub.FacetCategory: srv.Categories, hub.FacetPackage: srv.Latest.PackageTypes, hub.FacetTransport: srv.Latest.Transports,
+		hub.FacetRuntime: listOf(srv.Latest.Runtime), hub.FacetLicense: listOf(srv.License), hub.FacetPublisher: listOf(srv.Name.Scope()),
 		hub.FacetOrigin: {origin}, hub.FacetAudience: audienceOf(srv), hub.FacetLanguage: languages(srv.Latest), hub.FacetHost: {wildcardLabel}, hub.FacetPlatform: {wildcardLabel},
 	}
 
@@ -54,15 +54,23 @@ func Document(srv *hub.Server, v *hub.Version) hub.Document {
 		manifestLabels(d.Labels, m)
 	}
 
+	for _, f := range hub.Facets { // filters are normalized, so other spellings would never be found
+		if values := d.Labels[f]; values != nil {
+			d.Labels[f] = normalizeValues(f, values)
+		}
+	}
+
 	return d
 }
 
 // normalizeValues returns the normalized values of a facet without duplicates: "Dev Tools" and "dev-tools" are one.
 func normalizeValues(f hub.Facet, list []string) []string {
 	var out []string
+
+	seen := map[string]bool{"": true}
 	for _, v := range list {
-		if v = NormalizeValue(f, v); v != "" && !slices.Contains(out, v) {
-			out = append(out, v)
+		if v = NormalizeValue(f, v); !seen[v] {
+			seen[v], out = true, append(out, v)
 		}
 	}
 

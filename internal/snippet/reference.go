@@ -10,6 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/migrate"
+	"github.com/mcphub/mcphub/internal/report"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
@@ -75,7 +76,7 @@ func (d *draft) reference(s string) error {
 	case webLike(s) && gitLink("https://"+s):
 		return d.page("https://" + s)
 	case webLike(s):
-		return hub.Errorf(hub.Invalid, "%s can be a URL or a container image", shown(s)).WithHint("mcpm install https://%s or mcpm install oci:%s", s, s)
+		return hub.Errorf(hub.Invalid, "%s can be a URL or a container image", shown(s)).WithHint("mcpm install %s or mcpm install %s", report.Quote("https://"+s), report.Quote("oci:"+s))
 	}
 
 	return hub.Errorf(hub.Invalid, "%s is not a package, command or URL", shown(s)).WithHint(examples)

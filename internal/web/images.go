@@ -96,7 +96,7 @@ func sendPicture(w http.ResponseWriter, r *http.Request, p *pictures.Picture) {
 
 // readme renders the readme of a version. found, if not nil, is called with each picture that this hub serves and its ID.
 func (s *site) readme(v *serverView, found func(id, src string)) markdown.Page {
-	return markdown.Render(v.Version.Readme, markdown.Options{Prefix: "readme-", Shift: 1, Link: markdown.RepositoryLinks(v.repository()), Picture: func(src string) string {
+	return markdown.Render(v.Version.ShownReadme(), markdown.Options{Prefix: "readme-", Shift: 1, Link: markdown.RepositoryLinks(v.repository()), Picture: func(src string) string {
 		if !s.servable(v, src) {
 			return ""
 		}

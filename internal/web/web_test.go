@@ -71,16 +71,18 @@ func TestSearchEscapes(t *testing.T) {
 	}
 }
 
-// TestMarkdown: Markdown syntax is removed where text is on one line.
-func TestMarkdown(t *testing.T) {
+// TestDescriptionsAsTyped: a description is plain text on every page that has it.
+func TestDescriptionsAsTyped(t *testing.T) {
+	const typed = "Turns <table> rows from **/*.md into `JSON` when a[0](x) < b; reads __init__.py"
+
 	s := newSite(t)
-	s.publish("@acme/orm", "1.0.0", "A **next-generation ORM** for [databases](https://x.example/).", "")
+	s.publish("@acme/orm", "1.0.0", typed, "")
 	must(t, s.search.Reindex(t.Context()))
 
-	for _, target := range []string{"/search?q=databases", "/search?q=orm", "/servers", "/servers/@acme/orm", "/feed.atom"} {
+	for _, target := range []string{"/search?q=rows", "/search?q=orm", "/servers", "/servers/@acme/orm", "/publishers/@acme", "/feed.atom"} {
 		page := s.send("GET", target, nil).Body.String()
-		hasNot(t, target, page, "**", "](", "x.example/)")
-		has(t, target, page, "next-")
+		has(t, target, html.UnescapeString(strings.NewReplacer("<mark>", "", "</mark>", "").Replace(page)), typed)
+		hasNot(t, target, page, "Turns <table>")
 	}
 }
 

@@ -125,7 +125,7 @@ func NewVersion(v *hub.Version) Version {
 func NewVersionDetail(v *hub.Version) VersionDetail {
 	return VersionDetail{
 		Version: NewVersion(v), Manifest: v.Manifest, ServerJSON: v.ServerJSON,
-		Capabilities: v.Capabilities, Readme: v.Readme, Description: v.FullText, PublishedBy: v.Publisher,
+		Capabilities: v.Capabilities, Readme: v.ShownReadme(), Description: v.FullText, PublishedBy: v.Publisher,
 	}
 }
 

@@ -23,7 +23,7 @@ import (
 
 const (
 	// schema changes whenever documents are made differently. An index with another schema is rebuilt.
-	schema    = "11"
+	schema    = "12"
 	schemaKey = "mcphub-schema"
 	folder    = "bleve" // inside the given directory, so that nothing else in it is ever removed
 	batchSize = 1000

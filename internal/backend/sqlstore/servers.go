@@ -235,7 +235,7 @@ func (s *Store) filter(sel *bun.SelectQuery, q hub.ServerQuery) {
 
 	equal("s.scope", q.Scope)
 	equal("s.latest_runtime", q.Runtime)
-	equal("s.license", q.License)
+	equal("lower(s.license)", strings.ToLower(q.License))
 	holds("s.latest_package_types", q.PackageType)
 	holds("s.latest_transports", q.Transport)
 	holds("s.categories", q.Category)

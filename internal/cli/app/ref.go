@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/resolve"
 )
 
@@ -77,7 +78,7 @@ func parseRef(s string, parse func(string) (hub.Name, error)) (Ref, error) {
 
 	n, err := parse(name)
 	if err != nil {
-		if !strings.Contains(name, "/") && name != "" && !strings.HasPrefix(name, ".") {
+		if !strings.Contains(name, "/") && name != "" && !strings.HasPrefix(name, ".") || hub.Name(name).Unlisted() {
 			return Ref{}, NoScope(s)
 		}
 
@@ -94,12 +95,17 @@ func parseRef(s string, parse func(string) (hub.Name, error)) (Ref, error) {
 
 // NoScope returns the error about an argument that is neither a server name nor an alias.
 func NoScope(s string) error {
+	if hub.Name(s).Unlisted() {
+		return Usage("%s is a package, not a server on the hub", report.Clean(s)).About(s).
+			WithHint("to see what it is and needs: mcpm install --dry-run %s", report.Quote(s))
+	}
+
 	name := strings.TrimPrefix(s, "@")
 	if i := strings.IndexByte(name, '@'); i > 0 {
 		name = name[:i]
 	}
 
-	return Usage("%q is not a server name: the scope is missing", s).About(s).WithHint("mcpm search %s", name)
+	return Usage("%q is not a server name: the scope is missing", s).About(s).WithHint("mcpm search %s", report.Quote(name))
 }
 
 // ParseRefs parses several arguments with parse, and refuses duplicates.

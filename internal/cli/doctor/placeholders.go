@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/install/grants"
+	"github.com/mcphub/mcphub/internal/report"
 )
 
 // Limits of the search for placeholders. Files with settings are small.
@@ -40,11 +41,12 @@ func (o *doctorOptions) overwritten(ctx context.Context) []finding {
 
 	var out []finding
 
-	searched := 0
+	searched, incomplete := 0, false
 
 	for _, dir := range dirs {
 		_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error { // servers cannot have written to unreadable files
 			if ctx.Err() != nil || searched >= maxSearched || len(out) >= maxOverwritten {
+				incomplete = true
 				return fs.SkipAll
 			}
 
@@ -68,6 +70,11 @@ func (o *doctorOptions) overwritten(ctx context.Context) []finding {
 
 			return nil
 		})
+	}
+
+	if incomplete {
+		out = append(out, finding{Name: "secrets", Status: notice, Text: "the search for placeholders of secrets stopped after " + hub.Plural(searched, "file"),
+			Hint: "search the directories that servers can write for " + report.Quote(marks[0])})
 	}
 
 	return out

@@ -24,7 +24,7 @@ type capped struct{ text bytes.Buffer }
 
 func (c *capped) Write(p []byte) (int, error) {
 	if room := maxSaid - c.text.Len(); room > 0 {
-		c.text.Write(p[:min(room, len(p))])
+		c.text.Write(p[:min(room, len(p))]) // only the first line is needed
 	}
 
 	return len(p), nil

@@ -110,6 +110,7 @@ func (o *doctorOptions) registry(ctx context.Context, base string) []finding {
 
 		return bad("cannot connect: %v", err)
 	}
+
 	defer resp.Body.Close()
 
 	took := time.Since(begun)
@@ -124,7 +125,7 @@ func (o *doctorOptions) registry(ctx context.Context, base string) []finding {
 		Parts  map[string]string `json:"parts"`
 	}
 	if json.Unmarshal(data, &ready) != nil || ready.Status != "ready" && ready.Status != "not ready" {
-		f := bad("this is not an mcphub (status %d)", resp.StatusCode)
+		f := bad("this is not an mcphub (status %s)", resp.Status)
 		if reason, hint := neterr.Status(resp); reason != "" {
 			f = bad("status %d: %s", resp.StatusCode, reason)
 			f[0].Hint = hint

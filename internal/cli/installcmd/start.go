@@ -94,8 +94,13 @@ func (o *apply) judgeStart(ctx context.Context, a *app.App, pl *plan, st step) e
 
 	a.IO.Warnf("%s", report.Clean(e.Message))
 
-	for _, issue := range e.Issues[:min(len(e.Issues), 3)] {
+	issues, more := hub.First(e.Issues, 3)
+	for _, issue := range issues {
 		a.IO.Notef("  %s\n", report.Clean(issue.Message))
+	}
+
+	if more > 0 {
+		a.IO.Notef("  and %s\n", hub.Count(more, "more line", "more lines"))
 	}
 
 	if cause != nil && cause.Hint != "" {

@@ -7,6 +7,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/serverref"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/report"
 	"github.com/spf13/cobra"
 )
 
@@ -79,7 +80,7 @@ func (o *updateOptions) run(ctx context.Context) error {
 
 	for _, r := range refs {
 		if r.Given {
-			return app.Usage("update does not take a version; %s has one", r.Name).WithHint("mcpm install %s@%s", r.Name, r.Rng)
+			return app.Usage("update does not take a version; %s has one", r.Name).WithHint("mcpm install %s", report.Quote(r.Name.String()+"@"+r.Rng.String()))
 		}
 
 		if !mine[r.Name] {

@@ -92,7 +92,7 @@ func (o *linkOptions) link(path string) error {
 
 	copy := install.Project{Dir: filepath.Clean(path)}
 	if copy.Dir == p.Dir {
-		return app.Usage("a project cannot be linked to itself").WithHint("run mcpm link %s in another project", copy.Dir)
+		return app.Usage("a project cannot be linked to itself").WithHint("run mcpm link %s in another project", report.Quote(copy.Dir))
 	}
 
 	m, _, err := install.ReadManifest(copy)

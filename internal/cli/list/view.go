@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
+	"github.com/mcphub/mcphub/internal/report"
 )
 
 // view combines the selected mcp.json files with what is locked for them.
@@ -286,7 +287,7 @@ func (v *view) locked(a *app.App, verb string, r app.Ref) error {
 					return hub.Errorf(hub.NotFound, "%s is a member of this workspace, in %s; %s requires it", r.Name, m.Dir, by[0].part).WithHint("mcpm %s%s %s", verb, by[0].part.Where(), r.Name)
 				}
 
-				return hub.Errorf(hub.NotFound, "%s is a member of this workspace, in %s; no other member requires it", r.Name, m.Dir).WithHint("to list its dependencies: mcpm list -w %s", m.Dir)
+				return hub.Errorf(hub.NotFound, "%s is a member of this workspace, in %s; no other member requires it", r.Name, m.Dir).WithHint("to list its dependencies: mcpm list -w %s", report.Quote(m.Dir))
 			}
 		}
 	}

@@ -75,7 +75,7 @@ func (o *options) lacking(name hub.Name, m *manifest.Manifest) []launcher.Settin
 // plain returns the settings for the form. MCP forbids asking for secrets in forms.
 func plain(needed []launcher.Setting) []launcher.Setting {
 	fields := slices.DeleteFunc(slices.Clone(needed), func(s launcher.Setting) bool { return s.Secret })
-	return fields[:min(len(fields), maxFields)]
+	return fields[:min(len(fields), maxFields)] // the result of the installation names what is still missing
 }
 
 // form returns the schema of a form. Its fields are optional, so that users can set a value later.

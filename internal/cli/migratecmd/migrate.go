@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
+	"github.com/mcphub/mcphub/internal/report"
 	"github.com/spf13/cobra"
 )
 
@@ -38,7 +39,7 @@ func New(a *app.App) *cobra.Command {
 		Args: func(c *cobra.Command, args []string) error {
 			err := app.Args(0, 0, "no argument")(c, args)
 			if e := (*hub.Error)(nil); len(args) == 1 && errors.As(err, &e) {
-				return e.WithHint("mcpm migrate --from %s", args[0])
+				return e.WithHint("mcpm migrate --from %s", report.Quote(args[0]))
 			}
 
 			return err

@@ -183,7 +183,7 @@ func (l *Lookup) search(ctx context.Context, text string) ([]hub.Name, error) {
 			l.IO.Warnf("%s: %s", r, res.Notice)
 		}
 
-		for _, hit := range res.Servers[:min(len(res.Servers), maxHits)] {
+		for _, hit := range res.Servers[:min(len(res.Servers), maxHits)] { // the hub was asked for no more
 			n, err := hub.ParseMirrorName(hit.Name)
 			if err == nil && l.settings.RegistryFor(n) == r { // the scope has its own hub
 				out = append(out, n)

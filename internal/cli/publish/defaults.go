@@ -2,6 +2,7 @@ package publish
 
 import (
 	"cmp"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -15,6 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/spdx"
 	"github.com/mcphub/mcphub/internal/project"
+	"github.com/mcphub/mcphub/internal/report"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
@@ -27,14 +29,16 @@ func (o *initOptions) defaults() {
 	} else {
 		o.found = project.Read(o.Dir)
 
-		for _, name := range project.Unreadable(o.Dir) {
-			o.IO.Warnf("%s is ignored, because its syntax or encoding is invalid", name)
+		for _, problem := range project.Unreadable(o.Dir) {
+			o.IO.Warnf("%s; the file is ignored", report.Clean(problem))
 		}
 	}
 
 	about := o.found.About
 
 	o.version, o.description = cmp.Or(o.version, about.Version, "0.1.0"), cmp.Or(o.description, about.Description)
+
+	about.License = spdx.Canonical(about.License)
 	if unknown, err := spdx.Check(about.License); o.license == "" && err == nil && len(unknown) == 0 {
 		o.license = about.License
 	}
@@ -110,12 +114,14 @@ func usualCommand(dir, name string) string {
 // takeOver adds what the project's other files say, as far as mcp.json allows it: their rules are looser.
 func (o *initOptions) takeOver(m *manifest.Manifest) {
 	about, spec := o.found.About, m.Servers["default"]
-	changes := []func(*manifest.Manifest){
-		func(m *manifest.Manifest) { m.Homepage = about.Homepage },
-		func(m *manifest.Manifest) { m.Repository = about.Repository },
-		func(m *manifest.Manifest) {
-			m.Keywords = about.Keywords[:min(len(about.Keywords), manifest.MaxKeywords)]
-		},
+	changes := map[string]func(*manifest.Manifest){
+		"homepage":   func(m *manifest.Manifest) { m.Homepage = about.Homepage },
+		"repository": func(m *manifest.Manifest) { m.Repository = about.Repository },
+	}
+
+	keywords, more := hub.First(about.Keywords, manifest.MaxKeywords)
+	if changes["keywords"] = func(m *manifest.Manifest) { m.Keywords = keywords }; more > 0 {
+		o.IO.Warnf("left out %s of %s, because mcp.json allows %d", hub.Plural(more, "keyword"), o.found.File, manifest.MaxKeywords)
 	}
 
 	if icon := project.Icon(o.Dir); icon != "" {
@@ -129,7 +135,7 @@ func (o *initOptions) takeOver(m *manifest.Manifest) {
 	if spec.Command != "" && o.command == commandLine(o.found.Start) {
 		spec.Env, spec.Platforms = with(spec.Env, o.found.Start.Env), o.found.Start.Platforms
 		m.Runtime, m.Platforms = about.Runtime, about.Platforms
-		changes = append(changes, func(m *manifest.Manifest) { m.Engines = about.Engines })
+		changes["engines"] = func(m *manifest.Manifest) { m.Engines = about.Engines }
 	}
 
 	m.Servers["default"] = spec
@@ -138,10 +144,12 @@ func (o *initOptions) takeOver(m *manifest.Manifest) {
 		return len(slices.DeleteFunc(m.Validate(manifest.ForPublish), func(i hub.Issue) bool { return i.Severity != hub.SeverityError }))
 	}
 
-	for _, change := range changes {
+	for _, field := range slices.Sorted(maps.Keys(changes)) {
 		changed := *m
-		if change(&changed); problems(&changed) <= problems(m) {
+		if changes[field](&changed); problems(&changed) <= problems(m) {
 			*m = changed
+		} else {
+			o.IO.Warnf("left out %q of %s, because mcp.json does not allow its value", field, o.found.File)
 		}
 	}
 }

@@ -47,6 +47,10 @@ func (o *publishOptions) pack(ctx context.Context, p *parcel) (err error) {
 
 // packPage creates a bundle with only the readme and pictures, for a package or a remote server. mcpm does not install it.
 func (o *publishOptions) packPage(p *parcel) error {
+	if problem := project.ReadmeProblem(p.project.Dir); problem != "" {
+		o.IO.Warnf("%s", problem)
+	}
+
 	if p.manifest.HasCommand() || p.image != nil {
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/resolve"
 	"github.com/mcphub/mcphub/internal/wire"
@@ -192,11 +193,11 @@ func (o *withdrawOptions) deprecate(ctx context.Context) error {
 	}
 
 	if o.Message == "" {
-		return app.Usage("deprecate needs a message for users").WithHint("mcpm deprecate %s MESSAGE", o.arg)
+		return app.Usage("deprecate needs a message for users").WithHint("mcpm deprecate %s MESSAGE", report.Quote(o.arg))
 	}
 
 	if o.Replacement != "" {
-		n, err := hub.ParseMirrorName(o.Replacement)
+		n, err := hub.ParseMirrorName(input.Pasted(o.Replacement))
 		if err != nil {
 			return err
 		}

@@ -97,7 +97,7 @@ func (o *runOptions) run(ctx context.Context) error {
 	}
 
 	if r.Given {
-		return app.Usage("run uses the locked version; omit the version of %s", o.name).WithHint("mcpm install %s@%s, then mcpm run %s", r.Name, r.Rng, r.Name)
+		return app.Usage("run uses the locked version; omit the version of %s", o.name).WithHint("mcpm install %s, then mcpm run %s", report.Quote(r.Name.String()+"@"+r.Rng.String()), r.Name)
 	}
 
 	in, err := app.Startable(ctx, o.App, r.Name, o.global)

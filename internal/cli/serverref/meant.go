@@ -55,10 +55,10 @@ func Meant(ctx context.Context, a *app.App, verb string, args []string, err erro
 	case 0:
 		return err
 	case 1:
-		return say.WithHint("did you mean mcpm %s %s%s?", verb, names[0], rng)
+		return say.WithHint("did you mean mcpm %s %s?", verb, report.Quote(names[0]+rng))
 	}
 
-	return say.WithHint("use the full name: %s", hub.List(names))
+	return say.WithHint("use the full name: %s", hub.Some(names, 3))
 }
 
 // hintTime is the time limit for finding suggestions.
@@ -82,7 +82,7 @@ func called(core string, hits []wire.SearchHit) []string {
 
 	slices.Sort(names)
 
-	return names[:min(len(names), 3)]
+	return names
 }
 
 // OtherHub suggests the hub of the lockfile when the configured hub cannot be reached. After cloning a project, users

@@ -32,7 +32,7 @@ func Installed(a *app.App, s string, global bool) (app.Ref, error) {
 			return app.Ref{}, e.WithHint("did you mean %s?", near)
 		}
 
-		return app.Ref{}, e.WithHint("to list installed servers: mcpm list; to find others: mcpm search %s", report.Clean(base))
+		return app.Ref{}, e.WithHint("to list installed servers: mcpm list; to find others: mcpm search %s", report.Quote(base))
 	}
 
 	return app.ParseRef(s)
@@ -121,7 +121,7 @@ func spelled(a *app.App, s string, global bool) (full meant, others []string, er
 // packageIs reports whether a server is a package with a name, such as excel-mcp-server, which the project calls excel.
 func packageIs(server hub.Name, name string) bool {
 	_, identifier := server.Package()
-	return identifier != "" && strings.EqualFold(identifier[strings.LastIndexByte(identifier, '/')+1:], name)
+	return identifier != "" && (string(server) == name || strings.EqualFold(identifier[strings.LastIndexByte(identifier, '/')+1:], name))
 }
 
 // namesIn returns the names of a project's locked and linked servers and its aliases, each with its server.
@@ -159,7 +159,7 @@ func namesIn(h install.Home, p install.Project) (map[hub.Name]hub.Name, error) {
 
 // cutRange splits NAME@RANGE.
 func cutRange(s string) (name, rng string) {
-	if i := strings.LastIndexByte(s, '@'); i > 0 {
+	if i := strings.LastIndexByte(s, '@'); i > 0 && s[i-1] != ':' {
 		return s[:i], s[i:]
 	}
 
@@ -168,5 +168,5 @@ func cutRange(s string) (name, rng string) {
 
 // canBeShort reports whether an argument is a name without a scope, not a path or an incomplete name.
 func canBeShort(s string) bool {
-	return s != "" && len(s) <= app.MaxRef && !strings.ContainsAny(s, `/\`) && !strings.HasPrefix(s, "@") && !strings.HasPrefix(s, ".")
+	return s != "" && len(s) <= app.MaxRef && (hub.Name(s).Unlisted() || !strings.ContainsAny(s, `/\`) && !strings.HasPrefix(s, "@") && !strings.HasPrefix(s, "."))
 }

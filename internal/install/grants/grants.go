@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/rogpeppe/go-internal/lockedfile"
 )
@@ -48,8 +49,8 @@ func read(h install.Home) (all, error) {
 	}
 
 	out := all{}
-	if err := json.Unmarshal(data, &out); err != nil {
-		return nil, hub.Errorf(hub.Invalid, "%s is damaged: %v", path(h), err).WithHint("delete it; this removes the permissions that you added")
+	if err := input.Unmarshal(data, &out); err != nil {
+		return nil, hub.Errorf(hub.Invalid, "%s %v", path(h), err).WithHint("correct or delete it; deleting removes the permissions that you added")
 	}
 
 	return out, nil

@@ -1,12 +1,12 @@
 package runtimes
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 )
 
@@ -106,7 +106,7 @@ func (m Machine) below(variable, path string) string {
 
 // firstLine returns the first line of a small file, or "".
 func firstLine(file string) string {
-	raw, err := os.ReadFile(file)
+	raw, err := input.File(file, 64<<10)
 	if err != nil {
 		return ""
 	}

@@ -3,7 +3,6 @@
 package mcpb
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -12,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 )
@@ -95,7 +95,7 @@ func Parse(raw []byte) (*Start, error) {
 	}
 
 	var f file
-	if err := json.Unmarshal(bytes.TrimPrefix(raw, []byte("\xef\xbb\xbf")), &f); err != nil {
+	if err := json.Unmarshal(input.Decoded(raw), &f); err != nil {
 		return nil, hub.Errorf(hub.Malformed, "its manifest.json is invalid: %v", err)
 	}
 

@@ -3,8 +3,10 @@
 package spdx
 
 import (
+	"cmp"
 	_ "embed"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/lazyregexp"
@@ -46,8 +48,29 @@ func Check(expr string) (unknown []string, err error) {
 	return p.unknown, nil
 }
 
-// Nearest returns the identifier that differs only in case, or "".
-func Nearest(id string) string { return known[strings.ToLower(id)] }
+// Canonical returns an expression as SPDX spells it: "mit or apache-2.0" becomes "MIT OR Apache-2.0", and "Apache License
+// 2.0" becomes "Apache-2.0". What it does not recognize stays as it is.
+func Canonical(expr string) string {
+	words := slices.DeleteFunc(strings.Fields(strings.ToLower(strings.ReplaceAll(expr, ",", " "))), func(w string) bool {
+		return slices.Contains([]string{"the", "license", "licence", "version"}, w)
+	})
+	if id := known[strings.Join(words, "-")]; id != "" {
+		return id
+	}
+
+	spelled := tokenRE.ReplaceAllStringFunc(strings.Join(strings.Fields(expr), " "), func(token string) string {
+		if upper := strings.ToUpper(token); upper == "AND" || upper == "OR" || upper == "WITH" {
+			return upper
+		}
+
+		return cmp.Or(known[strings.ToLower(token)], token)
+	})
+	if _, err := Check(spelled); err != nil {
+		return strings.TrimSpace(expr)
+	}
+
+	return spelled
+}
 
 type parser struct {
 	tokens  []string

@@ -37,7 +37,15 @@ func TestCheck(t *testing.T) {
 		}
 	}
 
-	if spdx.Nearest("mit") != "MIT" || spdx.Nearest("none") != "" {
+	for written, want := range map[string]string{
+		"(mit  or apache-2.0)": "(MIT OR Apache-2.0)", "The MIT License": "MIT", "Apache License, Version 2.0": "Apache-2.0", " bsd 3-clause\n": "BSD-3-Clause", "see terms.txt": "see terms.txt", "": "",
+	} {
+		if got := spdx.Canonical(written); got != want {
+			t.Errorf("%q: %q, want %q", written, got, want)
+		}
+	}
+
+	if spdx.Canonical("mit") != "MIT" || spdx.Canonical("none") != "none" {
 		t.Error("Nearest")
 	}
 }

@@ -94,11 +94,7 @@ func patternsOf(dir string) ([]string, error) {
 	defer f.Close()
 
 	text, err := io.ReadAll(io.LimitReader(f, jsonc.MaxBytes+1))
-	if decoded, err := input.Text(text); err == nil {
-		text = decoded
-	}
-
-	if err != nil || !bytes.Contains(text, []byte(`"workspaces"`)) {
+	if err != nil || !bytes.Contains(input.Decoded(text), []byte(`"workspaces"`)) {
 		return nil, nil
 	}
 

@@ -60,7 +60,7 @@ func Named(all []Member, s string) (Member, error) {
 		return Member{}, e.WithHint("no directory matched by \"workspaces\" in mcp.json has an mcp.json")
 	}
 
-	return Member{}, e.WithHint("members: %s", strings.Join(names[:min(len(names), 8)], ", "))
+	return Member{}, e.WithHint("members: %s", hub.Some(names, 8))
 }
 
 // Filter returns the members that match any of the filters: a glob for the name, such as "@acme/*", or for the path,

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/rogpeppe/go-internal/lockedfile"
 )
@@ -121,8 +122,8 @@ func read(h install.Home) ([]string, error) {
 		Allowed []string `json:"allowed"`
 	}
 
-	if err := json.Unmarshal(data, &out); err != nil {
-		return nil, hub.Errorf(hub.Invalid, "%s is damaged: %v", path(h), err).WithHint("delete it; mcpm then asks again before it builds packages")
+	if err := input.Unmarshal(data, &out); err != nil {
+		return nil, hub.Errorf(hub.Invalid, "%s %v", path(h), err).WithHint("delete it; mcpm then asks again before it builds packages")
 	}
 
 	return out.Allowed, nil

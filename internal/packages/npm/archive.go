@@ -16,6 +16,7 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 	"github.com/mcphub/mcphub/internal/packages/fetch"
 	"github.com/mcphub/mcphub/internal/packages/inflate"
@@ -182,7 +183,7 @@ func unpackTar(files entries, to *contentstore.Packer, x archive) error {
 				return err
 			}
 
-			body = bytes.NewBuffer(spares.manifest)
+			body, spares.manifest = bytes.NewBuffer(spares.manifest), input.Decoded(spares.manifest)
 		}
 
 		exec := head.Mode&0o111 != 0 || x.programs[name]

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 	"github.com/mcphub/mcphub/internal/packages/build"
 	"github.com/mcphub/mcphub/internal/packages/fetch"
@@ -147,7 +148,7 @@ func (w *withBundles) bundled(ctx context.Context, m *Manifest) (map[string]*Man
 		}
 
 		inner := &Manifest{}
-		if err := json.Unmarshal(raw, inner); err != nil {
+		if err := json.Unmarshal(input.Decoded(raw), inner); err != nil {
 			return nil, hub.Errorf(hub.Invalid, "%s %s contains an invalid %s", m.Name, m.Version, file)
 		}
 

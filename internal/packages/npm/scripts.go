@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 	"github.com/mcphub/mcphub/internal/packages/build"
 )
@@ -114,7 +115,7 @@ func (e *Engine) scripted(dir string, listed bool) (*scripted, error) {
 		Gyp     any  `json:"gypfile"`
 	}
 
-	lenient(raw, &m)
+	lenient(input.Decoded(raw), &m)
 
 	all, _ := m.Scripts.(map[string]any)
 

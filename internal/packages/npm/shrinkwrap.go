@@ -1,7 +1,6 @@
 package npm
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"maps"
@@ -9,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/input"
 	"golang.org/x/sync/errgroup"
 )
 
@@ -40,7 +40,7 @@ func parseShrinkwrap(raw []byte) (map[string]pin, error) {
 		return nil, hub.Errorf(hub.TooLarge, "it has more than %d MB", maxManifest>>20)
 	}
 
-	if err := json.Unmarshal(bytes.TrimPrefix(raw, []byte("\ufeff")), &file); err != nil {
+	if err := json.Unmarshal(input.Decoded(raw), &file); err != nil {
 		return nil, err
 	}
 

@@ -3,7 +3,6 @@ package engine
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -11,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/input"
 )
 
 // Place is the environment in which an engine is searched for.
@@ -122,7 +123,7 @@ func read(file string, into any) {
 	}
 
 	if data, err := os.ReadFile(file); err == nil {
-		_ = json.Unmarshal(data, into)
+		_ = input.Unmarshal(data, into)
 	}
 }
 

@@ -40,11 +40,28 @@ func Of(program string, env []string) []string {
 		program = words[0]
 		if filepath.Base(program) == "env" && len(words) > 1 {
 			out = append(out, Of(program, nil)...)
-			program = Find(words[len(words)-1], env)
+			program = Find(started(words[1:]), env)
 		}
 	}
 
 	return out
+}
+
+// started returns the program among the arguments of env, as in "env -S TZ=UTC deno run".
+func started(args []string) string {
+	i := slices.IndexFunc(args, func(arg string) bool { return !strings.HasPrefix(arg, "-") && !strings.Contains(arg, "=") })
+	return args[max(i, 0)]
+}
+
+// Missing returns the first program that a program needs to start and that does not exist, or "".
+func Missing(program string, env []string) string {
+	for _, path := range Of(program, env)[1:] {
+		if _, err := os.Stat(path); err != nil || !strings.Contains(path, "/") {
+			return path
+		}
+	}
+
+	return ""
 }
 
 // Loader returns the dynamic loader of a program (PT_INTERP), or "".
@@ -74,7 +91,7 @@ func shebang(file string) []string {
 
 	line, _, _ := strings.Cut(string(head[:n]), "\n")
 	if rest, ok := strings.CutPrefix(line, "#!"); ok {
-		return strings.Fields(rest)
+		return strings.FieldsFunc(rest, func(r rune) bool { return r == ' ' || r == '\t' }) // the kernel keeps a carriage return
 	}
 
 	return nil

@@ -1,7 +1,6 @@
 package dependencies
 
 import (
-	"bytes"
 	"cmp"
 	"debug/buildinfo"
 	"encoding/json"
@@ -14,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/advisory"
+	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/scan"
 )
@@ -141,7 +141,7 @@ func isNodePackage(dir string) bool {
 func (in *inventory) npm(name string, text []byte) {
 	var p struct{ Name, Version string }
 
-	_ = json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), &p) // without a version, it is not from a registry
+	_ = json.Unmarshal(input.Decoded(text), &p) // without a version, it is not from a registry
 	dir := path.Dir(name)
 	installedAs, _ := nodePackage(dir)
 
