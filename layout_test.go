@@ -87,7 +87,7 @@ var mayImport = map[string][]string{
 	"internal/trusted":    {"hub", "auth", "registry"},
 	"internal/advisories": {"hub", "advisory", "digest", "registry", "trust", "wire"},
 	"internal/notary":     {"hub", "bundle", "digest", "install", "manifest", "packages", "project", "registry", "safehttp", "sandbox", "trust", "wire"},
-	"internal/security":   {"hub", "manifest", "notary", "registry", "scan", "scan/checks", "scan/imported", "scan/prepare", "wire"},
+	"internal/security":   {"hub", "bundle", "manifest", "notary", "registry", "scan", "scan/checks", "scan/imported", "scan/prepare", "wire"},
 	// interfaces to the outside
 	"internal/api": {"hub", "download", "auth", "oauth", "trusted", "registry", "search", "wire", "manifest", "digest", "hosts", "advisories", "notary", "scan", "scan/imported", "security", "trust"},
 	"internal/oci": {"hub", "auth", "registry"},

@@ -143,6 +143,10 @@ func printAdvisoryImport(cmd *cobra.Command, r *advisories.ImportReport) error {
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: skipped %s\n", report.Clean(problem))
 	}
 
+	if more := r.Invalid - len(r.Problems); more > 0 {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: skipped %d more; import fewer files at a time to see them\n", more)
+	}
+
 	fmt.Fprintf(cmd.OutOrStdout(), "Advisories: %d read, %d skipped. The database has %s.\n", r.Read, r.Invalid, hub.Plural(r.Records, "record"))
 	_, err := printDates(cmd.OutOrStdout(), r.Meta)
 

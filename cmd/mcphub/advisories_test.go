@@ -105,7 +105,7 @@ func TestRecallOfPrivateServerIsSealed(t *testing.T) {
 	_, err = c.registry.ChangeState(t.Context(), hub.System(""), "acme/zebra", "1.0.0", registry.Change{To: hub.Published})
 	must(t, err)
 
-	if next, text := c.recallList(); len(next.Records) != 0 || next.Serial <= list.Serial {
+	if next, text := c.recallList(); len(next.Records) != 1 || next.Records[0].Ecosystem != advisory.Lifted || next.Serial <= list.Serial {
 		t.Error(text)
 	}
 }

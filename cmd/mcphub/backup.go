@@ -261,7 +261,7 @@ func newRestore() *cobra.Command {
 
 			fmt.Fprintf(cmd.OutOrStdout(), "Restored all records and %s. Start the hub: mcphub serve%s\n", n, sameStore(cmd))
 
-			return nil
+			return tellAfterRestore(ctx, cmd.OutOrStdout(), store)
 		},
 	}
 }

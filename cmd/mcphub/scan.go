@@ -31,7 +31,7 @@ func newScan() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "scan [DIR|PACKAGE]", Short: "Run the security checks on this machine", Args: cobra.MaximumNArgs(1),
 		Long: `Run the checks of a hub on a directory, or on a package with its version. It needs no running hub, and uses the
-advisories in the data directory. The exit code is 1 for a severe finding, or if a check failed.`,
+advisories in the data directory. The exit code is 1 for a severe finding, if a check failed, or if the code could not be read.`,
 		Example: "  mcphub scan ./my-server\n  mcphub scan npm:some-mcp-server@1.2.0 --sarif",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if o.job {
@@ -94,7 +94,7 @@ func (o *scanOptions) run(cmd *cobra.Command, arg string) error {
 		err = r.Print(out, score, scan.Style{})
 	}
 
-	if why := r.Fails(level); why != "" {
+	if why := cmp.Or(r.Fails(level), r.Unread()); why != "" {
 		fmt.Fprintf(cmd.ErrOrStderr(), "Failed: %s.\n", why)
 		return errors.Join(err, errSilent)
 	}

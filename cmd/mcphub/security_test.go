@@ -159,7 +159,7 @@ func TestNightlyScans(t *testing.T) {
 	_, err := g.registry.ChangeState(t.Context(), g.owner, "@acme/tool", "1.0.1", registry.Change{To: hub.Yanked})
 	must(t, err)
 	g.settle()
-	g.ask("anonymous", "GET /servers/@acme/tool/badge/security.svg", "", http.StatusOK, "security: 5")
+	g.ask("anonymous", "GET /servers/@acme/tool/badge/security.svg", "", http.StatusOK, "security: not scanned, severe findings") // its last scan broke
 }
 
 func TestRequestedScans(t *testing.T) {

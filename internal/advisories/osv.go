@@ -24,6 +24,8 @@ type mirror struct {
 	Extract  advisory.File     `json:"extract"`
 	Latest   []advisory.Record `json:"latest,omitempty"` // malware, for the list of recalls
 	ETags    map[string]string `json:"etags,omitempty"`  // of downloads, by ecosystem
+
+	Lifted map[string]time.Time `json:"lifted,omitempty"` // by ID, the entries about malware that were withdrawn or narrowed
 }
 
 const mirrorKey = "current"

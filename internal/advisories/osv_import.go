@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -11,6 +12,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,7 +31,7 @@ const (
 type ImportReport struct {
 	advisory.Meta          // of the database afterwards
 	Read          int      // valid advisories
-	Invalid       int      // files that were skipped
+	Invalid       int      // entries that were skipped, completely or in part
 	Problems      []string // of the first of them
 }
 
@@ -44,7 +46,7 @@ func (s *Service) Import(ctx context.Context, actor hub.Actor, paths ...string) 
 		}
 
 		if u.report.Read == 0 {
-			return hub.Errorf(hub.Invalid, "found no advisories in %s", strings.Join(append(paths, u.report.Problems...), "; ")).
+			return hub.Errorf(hub.Invalid, "found no advisories in %s", strings.Join(append(paths, u.report.Problems[:min(len(u.report.Problems), 5)]...), "; ")).
 				WithHint("use an export of OSV, such as npm/all.zip, or files in the OSV format that end in .json")
 		}
 
@@ -68,6 +70,9 @@ func (u *update) readPath(ctx context.Context, root string) error {
 			return hub.Errorf(hub.Invalid, "cannot read the advisories in %s: %v", root, err)
 		case name != "." && strings.HasPrefix(d.Name(), ".") && d.IsDir():
 			return fs.SkipDir
+		case !d.IsDir() && slices.Contains([]string{".yaml", ".yml", ".jsonl", ".ndjson", ".gz", ".tgz", ".tar"}, ext):
+			u.skip(filepath.Join(root, name), errors.New("only .json and .zip files are read"))
+			return ctx.Err()
 		case d.IsDir() || ext != ".json" && ext != ".zip":
 			return ctx.Err()
 		}
@@ -105,6 +110,11 @@ func (u *update) readFile(ctx context.Context, path string, whole bool) error {
 			u.skip(path, err)
 			return nil
 		}
+	}
+
+	var answer struct{ Vulns []json.RawMessage } // of OSV's API
+	if len(entries) == 1 && bytes.Contains(text, []byte(`"vulns"`)) && json.Unmarshal(text, &answer) == nil && answer.Vulns != nil {
+		entries = answer.Vulns
 	}
 
 	for _, entry := range entries {
@@ -162,7 +172,7 @@ func (s *Service) Download(ctx context.Context, actor hub.Actor) (*ImportReport,
 	}
 
 	if report.Invalid > 0 {
-		s.Log.WarnContext(ctx, "skipped invalid OSV advisories", "count", report.Invalid, "first", report.Problems)
+		s.Log.WarnContext(ctx, "skipped invalid OSV advisories", "count", report.Invalid, "first", report.Problems[:min(len(report.Problems), 5)])
 	}
 
 	return report, failed

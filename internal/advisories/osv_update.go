@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"compress/gzip"
 	"context"
+	"errors"
 	"fmt"
 	"hash/maphash"
 	"io"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/advisory"
@@ -27,6 +29,8 @@ type update struct {
 	added *advisory.Writer // the records of what was read
 	seed  maphash.Seed
 	best  map[uint64]int64 // by the hash of each ID, the rank of its latest entry
+
+	lifted map[string]time.Time // by ID, the entries about malware that were withdrawn or narrowed
 }
 
 // rank is higher for later entries, and at the same time for the one that was just read.
@@ -40,8 +44,11 @@ func rank(modified time.Time, added bool) int64 {
 
 func (u *update) key(id string) uint64 { return maphash.String(u.seed, id) }
 
+// maxProblems is how many skipped entries a report names.
+const maxProblems = 100
+
 func (u *update) skip(name string, err error) {
-	if u.report.Invalid++; len(u.report.Problems) < 5 {
+	if u.report.Invalid++; len(u.report.Problems) < maxProblems {
 		u.report.Problems = append(u.report.Problems, fmt.Sprintf("%.200s: %v", name, err))
 	}
 }
@@ -64,15 +71,30 @@ func (u *update) add(name string, data []byte, whole bool) error {
 		return nil
 	}
 
+	records, leftOut := e.Read()
+	if slices.ContainsFunc(records, func(r advisory.Record) bool { return r.Ecosystem == advisory.MCP }) {
+		records = slices.DeleteFunc(records, func(r advisory.Record) bool { return r.Ecosystem == advisory.MCP })
+		leftOut = append(leftOut, "advisories about servers need a signature; use mcphub admin advisories sync")
+	}
+
+	if len(leftOut) > 0 {
+		part := map[bool]string{true: "a part of "}[len(records) > 0]
+		u.skip(part+e.ID+" in "+name, errors.New(strings.Join(leftOut[:min(len(leftOut), 3)], "; ")))
+
+		if len(records) == 0 { // an entry that cannot be read must not remove its earlier edition
+			return nil
+		}
+	}
+
 	u.report.Read++
 	key, latest := u.key(e.ID), rank(e.Modified, true)
 	wins := latest > u.best[key]
 
-	for _, r := range e.Records() {
-		if r.Ecosystem == advisory.MCP { // those come signed, see TakeOver
-			continue
-		}
+	if wins && !e.Withdrawn.IsZero() && e.Malicious() {
+		u.lifted[e.ID] = e.Modified
+	}
 
+	for _, r := range records {
 		if _, known := u.asOf[r.Ecosystem]; whole || !known {
 			u.knownUntil(r.Ecosystem, e.Modified)
 		}
@@ -111,6 +133,9 @@ func (s *Service) update(ctx context.Context, actor hub.Actor, read func(*update
 	defer discard()
 
 	u := &update{now: s.now(), asOf: map[string]time.Time{}, etags: map[string]string{}, added: advisory.NewWriter(f), seed: maphash.MakeSeed(), best: map[uint64]int64{}}
+
+	u.lifted = map[string]time.Time{}
+	maps.Copy(u.lifted, row.Value.Lifted)
 
 	old, err := s.startFrom(ctx, &row.Value, u)
 	if err != nil {
@@ -189,11 +214,15 @@ func (s *Service) merge(ctx context.Context, u *update, old, added *advisory.Dat
 			}
 
 			if err := db.Each(func(r *advisory.Record) error {
-				if u.best[u.key(r.ID)] != rank(r.Modified, db == added) {
-					return ctx.Err()
+				if u.best[u.key(r.ID)] == rank(r.Modified, db == added) {
+					return fn(r)
 				}
 
-				return fn(r)
+				if db == old && r.Malicious && locked(r) {
+					return cmp.Or(u.replaced(r, added), ctx.Err())
+				}
+
+				return ctx.Err()
 			}); err != nil {
 				return err
 			}
@@ -222,7 +251,7 @@ func (s *Service) merge(ctx context.Context, u *update, old, added *advisory.Dat
 		return nil, err
 	}
 
-	next.Latest = malware.records()
+	next.Latest, next.Lifted = malware.records(), u.newestLifts()
 	next.Extract, err = s.store(ctx, next.Meta, func(w *advisory.Writer) error {
 		return each(func(r *advisory.Record) error {
 			if !locked(r) || onlyMalware(r) {

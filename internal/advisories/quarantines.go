@@ -21,8 +21,9 @@ type quarantine struct {
 // quarantines are derived from the event log, so that each counts, whatever caused it. They are one record, because
 // a list of records has a limit.
 type quarantines struct {
-	Seq      int64                 `json:"seq"`      // of the last event that changed them
-	Versions map[string]quarantine `json:"versions"` // by ID
+	Seq      int64                 `json:"seq"`                // of the last event that changed them
+	Versions map[string]quarantine `json:"versions"`           // by ID
+	Released map[string]quarantine `json:"released,omitempty"` // by ID, with the time of the release
 }
 
 const (
@@ -126,6 +127,14 @@ func (s *Service) apply(ctx context.Context, ev hub.Event, after versionChange) 
 			row.Value.Versions = map[string]quarantine{}
 		}
 
+		if q, ok := row.Value.Versions[after.VersionID]; ok && after.State != hub.Quarantined {
+			if row.Value.Released == nil {
+				row.Value.Released = map[string]quarantine{}
+			}
+
+			row.Value.Released[after.VersionID] = quarantine{ServerID: q.ServerID, Version: q.Version, At: ev.At.UTC().Truncate(time.Second)}
+		}
+
 		delete(row.Value.Versions, after.VersionID)
 
 		if after.State == hub.Quarantined {
@@ -135,6 +144,7 @@ func (s *Service) apply(ctx context.Context, ev hub.Event, after versionChange) 
 			}
 
 			if err == nil {
+				delete(row.Value.Released, v.ID)
 				row.Value.Versions[v.ID] = quarantine{v.ServerID, v.Version, after.Message, ev.At.UTC().Truncate(time.Second)}
 			}
 		}

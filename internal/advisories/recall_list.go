@@ -74,7 +74,9 @@ func (sub *subject) list(r advisory.Record) (out []listed) {
 			out = append(out, listed{Record: r})
 		}
 
-		return out
+		if len(sub.names) == 1 || !r.Recalls() { // otherwise a lockfile may have a name between two renames
+			return out
+		}
 	}
 
 	for _, version := range slices.Sorted(maps.Keys(sub.digests)) {
@@ -162,7 +164,7 @@ func (s *Service) listAdvisories(ctx context.Context, known subjects) (out []lis
 		}
 
 		r := a.record()
-		r.ID, r.Modified = a.ID, a.PublishedAt
+		r.ID, r.Modified = a.ID, a.ModifiedAt
 		entries := sub.list(r)
 
 		if size := len(entries) * (len(hub.JSON(r))*4/3 + sealedSize); size <= left[a.Malicious] {
@@ -193,8 +195,13 @@ func (s *Service) draftList(ctx context.Context) (draft, error) {
 		return draft{}, err
 	}
 
-	all = append(all, more...)
-	list := advisory.RecallList{Interval: int(s.RecallInterval.Seconds()), Omitted: omitted, Database: osv.Value.Database, Extract: osv.Value.Extract}
+	lifts, err := s.listLifts(ctx, known, &osv.Value)
+	if err != nil {
+		return draft{}, err
+	}
+
+	all = slices.Concat(all, more, lifts)
+	list := advisory.RecallList{Lifts: true, Interval: int(s.RecallInterval.Seconds()), Omitted: omitted, Database: osv.Value.Database, Extract: osv.Value.Extract}
 
 	return draft{content: []any{list, all}, payload: func(e advisory.Edition) any {
 		var sealed []advisory.Record
@@ -215,7 +222,7 @@ func (s *Service) draftList(ctx context.Context) (draft, error) {
 }
 
 func (s *Service) draftExport(ctx context.Context) (draft, error) {
-	export := advisory.Export{Advisories: []*advisory.Entry{}, Quarantines: []advisory.Record{}}
+	export := advisory.Export{Lifts: true, Advisories: []*advisory.Entry{}, Quarantines: []advisory.Record{}}
 
 	all, err := s.Newest(hub.SeeingPublic(ctx), 0)
 	if err != nil {
@@ -224,6 +231,10 @@ func (s *Service) draftExport(ctx context.Context) (draft, error) {
 
 	for _, a := range all {
 		export.Advisories = append(export.Advisories, s.OSV(a))
+	}
+
+	if export.Released, err = s.exportReleases(ctx); err != nil {
+		return draft{}, err
 	}
 
 	quarantined, err := s.listQuarantines(ctx, subjects{})

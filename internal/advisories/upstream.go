@@ -24,6 +24,8 @@ type upstream struct {
 	Root        json.RawMessage `json:"root"`
 	Serial      int64           `json:"serial"`
 	Quarantines []quarantine    `json:"quarantines,omitempty"`
+	Released    []quarantine    `json:"released,omitempty"`
+	Lifts       bool            `json:"lifts,omitempty"` // as in its last export
 }
 
 func (s *Service) upstreams() hub.Table[upstream] {
@@ -81,7 +83,7 @@ func (s *Service) TakeOver(ctx context.Context, actor hub.Actor, t Takeover) (*S
 	report, source := &SyncReport{Origin: row.Key}, &row.Value
 	before := hub.JSON(source.Quarantines)
 
-	if source.Quarantines, err = s.mirroredQuarantines(ctx, export.Quarantines); err != nil {
+	if err := s.takeQuarantines(ctx, source, export); err != nil {
 		return nil, err
 	}
 

@@ -5,6 +5,8 @@ package advisory
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -61,7 +63,13 @@ type Affected struct {
 // Timeline is a range of OSV: the versions that introduced and fixed a problem.
 type Timeline struct {
 	Type   string  `json:"type"`
-	Events []Range `json:"events"` // each with one field
+	Events []Event `json:"events"`
+}
+
+// Event is a bound of a Timeline. It has one field.
+type Event struct {
+	Range
+	Limit string `json:"limit,omitempty"` // no version from this one on is affected
 }
 
 // Specific has the fields that databases add to the format, as far as they matter here.
@@ -102,7 +110,7 @@ func ParseEntry(data []byte) (*Entry, error) {
 		return nil, hub.Errorf(hub.Invalid, "not an advisory in the OSV format: %s", strings.TrimPrefix(err.Error(), "json: "))
 	}
 
-	switch {
+	switch e.ID = strings.TrimSpace(e.ID); {
 	case !IsID(e.ID):
 		return nil, hub.Errorf(hub.Invalid, "not an advisory in the OSV format: invalid id %.80q", e.ID)
 	case e.Modified.IsZero():
@@ -120,24 +128,43 @@ const (
 
 // Records returns a record for each affected package of a supported ecosystem. A withdrawn entry has none.
 func (e *Entry) Records() []Record {
+	records, _ := e.Read()
+	return records
+}
+
+// Malicious reports whether an entry is about malware.
+func (e *Entry) Malicious() bool {
+	isMalware := func(id string) bool { return len(id) > 4 && strings.EqualFold(id[:4], "MAL-") }
+	return isMalware(e.ID) || slices.ContainsFunc(e.Aliases, isMalware) || slices.ContainsFunc(e.Upstream, isMalware) || e.Specific.Malicious
+}
+
+// Read is like Records, and also says what it leaves out.
+func (e *Entry) Read() (out []Record, leftOut []string) {
 	if !e.Withdrawn.IsZero() {
-		return nil
+		return nil, nil
+	}
+
+	if len(e.Affected) == 0 {
+		return nil, []string{`it names no package in "affected"`}
 	}
 
 	aliases := slices.DeleteFunc(slices.Concat(e.Aliases, e.Upstream), func(id string) bool { return !IsID(id) })
-	isMalware := func(id string) bool { return strings.HasPrefix(id, "MAL-") }
-	malicious := isMalware(e.ID) || slices.ContainsFunc(aliases, isMalware) || e.Specific.Malicious
+	malicious := e.Malicious()
 	summary, risk := firstWords(cmp.Or(e.Summary, e.Details)), cmp.Or(named(e.Specific.Severity), highest(e.Severity))
-
-	var out []Record
 
 	for _, a := range e.Affected {
 		r := Record{
 			ID: e.ID, Aliases: aliases[:min(len(aliases), maxAliases)], Summary: summary, Malicious: malicious, Modified: e.Modified.UTC().Truncate(time.Second),
 			Severity:  cmp.Or(named(a.Specific.Urgency), named(a.Specific.Severity), highest(a.Severity), risk),
-			Ecosystem: Ecosystem(a.Package.Ecosystem), Name: a.Package.Name,
+			Ecosystem: Ecosystem(a.Package.Ecosystem), Name: strings.TrimSpace(a.Package.Name),
 		}
-		if orderOf(r.Ecosystem) == nil || r.Name == "" {
+		if r.Name == "" {
+			leftOut = append(leftOut, "an affected package has no name")
+			continue
+		}
+
+		if orderOf(r.Ecosystem) == nil {
+			leftOut = append(leftOut, fmt.Sprintf("%.80s: the ecosystem %.40q is not supported", r.Name, r.Ecosystem))
 			continue
 		}
 
@@ -145,28 +172,56 @@ func (e *Entry) Records() []Record {
 			r.Summary = ""
 		}
 
-		if r.describe(a); len(r.Ranges)+len(r.Versions) > 0 {
+		problem := r.describe(a)
+		if len(r.Ranges)+len(r.Versions) > 0 {
 			out = append(out, r)
+		} else if problem == nil {
+			problem = errors.New("it has no versions, and no range of the type SEMVER or ECOSYSTEM")
+		}
+
+		if problem != nil {
+			leftOut = append(leftOut, fmt.Sprintf("%.80s: %v", r.Name, problem))
 		}
 	}
 
-	return out
+	return out, leftOut
 }
 
 // maxEvents limits the work for an entry: each listed version is compared with each range.
 const maxEvents = 200
 
-// describe sets the versions and symbols of a record.
-func (r *Record) describe(a Affected) {
+// describe sets the versions and symbols of a record. It returns an error if it leaves some out.
+func (r *Record) describe(a Affected) (problem error) {
 	order := orderOf(r.Ecosystem)
 
 	for _, t := range a.Ranges {
-		if t.Type == "SEMVER" || t.Type == "ECOSYSTEM" { // others have commits
-			r.Ranges = append(r.Ranges, rangesOf(t.Events, order)...)
+		if strings.EqualFold(strings.TrimSpace(t.Type), "GIT") { // it has commits
+			continue
+		}
+
+		events, limit, err := t.bounds(r.Ecosystem)
+		switch {
+		case err != nil:
+			problem = err
+		case limit != "":
+			r.Ranges = append(r.Ranges, below(rangesOf(events, order), limit, order)...)
+		default:
+			r.Ranges = append(r.Ranges, rangesOf(events, order)...)
 		}
 	}
 
 	for _, v := range a.Versions {
+		// Old releases have versions outside of today's rules. They still match letter by letter, but a range never does.
+		if version, ok := versionIn(r.Ecosystem, v); ok {
+			v = version
+		} else if v = strings.TrimSpace(v); v == "*" {
+			r.Ranges = append(r.Ranges, Range{Introduced: "0"})
+			continue
+		} else if strings.ContainsAny(v, "<>^*|, ") || strings.HasPrefix(v, "~") || strings.HasSuffix(v, ".x") || !strings.ContainsAny(v, digits) {
+			problem = fmt.Errorf(`%.40q in "versions" is not a version; ranges belong in "ranges"`, v)
+			continue
+		}
+
 		if len(r.Ranges) > maxEvents || !slices.ContainsFunc(r.Ranges, func(in Range) bool { return in.contains(v, order) }) {
 			r.Versions = append(r.Versions, v)
 		}
@@ -183,6 +238,8 @@ func (r *Record) describe(a Affected) {
 			}
 		}
 	}
+
+	return problem
 }
 
 // rangesOf turns events, which OSV allows in any order, into ranges.

@@ -3,6 +3,7 @@ package advisory
 import (
 	"crypto/aes"
 	"crypto/cipher"
+	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
@@ -41,6 +42,7 @@ type RecallList struct {
 
 	// Records has quarantines, the hub's advisories, and the latest malicious packages.
 	Records []Record `json:"records,omitempty"`
+	Lifts   bool     `json:"lifts,omitempty"`   // Records names each recall that ended, see Lifted
 	Omitted int      `json:"omitted,omitempty"` // advisories that did not fit; never quarantines
 
 	Database File `json:"database,omitzero"` // the hub's copy of OSV
@@ -58,6 +60,18 @@ type Export struct {
 	Edition
 	Advisories  []*Entry `json:"advisories"`
 	Quarantines []Record `json:"quarantines"`
+	Lifts       bool     `json:"lifts,omitempty"`    // Released is complete, so a quarantine that is in neither list was lost
+	Released    []Record `json:"released,omitempty"` // quarantines that ended, and when
+}
+
+// Lifted is the ecosystem of records that end recalls. A recall that is merely missing from a list stays in force, because
+// a hub forgets recalls when it is restored from a backup.
+const Lifted = "lifted"
+
+// Lift returns the record that ends the recalls up to a time. about is the ID of an advisory, or for a quarantine the digest of
+// the version's manifest. It is hashed, since the server may be private.
+func Lift(about string, at time.Time) Record {
+	return Record{Ecosystem: Lifted, Name: SealedName(about), Modified: at.UTC().Truncate(time.Second)}
 }
 
 // Sealed is the ecosystem of records that contain other records in encrypted form.
@@ -69,10 +83,12 @@ func SealedName(manifestDigest string) string {
 	return base64.RawURLEncoding.EncodeToString(sum[:12])
 }
 
+const nonceSize = 12
+
 func sealer(manifestDigest string) cipher.AEAD {
 	key := sha256.Sum256([]byte("mcphub sealed key " + manifestDigest))
-	block, _ := aes.NewCipher(key[:])              // the size is right
-	aead, _ := cipher.NewGCMWithRandomNonce(block) // and so is the cipher
+	block, _ := aes.NewCipher(key[:]) // the size is right
+	aead, _ := cipher.NewGCM(block)   // and so is the cipher
 
 	return aead
 }
@@ -80,18 +96,23 @@ func sealer(manifestDigest string) cipher.AEAD {
 // Seal hides a record about a version of a private server from all who lack the digest of its manifest. Every lockfile with
 // the version has it, so the record reaches machines whose credentials have expired.
 func Seal(manifestDigest string, r Record) Record {
-	box := sealer(manifestDigest).Seal(nil, nil, hub.JSON(r), nil)
+	// The nonce depends on the content, so that mcpm recognizes a record that it cannot open in the next list.
+	text, mac := hub.JSON(r), hmac.New(sha256.New, []byte("mcphub sealed nonce "+manifestDigest))
+	mac.Write(text)
+	nonce := mac.Sum(nil)[:nonceSize:nonceSize]
+	box := sealer(manifestDigest).Seal(nonce, nonce, text, nil)
+
 	return Record{Ecosystem: Sealed, Name: SealedName(manifestDigest), Summary: base64.RawStdEncoding.EncodeToString(box)}
 }
 
 // Unseal returns the record inside of a sealed one.
 func Unseal(manifestDigest string, sealed Record) (r Record, ok bool) {
 	box, err := base64.RawStdEncoding.DecodeString(sealed.Summary)
-	if err != nil {
+	if err != nil || len(box) < nonceSize {
 		return r, false
 	}
 
-	text, err := sealer(manifestDigest).Open(nil, nil, box, nil)
+	text, err := sealer(manifestDigest).Open(nil, box[:nonceSize], box[nonceSize:], nil)
 	ok = err == nil && json.Unmarshal(text, &r) == nil
 
 	return r, ok

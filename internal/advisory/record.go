@@ -24,8 +24,11 @@ const (
 
 // Ecosystem returns the form of an ecosystem that records have: without the address of a hub, and without ":LTS".
 func Ecosystem(name string) string {
-	if Family(name) == MCP {
+	name = strings.TrimSpace(name)
+	if family := families[strings.ToLower(Family(name))]; family == MCP {
 		return MCP
+	} else if family != "" {
+		name = family + name[len(Family(name)):]
 	}
 
 	return strings.TrimSuffix(name, ":LTS")
@@ -212,9 +215,9 @@ func (r Range) String() string {
 
 // Timeline returns a range in the OSV format.
 func (r Range) Timeline() Timeline {
-	t := Timeline{Type: "SEMVER", Events: []Range{{Introduced: r.Introduced}}}
+	t := Timeline{Type: "SEMVER", Events: []Event{{Range: Range{Introduced: r.Introduced}}}}
 	if r.Fixed != "" || r.Last != "" {
-		t.Events = append(t.Events, Range{Fixed: r.Fixed, Last: r.Last})
+		t.Events = append(t.Events, Event{Range: Range{Fixed: r.Fixed, Last: r.Last}})
 	}
 
 	return t

@@ -2,6 +2,8 @@ package advisory
 
 import (
 	"math"
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/hub"
@@ -17,7 +19,7 @@ func named(word string) hub.Risk {
 		return hub.Low
 	}
 
-	risk, _ := hub.ParseRisk(strings.TrimRight(word, "*")) // other words are no rating
+	risk, _ := hub.ParseRisk(strings.Trim(word, "* ")) // other words are no rating
 
 	return risk
 }
@@ -35,11 +37,48 @@ func highest(scores []Score) (risk hub.Risk) {
 
 // Rate returns the severity for a CVSS vector or a word such as "moderate", or "".
 func Rate(text string) hub.Risk {
+	text = strings.TrimSpace(text)
 	if score, ok := CVSS(text); ok {
 		return RiskOf(score)
 	}
 
+	if score, ok := version2(text); ok {
+		return RiskOf(score)
+	}
+
+	if score, err := strconv.ParseFloat(text, 64); err == nil && score >= 0 && score <= 10 {
+		return RiskOf(score)
+	}
+
 	return named(text)
+}
+
+// version2 returns the base score of a vector of CVSS 2, such as AV:N/AC:L/Au:N/C:C/I:C/A:C.
+func version2(vector string) (float64, bool) {
+	valid, metrics := true, strings.Split(strings.TrimPrefix(strings.Trim(vector, "()"), "CVSS2#"), "/")
+	weight := func(metric, letters string, weights ...float64) float64 {
+		for i, letter := range letters {
+			if slices.Contains(metrics, metric+":"+string(letter)) {
+				return weights[i]
+			}
+		}
+
+		valid = false
+
+		return 0
+	}
+
+	harmless := 1.0
+	for _, metric := range []string{"C", "I", "A"} {
+		harmless *= 1 - weight(metric, "NPC", 0, 0.275, 0.66)
+	}
+
+	ease := 20 * weight("AV", "LAN", 0.395, 0.646, 1) * weight("AC", "HML", 0.35, 0.61, 0.71) * weight("Au", "MSN", 0.45, 0.56, 0.704)
+	if harmless == 1 {
+		return 0, valid
+	}
+
+	return math.Round((0.6*10.41*(1-harmless)+0.4*ease-1.5)*11.76) / 10, valid
 }
 
 // RiskOf returns the severity for a CVSS score.

@@ -120,7 +120,7 @@ func (s *server) routes(engine *gin.Engine) {
 	s.oauthRoutes(root)
 	s.logRoutes(root)
 
-	assistants := gin.WrapH(rpcErrors(tools.New(tools.Config{Registry: s.Registry, Search: s.Search, BaseURL: s.BaseURL, Version: s.Version, Log: s.Log})))
+	assistants := gin.WrapH(rpcErrors(tools.New(tools.Config{Registry: s.Registry, Search: s.Search, Security: s.securityLines, BaseURL: s.BaseURL, Version: s.Version, Log: s.Log})))
 	for _, method := range []string{http.MethodGet, http.MethodPost, http.MethodDelete} {
 		root.Handle(method, "/mcp", s.authorizeMCP, assistants)
 	}

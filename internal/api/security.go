@@ -161,3 +161,17 @@ func (s *server) importReport(ctx context.Context, in *importIn) (*jsonOut[wire.
 
 	return s.securityOf(ctx, v)
 }
+
+// securityLines sums up the scan of a version for assistants.
+func (s *server) securityLines(ctx context.Context, v *hub.Version) ([]string, error) {
+	if s.Security == nil {
+		return []string{"Security score: " + scan.NotScanned}, nil
+	}
+
+	st, err := s.Security.Status(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+
+	return st.Report.Brief(st.Score), nil
+}

@@ -29,7 +29,7 @@ func (w *world) serveRecalls(serial int64, osv []*advisory.Entry, records ...adv
 	_ = z.Close()
 
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
-	list := advisory.RecallList{Edition: advisory.Edition{Serial: serial, Expires: w.now.AddDate(0, 0, 7)}, Interval: 86400, Records: records,
+	list := advisory.RecallList{Edition: advisory.Edition{Serial: serial, Expires: w.now.AddDate(0, 0, 7)}, Interval: 86400, Records: records, Lifts: true,
 		Database: advisory.File{Digest: digest.SHA256(packed.Bytes()), Size: int64(packed.Len())}}
 	files := map[string][]byte{
 		"/api/v1/trust":   hub.JSON(wire.TrustRoots{Roots: []json.RawMessage{trust.FirstRoot(key, key, epoch)}}),
@@ -76,6 +76,8 @@ func TestRecall(t *testing.T) {
 	w.says(8, "was refused", "run @acme/clock")
 
 	w.serveRecalls(6, nil)
+	w.says(8, "has not lifted it", "run @acme/clock")
+	w.serveRecalls(7, nil, advisory.Lift(w.lockedManifest("acme/clock"), epoch))
 	w.says(0, "", "test @acme/clock")
 
 	w.now = w.now.Add(8 * 24 * time.Hour)
@@ -110,8 +112,8 @@ func TestAuditFix(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	w.says(1, "Fixed 1 of 2", "audit --fix --yes --no-hosts")
-	w.says(0, "No known vulnerabilities", "audit --fix --force --yes --no-hosts")
+	w.says(1, "To move @acme/clock to 2.0.0", "audit --fix --yes --no-hosts")
+	w.says(0, "Fixed 1 of 1", "audit --fix --force --yes --no-hosts")
 }
 
 // TestMalwareIsNotTried: an installation neither starts known malware nor asks for its secrets.

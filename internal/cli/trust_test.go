@@ -373,3 +373,16 @@ func TestPolicies(t *testing.T) {
 	l.expect(8, "rule publishers", "install")
 	l.expect(0, "- @acme/one", "uninstall @acme/one --yes")
 }
+
+// TestResetRepairsLockfiles: after a restore, one command makes the lockfile work on other machines, too.
+func TestResetRepairsLockfiles(t *testing.T) {
+	l := newLoggingHub(t)
+	l.expect(0, "Verified", "install @acme/one")
+
+	l.leaves = l.leaves[:7]
+	l.expect(6, "mcpm trust reset", "ci")
+	l.says(0, "Replaced 1 proof", "trust reset")
+
+	l.vars["MCPM_HOME"] = l.path("other")
+	l.expect(0, "All files match", "ci")
+}

@@ -2,6 +2,7 @@
 package installer
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -125,6 +126,11 @@ func (in *Installer) ask(ctx context.Context, h install.Home, name hub.Name, e *
 	}
 
 	f, err := in.Versions.FetchLocked(ctx, e.Of(name), e.Version, e)
+	if err == nil && f.Detail.State == hub.Quarantined { // its list of recalls may not have arrived
+		return nil, install.Refused("%s %s was recalled: it is quarantined: %s", name, e.Version, cmp.Or(f.Detail.Message, "no reason was given")).
+			WithHint("choose another version: mcpm info %s --versions", e.Of(name))
+	}
+
 	if err == nil {
 		return f, in.compareHub(h, e.Of(name), e, f)
 	}

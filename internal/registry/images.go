@@ -38,7 +38,10 @@ func (s *Service) ImagesOf(ctx context.Context, namespace string) ([]ImageUse, e
 
 		for _, v := range versions {
 			for _, use := range ImagesOfVersion(v) {
-				use.Restriction = srv.Restriction
+				if use.Restriction = srv.Restriction; Recalled(v) {
+					use.State = hub.Quarantined
+				}
+
 				uses = append(uses, use)
 			}
 		}

@@ -97,6 +97,10 @@ func (s *Service) mayChange(actor hub.Actor, v *hub.Version, c Change) error {
 		return hub.Errorf(hub.Forbidden, "%s: only administrators can quarantine and release versions", what)
 	}
 
+	if err := keepsRecall(actor, v, c); err != nil {
+		return err
+	}
+
 	if !v.State.CanBecome(c.To) {
 		return hub.Errorf(hub.Conflict, "%s is %s and can't be changed to %s", what, v.State, c.To)
 	}
@@ -142,7 +146,7 @@ func (s *Service) ChangeAll(ctx context.Context, actor hub.Actor, ref string, c 
 			continue
 		}
 
-		if v.State == hub.Quarantined && c.To == hub.Yanked { // otherwise it could be downloaded again
+		if Recalled(v) && c.To == hub.Yanked { // otherwise it could be downloaded again
 			continue
 		}
 

@@ -94,7 +94,7 @@ func because(message string) string {
 	return ": " + message
 }
 
-// Bundle opens the bundle of a version. It fails with Forbidden if the version is quarantined, and with Unavailable if
+// Bundle opens the bundle of a version. It fails with Forbidden if the version is recalled, and with Unavailable if
 // the storage lacks the bundle.
 func (s *Service) Bundle(ctx context.Context, ref, version string) (*hub.Version, func(offset, length int64) (io.ReadCloser, error), error) {
 	v, err := s.Version(ctx, ref, version)
@@ -102,9 +102,8 @@ func (s *Service) Bundle(ctx context.Context, ref, version string) (*hub.Version
 		return nil, nil, err
 	}
 
-	if !v.State.Fetchable() {
-		return nil, nil, hub.Errorf(hub.Forbidden, "%s is quarantined%s", label(v.Name, v.Version), because(v.Message)).
-			WithHint("choose another version")
+	if err := RefuseRecalled(v); err != nil {
+		return nil, nil, err
 	}
 
 	if v.Bundle == nil {

@@ -59,6 +59,7 @@ type Result struct {
 	Reason   string    `json:"reason,omitempty" doc:"Why it did not complete." example:"semgrep is not installed"`
 	Findings []Finding `json:"findings" doc:"The most severe first."`
 	Omitted  int       `json:"omitted,omitempty" doc:"Number of further findings." example:"3"`
+	LeftOut  []string  `json:"leftOut,omitempty" doc:"The parts of an imported report that have no effect, and why." example:"[\"1 suppressed result: js/xss\"]"`
 	Millis   int64     `json:"millis" doc:"Duration in milliseconds." example:"120"`
 }
 

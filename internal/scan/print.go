@@ -44,6 +44,10 @@ func (r *Report) Print(w io.Writer, score Score, s Style) error {
 
 	fmt.Fprintf(&b, "\n%s\n", s.Wrap(strings.TrimSpace("Security score: "+score.String()+". "+score.Limit), 0))
 
+	for _, gap := range score.Gaps {
+		fmt.Fprintf(&b, "%s\n", s.Wrap("Not checked: "+gap, 2))
+	}
+
 	_, err := io.WriteString(w, b.String())
 
 	return err
@@ -51,16 +55,25 @@ func (r *Report) Print(w io.Writer, score Score, s Style) error {
 
 // String returns the score with how much of it was measured.
 func (s Score) String() string {
-	if s.Measured == 0 {
-		return "not measured"
+	switch {
+	case s.Measured == 0:
+		return NotScanned
+	case !s.Scanned:
+		return fmt.Sprintf("%s; %d of 100 from the findings so far", NotScanned, s.Total)
 	}
 
-	n := 0
+	n, partial := 0, 0
 
 	for _, p := range s.Parts {
-		if p.Measured {
+		if p.Partial {
+			partial++
+		} else if p.Measured {
 			n++
 		}
+	}
+
+	if partial > 0 {
+		return fmt.Sprintf("%d of 100, from %d complete and %d incomplete of %d parts", s.Total, n, partial, len(s.Parts))
 	}
 
 	return fmt.Sprintf("%d of 100, from %d of %d parts", s.Total, n, len(s.Parts))
@@ -87,4 +100,31 @@ func (r *Report) Fails(least hub.Risk) string {
 	}
 
 	return ""
+}
+
+// briefFindings is how many findings a summary names.
+const briefFindings = 5
+
+// Worst returns a line for each of the worst findings.
+func (r *Report) Worst() (lines []string) {
+	all := r.Findings()
+	for _, f := range all[:min(len(all), briefFindings)] {
+		lines = append(lines, strings.TrimSuffix(fmt.Sprintf("%s: %s (%s)", f.Severity, f.Message, f.Where()), " ()"))
+	}
+
+	if more := len(all) - briefFindings; more > 0 {
+		lines = append(lines, fmt.Sprintf("and %d more", more))
+	}
+
+	return lines
+}
+
+// Brief returns lines for someone who is about to decide: the score, the worst findings, and the gaps.
+func (r *Report) Brief(score Score) []string {
+	lines := append([]string{strings.TrimSpace("Security score: " + score.String() + ". " + r.Count())}, r.Worst()...)
+	if len(score.Gaps) > 0 {
+		lines = append(lines, "Not checked: "+strings.Join(score.Gaps, "; "))
+	}
+
+	return lines
 }

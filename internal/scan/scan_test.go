@@ -36,7 +36,7 @@ func TestStatuses(t *testing.T) {
 				t.Errorf("%s %d: got %+v", want, i, got)
 			}
 
-			if measured := r.Score(scan.Origin{}).Measured > 0; measured != (want == scan.Completed) || (r.Fails(hub.High) != "") != (want == scan.Failed) {
+			if measured := r.Score(scan.Origin{}).Parts[1].Measured; measured != (want == scan.Completed) || (r.Fails(hub.High) != "") != (want == scan.Failed) {
 				t.Errorf("%s %d: measured %v, fails %q", want, i, measured, r.Fails(hub.High))
 			}
 		}
@@ -62,6 +62,8 @@ func TestScore(t *testing.T) {
 	finding := func(rule string, r hub.Risk, c scan.Confidence) scan.Finding {
 		return scan.Finding{Rule: rule, Severity: r, Confidence: c}
 	}
+	// These make a report count as scanned, and belong to no part.
+	read := []scan.Result{result("malicious-code", ""), result("secrets", ""), result("obfuscation", ""), result("vulnerabilities", "")}
 	clean := result("text", scan.Text)
 	medium, again := finding("a", hub.Medium, scan.Certain), scan.Finding{Rule: "a", Severity: hub.Medium, Line: 2}
 
@@ -83,7 +85,7 @@ func TestScore(t *testing.T) {
 		"reproduced":                {[]scan.Result{clean}, scan.Origin{Signed: true, Reproduced: new(true)}, 100, 30},
 		"other source":              {[]scan.Result{clean}, scan.Origin{Signed: true, Strong: true, Reproduced: new(false)}, 77, 30},
 	} {
-		if got := (&scan.Report{Results: tt.results}).Score(tt.origin); got.Total != tt.total || got.Measured != tt.measured || len(got.Parts) != 6 {
+		if got := (&scan.Report{Results: append(tt.results, read...)}).Score(tt.origin); got.Total != tt.total || got.Measured != tt.measured || len(got.Parts) != 6 {
 			t.Errorf("%s: %d from %d, want %d from %d", name, got.Total, got.Measured, tt.total, tt.measured)
 		}
 	}
@@ -100,5 +102,39 @@ func TestSARIF(t *testing.T) {
 		if !json.Valid(text) || !strings.Contains(string(text), want) {
 			t.Errorf("no %s in %s", want, text)
 		}
+	}
+}
+
+// TestNotScanned: a report has no score until code and dependencies were checked, and every unfinished check is a named gap.
+func TestNotScanned(t *testing.T) {
+	needed := map[string]bool{"malicious-code": true, "secrets": true, "obfuscation": true, "vulnerabilities": true, "semgrep": false, "behavior": false, "text": false}
+
+	for missing, isNeeded := range needed {
+		for _, status := range []scan.Status{scan.NotRun, scan.Failed} {
+			var r scan.Report
+
+			for check := range needed {
+				result := scan.NewResult(check, scan.Code, nil)
+				if check == missing {
+					result.Status, result.Reason = status, "because"
+				}
+
+				r.Results = append(r.Results, result)
+			}
+
+			s := r.Score(scan.Origin{Signed: true})
+			if s.Scanned == isNeeded || s.Rating().Known == isNeeded || (s.Total == 0) != isNeeded || (s.String() == scan.NotScanned) != isNeeded {
+				t.Errorf("%s %s: %s, %+v", missing, status, s, s)
+			}
+
+			if len(s.Gaps) != 1 || s.Gaps[0] != missing+": because" || !isNeeded && !strings.Contains(s.String(), "1 incomplete") {
+				t.Errorf("%s %s: %s with the gaps %q", missing, status, s, s.Gaps)
+			}
+		}
+	}
+
+	r := scan.Report{Results: []scan.Result{scan.NewResult("text", scan.Text, []scan.Finding{{Severity: hub.High, Confidence: scan.Likely}})}}
+	if s := r.Score(scan.Origin{}); s.Rating() != (hub.Rating{Points: 50}) || !strings.HasPrefix(s.String(), scan.NotScanned) {
+		t.Errorf("a severe finding without a scan: %s, %+v", s, s.Rating())
 	}
 }

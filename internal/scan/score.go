@@ -15,6 +15,9 @@ type Score struct {
 	Measured int         `json:"measured" doc:"Weight of the measured parts, of 100. With 0, total has no meaning." example:"90"`
 	Limit    string      `json:"limit,omitempty" doc:"Why the total is below the average." example:"A finding of high severity limits the score to 59."`
 	Parts    []ScorePart `json:"parts" doc:"All parts, measured or not."`
+
+	Scanned bool     `json:"scanned" doc:"Whether code and dependencies were checked. If not, total and measured are 0, unless a severe finding limits the score." example:"true"`
+	Gaps    []string `json:"gaps" doc:"The checks that did not complete, with the reason." example:"[\"semgrep: semgrep is not installed\"]"`
 }
 
 // ScorePart is one part of the score.
@@ -22,6 +25,7 @@ type ScorePart struct {
 	Name     string   `json:"name" doc:"What it is about." enum:"malware,text,code,dependencies,behavior,origin"`
 	Weight   int      `json:"weight" doc:"Share in the score, of 100." example:"20"`
 	Measured bool     `json:"measured" doc:"If false, points has no meaning, and the part does not count." example:"true"`
+	Partial  bool     `json:"partial,omitempty" doc:"Some of its checks did not complete." example:"true"`
 	Points   int      `json:"points" doc:"0 to 100." example:"85"`
 	Evidence []string `json:"evidence" doc:"The facts behind the points." example:"[\"secrets: no findings\"]"`
 	Advice   []string `json:"advice" doc:"How to get more points." example:"[\"Pass arguments as a list, without a shell.\"]"`
@@ -47,7 +51,6 @@ var costs = [...]int{0, 3, 15, 50, 100}
 // Score returns the score of a report.
 func (r *Report) Score(o Origin) Score {
 	var s Score
-
 	for _, w := range weights {
 		s.Parts = append(s.Parts, r.part(w.group, w.weight))
 	}
@@ -72,7 +75,7 @@ func (r *Report) Score(o Origin) Score {
 		}
 	}
 
-	return s
+	return r.Cover(s)
 }
 
 func limit(f Finding) (most int, what string) {
@@ -101,6 +104,7 @@ func (r *Report) part(g Group, weight int) ScorePart {
 		}
 
 		p.Evidence = append(p.Evidence, result.Check+": "+result.Summary())
+		p.Partial = p.Partial || result.unfinished()
 		passed = passed || result.Status == Completed && !slices.Contains(namesOnly, result.Check) && !strings.HasPrefix(result.Check, Imported)
 
 		for _, f := range result.Findings { // the worst first
@@ -122,7 +126,7 @@ func (r *Report) part(g Group, weight int) ScorePart {
 	}
 
 	if p.Measured = passed || len(charged) > 0; !p.Measured {
-		p.Points = 0
+		p.Points, p.Partial = 0, false
 	}
 
 	return p
@@ -186,6 +190,10 @@ func (r Result) Summary() string {
 		}
 
 		words = append(words, state+" ("+r.Reason+")")
+	}
+
+	if len(r.LeftOut) > 0 {
+		words = append(words, "left out: "+strings.Join(r.LeftOut, "; "))
 	}
 
 	return strings.Join(words, ", ")

@@ -74,7 +74,7 @@ func addQuality(hits []hub.Hit, standings []hub.Standing) {
 			hits[i].Score *= deprecatedPenalty
 		}
 
-		if s := standings[i].Security; s.Known && s.Points < soundScore {
+		if s := standings[i].Security; (s.Known || s.Points > 0) && s.Points < soundScore {
 			hits[i].Score *= 0.5 + 0.5*float64(s.Points)/soundScore
 		}
 

@@ -47,6 +47,10 @@ func (s *Service) Import(ctx context.Context, actor hub.Actor, ref, version stri
 	}
 
 	next := upload{scan.NewResult(scan.Imported+r.Tool+" "+r.Format, r.Group, r.Findings), r.Statements}
+	if next.Result.LeftOut = r.LeftOut(); r.Inventory {
+		next.Result.Status, next.Result.Reason = scan.NotApplicable, "it lists components, but no vulnerabilities; upload the report of a scanner"
+	}
+
 	known.Value = append(slices.DeleteFunc(known.Value, func(u upload) bool { return u.Result.Check == next.Result.Check }), next)
 
 	if len(known.Value) > maxTools || len(r.Statements) > maxStatements {
@@ -75,7 +79,7 @@ func (s *Service) addImported(ctx context.Context, v *hub.Version, r *scan.Repor
 	var statements []imported.Statement
 
 	for _, u := range known.Value {
-		if statements = append(statements, u.Statements...); len(u.Result.Findings) > 0 || len(u.Statements) == 0 {
+		if statements = append(statements, u.Statements...); len(u.Result.Findings)+len(u.Result.LeftOut) > 0 || len(u.Statements) == 0 {
 			r.Results = append(r.Results, u.Result)
 		}
 	}
@@ -83,6 +87,14 @@ func (s *Service) addImported(ctx context.Context, v *hub.Version, r *scan.Repor
 	for i := 0; i < len(r.Results) && len(statements) > 0; i++ {
 		open, cleared := imported.Apply(r.Results[i].Findings, statements, r.Packages...)
 		r.Results[i].Findings, all = append([]scan.Finding{}, open...), append(all, cleared...)
+	}
+
+	for _, u := range known.Value {
+		unused := imported.Unused(u.Statements, all)
+		if len(unused) > 0 && len(u.Result.Findings)+len(u.Result.LeftOut) == 0 { // other reports name them as results
+			u.Result.Status, u.Result.Reason, u.Result.LeftOut = scan.NotApplicable, "it has only statements", unused
+			r.Results = append(r.Results, u.Result)
+		}
 	}
 
 	return all, nil

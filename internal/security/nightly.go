@@ -11,7 +11,7 @@ import (
 const (
 	nightlyDelay = 10 * time.Minute // after the start, so that a hub that is only tried out downloads nothing
 	nightlyAge   = 20 * time.Hour   // younger reports are not repeated
-	startWindow  = 3 * time.Hour    // after the time of day in which a round can begin
+	startWindow  = 3 * time.Hour    // after the time of day in which the first round can begin
 )
 
 // round is the progress of the nightly scans, which all hubs share.
@@ -39,7 +39,17 @@ func (s *Service) ScanNightly(ctx context.Context) (bool, error) {
 	}
 
 	if r.Revision == 0 || r.Value.Done {
-		if night := s.lastNight(); s.Now().Sub(night) > startWindow || !r.Value.Began.Before(night) {
+		night := s.lastNight()
+		if r.Revision == 0 && s.Now().Sub(night) > startWindow { // from now on, a night in which the hub is off is made up for
+			r.Value = round{Began: s.Now(), Done: true}
+			if err := s.rounds().Save(ctx, r, hub.Event{}); !raced(err) {
+				return false, err
+			}
+
+			return false, nil
+		}
+
+		if !r.Value.Began.Before(night) {
 			return false, nil
 		}
 

@@ -49,6 +49,10 @@ func (s *Service) judge(ctx context.Context, v *hub.Version, r *stored) (verdict
 		return out, nil
 	}
 
+	if out.hold, err = s.repeatsRecalled(ctx, v); err != nil || out.hold != "" {
+		return out, err
+	}
+
 	out.hold = s.Policy.incomplete(r)
 	out.retry = out.hold != ""
 
@@ -105,7 +109,7 @@ func (s *Service) beforePublishing(ctx context.Context, w *registry.Work) error 
 
 	judged, err := s.judge(ctx, v, r)
 	if w.Flag = judged.hold; waits && len(judged.evidence) == 0 {
-		w.Flag = "it waits for its scan"
+		w.Flag = scan.Awaited
 	}
 
 	return err

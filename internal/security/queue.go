@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -155,6 +156,7 @@ func (s *Service) reportFor(ctx context.Context, v *hub.Version, reuse bool) (*s
 	if known, err := row(ctx, s.reports(), v.ID); err != nil {
 		return nil, err
 	} else if reuse && known.Revision > 0 {
+		s.tell(ctx, v, known.Value.Findings()) // the upload form and other clients do not show them
 		return &known.Value, nil
 	}
 
@@ -190,6 +192,12 @@ func (s *Service) Follow(ctx context.Context) (bool, error) {
 		}
 
 		if err := cmp.Or(s.Alerts.Note(ctx, ev), s.afterChange(ctx, ev)); err != nil {
+			return false, err
+		}
+	}
+
+	if slices.ContainsFunc(events, func(ev hub.Event) bool { return strings.HasPrefix(ev.Action, "osv.") }) {
+		if err := s.eachServer(ctx, s.compareAgain); err != nil {
 			return false, err
 		}
 	}

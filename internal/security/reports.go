@@ -10,6 +10,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/notary"
+	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/scan/imported"
 	"github.com/mcphub/mcphub/internal/wire"
@@ -21,6 +22,8 @@ type stored struct {
 	Full     bool `json:"full"`
 	Outdated bool `json:"outdated,omitempty"` // the advisories were
 	Count    int  `json:"count"`              // of the packages, of which only its own are kept
+
+	Tree []string `json:"tree,omitempty"` // all of them as "ECOSYSTEM NAME VERSION", to compare them with later advisories
 }
 
 // reports has the ID of the version as key, and no owner, since a transfer must not erase findings.
@@ -41,6 +44,7 @@ func (s *Service) keep(ctx context.Context, v *hub.Version, r *stored) (news []s
 		return nil, err
 	}
 
+	r.Tree = treeOf(r.Packages)
 	r.Count, r.Packages = len(r.Packages), slices.DeleteFunc(r.Packages, func(p scan.Package) bool { return !p.Own })
 	r.inherit(&old.Value)
 
@@ -109,8 +113,12 @@ func (s *Service) Status(ctx context.Context, v *hub.Version) (*Status, error) {
 		return nil, err
 	}
 
-	st.Score = st.Report.Score(originOf(st.Origin))
+	if registry.Recalled(v) {
+		recall := scan.Finding{Rule: "recall/version", Severity: hub.Critical, Confidence: scan.Certain, Malicious: true, Message: "This version is recalled. " + v.Message}
+		st.Report.Results = append(st.Report.Results, scan.NewResult("recall", scan.Malware, []scan.Finding{recall}))
+	}
 
+	st.Score = st.Report.Score(originOf(st.Origin))
 	return st, nil
 }
 
@@ -146,7 +154,7 @@ func (s *Service) rate(ctx context.Context, serverID string) error {
 			return err
 		}
 
-		rating = hub.Rating{Known: st.Score.Measured > 0, Points: st.Score.Total}
+		rating = st.Score.Rating()
 	}
 
 	if rating == srv.Security {

@@ -94,6 +94,7 @@ func (s *Service) Run(ctx context.Context, withJobs bool) {
 
 	var wg sync.WaitGroup
 
+	wg.Go(func() { s.repeat(ctx, "correct stored scores", time.Hour, nil, s.CorrectScores) })
 	wg.Go(func() { s.repeat(ctx, "follow events", time.Second, nil, s.Follow) })
 	wg.Go(func() {
 		s.repeat(ctx, "deliver alerts", 5*time.Second, nil, func(ctx context.Context) (bool, error) { return false, s.Alerts.Deliver(ctx) })

@@ -27,6 +27,8 @@ import (
 
 // Trial describes packages. It implements versions.Unlisted.
 type Trial struct {
+	BeforeStart func(context.Context) // gets the recalls before a package is started; may be nil
+
 	Launcher *launcher.Launcher
 	Project  install.Project
 	Version  string // of mcpm
@@ -165,6 +167,10 @@ func next(old *manifest.Manifest, version string) *manifest.Manifest {
 
 // start starts a server, and adds what it shows to the manifest.
 func (t *Trial) start(ctx context.Context, name hub.Name, m *manifest.Manifest, e *install.Locked) error {
+	if t.BeforeStart != nil {
+		t.BeforeStart(ctx)
+	}
+
 	if recalls := t.Launcher.Recalls(&launcher.Installed{Name: name, Locked: e}); len(recalls) > 0 {
 		return nil // the installation refuses it, and explains why
 	}

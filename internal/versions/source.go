@@ -54,6 +54,7 @@ type Fetched struct {
 	Shelf     *Entry          // project that has it locked, if no hub was used
 	Locked    *install.Locked // its packages, if they are known already
 	Trust     verify.Result
+	Security  *wire.Security // the hub's scan, once a command has asked for it
 }
 
 // shelved returns the versions of a server in other projects, in offline mode.

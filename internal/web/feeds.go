@@ -336,7 +336,12 @@ func (s *site) badge(w http.ResponseWriter, r *http.Request) error {
 	case "installs.svg":
 		b = svg.Badge("installs", ui.Number(srv.Installs), "")
 	case "security.svg":
-		b = securityBadge(srv.Security)
+		score, err := s.scoreOf(r.Context(), srv)
+		if err != nil {
+			return err
+		}
+
+		b = svg.Badge("security", strings.ToLower(score.short("/")), score.color())
 	case "score.svg":
 		b = svg.Badge("metadata", itoa(srv.Described())+"%", "")
 	default:

@@ -10,7 +10,6 @@ import (
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/security"
-	"github.com/mcphub/mcphub/internal/web/svg"
 	"github.com/mcphub/mcphub/internal/wire"
 )
 
@@ -56,7 +55,7 @@ func (s *scanView) extent() string {
 		return "Only the quick checks have run, which read the manifest and none of the code."
 	}
 
-	text := "Scanned on " + s.Report.ScannedAt.UTC().Format("Jan 2, 2006 at 15:04 UTC")
+	text := "The checks ran on " + s.Report.ScannedAt.UTC().Format("Jan 2, 2006 at 15:04 UTC")
 	if s.Count > 0 {
 		text += ", with " + hub.Plural(s.Count, "package")
 	}
@@ -76,12 +75,71 @@ func scoreColor(points int) string {
 	return "red"
 }
 
-func securityBadge(r hub.Rating) []byte {
-	if !r.Known {
-		return svg.Badge("security", "not scanned", "")
+// short returns the score in a few words. Every page and badge shows it this way, so that none hides a gap.
+func (s *scanView) short(of string) string {
+	switch score := s.Score; {
+	case score.Measured == 0:
+		return scan.NotScanned
+	case !score.Scanned:
+		return scan.NotScanned + ", severe findings"
+	case len(score.Gaps) > 0:
+		return itoa(score.Total) + of + "100, incomplete"
+	default:
+		return itoa(score.Total) + of + "100"
+	}
+}
+
+// color returns the color of the score. Only a complete scan is green.
+func (s *scanView) color() string {
+	if color := scoreColor(s.Score.Total); s.Score.Measured > 0 && (color != "green" || len(s.Score.Gaps) == 0) {
+		return color
 	}
 
-	return svg.Badge("security", itoa(r.Points)+"/100", scoreColor(r.Points))
+	return ""
+}
+
+// scoreOf returns the score of a server's latest version. It reads the report only if there is something to show.
+func (s *site) scoreOf(ctx context.Context, srv *hub.Server) (*scanView, error) {
+	if s.Security == nil || srv.Security == (hub.Rating{}) {
+		return &scanView{Status: &security.Status{}}, nil
+	}
+
+	v, err := s.Security.Store.VersionByID(ctx, srv.Latest.VersionID)
+	if err != nil {
+		return nil, err
+	}
+
+	st, err := s.Security.Status(ctx, v)
+
+	return &scanView{Status: st}, err
+}
+
+// scansHere says what the scans of this hub do with its settings.
+func (s *site) scansHere(ctx context.Context) (string, error) {
+	if s.Security == nil {
+		return "This hub does not scan servers.", nil
+	}
+
+	text := "This hub reads tool descriptions and code, and watches the server in a sandbox where it can."
+	if len(s.Security.Command) == 0 {
+		text = "This hub runs only the quick checks, which read the manifest and none of the code."
+	}
+
+	options, outdated, err := s.Security.Options(ctx)
+	switch {
+	case options.Database == "":
+		text += " It has no advisory database, so dependencies are not checked."
+	case outdated:
+		text += " Its advisory database is outdated, so dependencies do not count as checked."
+	default:
+		text += " It compares packages with its advisory database."
+	}
+
+	if s.Security.Nightly == "" {
+		return text + " Scans are not repeated on a schedule.", err
+	}
+
+	return text + " Scans are repeated every night.", err
 }
 
 var riskBadges = map[hub.Risk]string{hub.Medium: "badge-amber", hub.High: "badge-red", hub.Critical: "badge-red"}

@@ -68,6 +68,7 @@ type centerView struct {
 	Scans       bool
 	Alerts      []alerts.Alert
 	Figures     []figure
+	ScansHere   string
 }
 
 type figure struct {
@@ -80,6 +81,10 @@ func (s *site) center(w http.ResponseWriter, r *http.Request) (err error) {
 	v.Section, v.Feed = "security", "/feeds/security.atom"
 
 	if v.Withdrawals, err = s.incidents(r.Context(), 30); err != nil {
+		return err
+	}
+
+	if v.ScansHere, err = s.scansHere(r.Context()); err != nil {
 		return err
 	}
 

@@ -42,6 +42,7 @@ type serverView struct {
 	Installs  chart
 	Build     *hub.Build // nil unless a trusted publisher uploaded the version
 	Scan      *scanView  // nil on a hub without scans
+	Score     *scanView  // of the latest version, on the overview
 	Downloads int64
 	Playable  bool   // its tools can be tried here
 	Declined  string // why they cannot, "" when nobody can try tools on this hub
@@ -156,6 +157,12 @@ func (s *site) server(w http.ResponseWriter, r *http.Request) error {
 	case "":
 		v.Data = s.structured(v)
 		v.Readme = s.readme(v, nil)
+
+		if v.Version.Latest {
+			if v.Score, err = s.scoreOf(r.Context(), v.Server); err != nil {
+				return err
+			}
+		}
 
 		if v.Also, err = s.Search.Listings(r.Context(), v.Server); err != nil {
 			return err

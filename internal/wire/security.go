@@ -106,7 +106,15 @@ type Appeal struct {
 // Security returns the security report of a version. It fails with NotFound on a hub without scans.
 func (c *Client) Security(ctx context.Context, name, version string) (*Security, error) {
 	out := &Security{}
-	return out, c.do(ctx, call{method: http.MethodGet, path: []string{"servers", name, "security"}, query: url.Values{"version": {version}}}, out)
+	if err := c.do(ctx, call{method: http.MethodGet, path: []string{"servers", name, "security"}, query: url.Values{"version": {version}}}, out); err != nil {
+		return nil, err
+	}
+
+	if out.Score.Gaps == nil { // older hubs give a score to servers that they have not scanned
+		out.Score = (&scan.Report{Results: out.Checks}).Cover(out.Score)
+	}
+
+	return out, nil
 }
 
 // ReportToModerators sends a report, with the user's account if they are signed in.

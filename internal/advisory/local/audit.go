@@ -21,6 +21,7 @@ type Finding struct {
 	Hub     string   // URL of the hub that has the record
 	Package *Package // nil if it is about the server itself
 	Path    []string // the packages that lead to it, and its own name
+	Lost    bool     // the hub no longer lists this recall of a server, but has not lifted it
 }
 
 // Affected returns the version that is affected: that of the package, or else that of the server.
@@ -55,19 +56,15 @@ type Auditor struct {
 // source has the open databases of a hub.
 type source struct {
 	Kept
-	recalls, extract, whole *advisory.Database // nil if there is none
+	recalls, held, extract, whole *advisory.Database // nil if there is none
 
 	err error // about a damaged one
-}
-
-func (s *source) all() [3]*advisory.Database {
-	return [...]*advisory.Database{s.recalls, s.extract, s.whole}
 }
 
 // Close closes the databases. Afterwards, they are opened again when they are needed.
 func (a *Auditor) Close() {
 	for _, s := range a.hubs {
-		for _, db := range s.all() {
+		for _, db := range []*advisory.Database{s.recalls, s.held, s.extract, s.whole} {
 			if db != nil {
 				db.Close()
 			}
@@ -92,7 +89,7 @@ func (a *Auditor) source(url string) *source {
 		return db
 	}
 
-	s.recalls, s.extract, s.whole = open(recallsFile), open(extractFile), open(databaseFile)
+	s.recalls, s.held, s.extract, s.whole = open(recallsFile), open(heldFile), open(extractFile), open(databaseFile)
 
 	if a.hubs == nil {
 		a.hubs = map[string]*source{}
@@ -121,6 +118,22 @@ func (a *Auditor) Hubs(id hub.Name, e *install.Locked) (ofServer, ofPackages []s
 	return ofServer, add(ofServer, a.Settings.Registry)
 }
 
+// Asked returns the hubs that may be asked about a server: those that the settings name for it, and others that have answered
+// before. The lockfile of a cloned repository could name any address.
+func (a *Auditor) Asked(id hub.Name, e *install.Locked) []string {
+	_, all := a.Hubs(id, e)
+
+	return slices.DeleteFunc(all, func(url string) bool {
+		if url == strings.TrimRight(a.Settings.RegistryFor(e.Of(id)), "/") {
+			return false
+		}
+
+		state := Of(a.Home, url).State()
+
+		return !state.HasList()
+	})
+}
+
 // Result is what is known about a server.
 type Result struct {
 	Findings []Finding // recalls first, then by severity
@@ -129,6 +142,7 @@ type Result struct {
 	Listed    bool           // a list of recalls covers the server, or no hub has the server
 	Unchecked map[string]int // by ecosystem, the packages for which there is no complete database
 	Opaque    bool           // it has an image or an archive, whose content is not in the lockfile
+	Unordered []string       // packages that have advisories, and a version that cannot be compared with them
 	AsOf      time.Time      // date of the oldest database that its packages were compared with
 }
 
@@ -148,16 +162,18 @@ func (a *Auditor) Check(id hub.Name, e *install.Locked) (*Result, error) {
 		s := a.source(url)
 		r.Listed = r.Listed || s.recalls != nil
 
-		for _, record := range advisory.Affecting(s.aboutServer(e.Of(id), e.Manifest), e.Version) {
-			if !slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.ID == record.ID }) {
-				r.Findings = append(r.Findings, Finding{Record: record, Server: id, Locked: e, Hub: url})
+		for lost, records := range s.aboutServer(e.Of(id), e.Manifest) {
+			for _, record := range advisory.Affecting(records, e.Version) {
+				if !slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.ID == record.ID && (f.Recalls() || !record.Recalls()) }) {
+					r.Findings = append(r.Findings, Finding{Record: record, Server: id, Locked: e, Hub: url, Lost: lost == 1})
+				}
 			}
 		}
 	}
 
 	for i := range e.Artifacts {
 		art := &e.Artifacts[i]
-		if r.Opaque = r.Opaque || art.Type == hub.OCIPackage || art.Type == hub.MCPBPackage; ecosystems[art.Type] == "" {
+		if r.Opaque = r.Opaque || opaque(art); ecosystems[art.Type] == "" {
 			continue
 		}
 
@@ -176,6 +192,15 @@ func (a *Auditor) Check(id hub.Name, e *install.Locked) (*Result, error) {
 	slices.SortStableFunc(r.Findings, func(a, b Finding) int { return urgency(&b) - urgency(&a) })
 
 	return r, failed
+}
+
+// opaque reports whether an artifact has packages that the lockfile does not list.
+func opaque(art *install.Artifact) bool {
+	if ecosystems[art.Type] != "" {
+		return art.Tree == nil
+	}
+
+	return art.Type != "bundle" && art.Type != hub.RemotePackage
 }
 
 func urgency(f *Finding) int {
@@ -200,7 +225,15 @@ func (a *Auditor) checkTree(r *Result, t *tree, ecosystem string, hubs []string,
 	for i := range t.packages {
 		p := &t.packages[i]
 
-		for _, record := range advisory.Affecting(a.About(hubs, p.Ecosystem, p.Name), p.Version) {
+		records := a.About(hubs, p.Ecosystem, p.Name)
+
+		if len(records) > 0 {
+			if _, valid := advisory.Compare(p.Ecosystem, p.Version, p.Version); !valid {
+				r.Unordered = append(r.Unordered, advisory.Label(p.Ecosystem, p.Name, p.Version))
+			}
+		}
+
+		for _, record := range advisory.Affecting(records, p.Version) {
 			if key := [3]string{p.Name, p.Version, record.ID}; !seen[key] {
 				seen[key], about.Record, about.Package, about.Path = true, record, p, t.pathTo(p)
 				r.Findings = append(r.Findings, about)
@@ -225,9 +258,11 @@ func (a *Auditor) About(hubs []string, ecosystem, name string) (out []advisory.R
 	for _, url := range hubs {
 		s := a.source(url)
 
-		for _, db := range s.all() {
+		for _, db := range [...]*advisory.Database{s.recalls, s.extract, s.whole} {
 			out = append(out, s.lookup(db, ecosystem, name)...)
 		}
+
+		out = append(out, s.inForce(s.lookup(s.held, ecosystem, name), "")...)
 	}
 
 	return out
@@ -238,16 +273,22 @@ func (a *Auditor) About(hubs []string, ecosystem, name string) (out []advisory.R
 func (a *Auditor) AboutServer(id hub.Name, e *install.Locked) (out []advisory.Record) {
 	hubs, _ := a.Hubs(id, e)
 	for _, url := range hubs {
-		out = append(out, a.source(url).aboutServer(e.Of(id), e.Manifest)...)
+		both := a.source(url).aboutServer(e.Of(id), e.Manifest)
+		out = append(append(out, both[0]...), advisory.Affecting(both[1], e.Version)...)
 	}
 
 	return out
 }
 
-func (s *source) aboutServer(name hub.Name, manifestDigest string) []advisory.Record {
-	out := s.lookup(s.recalls, advisory.MCP, name.String())
+// aboutServer returns the records in the current list, and the held recalls.
+func (s *source) aboutServer(name hub.Name, manifestDigest string) [2][]advisory.Record {
+	return [...][]advisory.Record{s.serverIn(s.recalls, name, manifestDigest), s.inForce(s.serverIn(s.held, name, manifestDigest), manifestDigest)}
+}
 
-	for _, sealed := range s.lookup(s.recalls, advisory.Sealed, advisory.SealedName(manifestDigest)) {
+func (s *source) serverIn(db *advisory.Database, name hub.Name, manifestDigest string) []advisory.Record {
+	out := s.lookup(db, advisory.MCP, name.String())
+
+	for _, sealed := range s.lookup(db, advisory.Sealed, advisory.SealedName(manifestDigest)) {
 		if r, ok := advisory.Unseal(manifestDigest, sealed); ok {
 			out = append(out, r)
 		}

@@ -22,6 +22,7 @@ import (
 const (
 	stateFile    = "state.json"
 	recallsFile  = "recalls.db"
+	heldFile     = "held.db" // see hold
 	extractFile  = "extract.db"
 	databaseFile = "osv.db"
 )
@@ -124,13 +125,17 @@ func (s *State) Due(now time.Time) bool {
 func (k Kept) Doubt(now time.Time) string {
 	switch s := k.State(); {
 	case s.Refused != "":
-		return fmt.Sprintf("the list of recalls from %s was refused: %s", k.URL, s.Refused)
+		return fmt.Sprintf("the list of recalls from %s was refused: %s; %s", k.URL, s.Refused, k.afterRestore())
 	case s.HasList() && now.After(s.List.Expires):
 		return fmt.Sprintf("the list of recalls from %s expired on %s, so later recalls are missing; check your clock and your connection to the hub",
 			k.URL, s.List.Expires.UTC().Format(time.DateOnly))
 	}
 
 	return ""
+}
+
+func (k Kept) afterRestore() string {
+	return "if the operator confirms that the hub was restored or set up again, run mcpm trust reset --registry " + k.URL
 }
 
 // Stamp changes when a database of the hub does.

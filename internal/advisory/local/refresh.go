@@ -1,7 +1,6 @@
 package local
 
 import (
-	"bytes"
 	"cmp"
 	"compress/gzip"
 	"context"
@@ -18,7 +17,6 @@ import (
 	"github.com/mcphub/mcphub/internal/advisory"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/hub/atomicfile"
-	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/trust"
 	"github.com/mcphub/mcphub/internal/wire"
@@ -39,7 +37,7 @@ func (r *Remote) Refresh(ctx context.Context) error {
 	before := r.State()
 
 	serial := before.List.Serial
-	if before.Refused != "" || !intact(r.path(recallsFile)) {
+	if before.Refused != "" || before.Keys == "" || !intact(r.path(recallsFile)) {
 		serial = 0
 	}
 
@@ -63,7 +61,7 @@ func (r *Remote) Refresh(ctx context.Context) error {
 
 	_ = r.Change(func(s *State) error { s.Refused = err.Error(); return nil }) // the first error matters
 
-	return hub.Errorf(hub.Integrity, "the list of recalls from %s was refused: %v", r.URL, err).WithHint("contact the operator of the hub").WithCause(err)
+	return hub.Errorf(hub.Integrity, "the list of recalls from %s was refused: %v", r.URL, err).WithHint("%s", r.afterRestore()).WithCause(err)
 }
 
 // intact reports whether a database can be read to its end.
@@ -130,24 +128,14 @@ func (r *Remote) accept(s *State, list *advisory.RecallList, keys string, before
 		return nil
 	}
 
-	var b bytes.Buffer
-
-	w := advisory.NewWriter(&b)
-
-	for i := range list.Records {
-		if err := w.Add(&list.Records[i]); err != nil {
-			return err
-		}
-	}
-
-	if err := w.Finish(advisory.Meta{}); err != nil {
+	if err := r.hold(*s, list, keys); err != nil {
 		return err
 	}
 
 	s.List, s.Keys, s.Refused = *list, keys, ""
 	s.List.Records = nil
 
-	return install.WriteCache(r.path(recallsFile), b.Bytes())
+	return r.write(recallsFile, list.Records)
 }
 
 // Depth says which databases a command needs.

@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hosts"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
+	"github.com/mcphub/mcphub/internal/registry"
 )
 
 type serverIn struct {
@@ -23,6 +24,7 @@ type serverOut struct {
 	License      string       `json:"license,omitempty"`
 	Repository   string       `json:"repository,omitempty"`
 	State        string       `json:"state"`
+	Security     []string     `json:"security,omitempty" jsonschema:"The security score, the worst findings, and what was not checked."`
 	Message      string       `json:"message,omitempty" jsonschema:"Reason for the deprecation or yank."`
 	Published    string       `json:"published,omitempty"`
 	Versions     []string     `json:"versions" jsonschema:"Newest first, at most 20."`
@@ -97,6 +99,10 @@ func (t *tools) server(ctx context.Context, in serverIn) (serverOut, error) {
 		out.Capabilities = append(out.Capabilities, capability{string(c.Type), c.Name, short(c.Description)})
 	}
 
+	if out.Security, err = t.Security(ctx, v); err != nil {
+		return serverOut{}, err
+	}
+
 	if p := m.Permissions; p != nil {
 		out.Permissions = &permissions{Environment: p.Environment, Programs: p.Subprocess}
 		if p.Network != nil {
@@ -140,6 +146,10 @@ type installationOut struct {
 func (t *tools) installation(ctx context.Context, in installationIn) (installationOut, error) {
 	v, err := t.Registry.Version(ctx, in.Name, "latest")
 	if err != nil {
+		return installationOut{}, err
+	}
+
+	if err := registry.RefuseRecalled(v); err != nil {
 		return installationOut{}, err
 	}
 

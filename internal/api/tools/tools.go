@@ -18,6 +18,7 @@ import (
 // Config configures the tools.
 type Config struct {
 	Registry *registry.Service
+	Security func(context.Context, *hub.Version) ([]string, error) // sums up the scan of a version
 	Search   *search.Service
 	BaseURL  string // public URL of the hub, without a trailing slash
 	Version  string // version of the program

@@ -9,12 +9,14 @@ import (
 	"github.com/mcphub/mcphub/internal/hub"
 )
 
-// ratingOf reads the column security, which is 0 in older backups.
-func ratingOf(column int) hub.Rating { return hub.Rating{Known: column > 0, Points: max(0, column-1)} }
+// ratingOf reads the column security, which is 0 in older backups. It is negative for an unscanned server with severe findings.
+func ratingOf(column int) hub.Rating {
+	return hub.Rating{Known: column > 0, Points: max(-column, column-1)}
+}
 
 // SetSecurity implements hub.Ratings.
 func (s *Store) SetSecurity(ctx context.Context, serverID, versionID string, r hub.Rating, ev hub.Event) error {
-	column := 0
+	column := -r.Points
 	if r.Known {
 		column = r.Points + 1
 	}

@@ -182,6 +182,9 @@ func (s *Store) explainRefusal(ctx context.Context, srv *serverRow, v *versionRo
 	switch {
 	case err == nil && hub.State(old.State) == hub.Rejected:
 		return old.ID, cause
+	case err == nil && hub.State(old.State).Pending():
+		return "", hub.Errorf(hub.Exists, "%s %s is already %s", hub.Name(srv.Name), v.Version, old.State).
+			WithHint("its number is free again if it is rejected; to publish other files now, choose a higher one").WithCause(cause)
 	case err == nil:
 		return "", hub.Errorf(hub.Exists, "%s %s is already %s", hub.Name(srv.Name), v.Version, old.State).
 			WithHint("version numbers cannot be reused; choose a higher one").WithCause(cause)

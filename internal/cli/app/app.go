@@ -186,7 +186,7 @@ func (a *App) Versions(lock *install.Lockfile) *versions.Source {
 
 // Trial returns what describes packages that no hub has, for a project. What its lockfile knows of them stays.
 func (a *App) Trial(p install.Project, lock *install.Lockfile) *trial.Trial {
-	return &trial.Trial{Launcher: a.Launcher(), Project: p, Version: Version, Report: a.IO, Known: func(name hub.Name) *manifest.Manifest {
+	return &trial.Trial{Launcher: a.Launcher(), Project: p, Version: Version, Report: a.IO, BeforeStart: a.beforeTrial, Known: func(name hub.Name) *manifest.Manifest {
 		if lock == nil {
 			return nil
 		}

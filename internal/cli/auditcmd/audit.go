@@ -5,14 +5,10 @@ package auditcmd
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"runtime/debug"
 	"slices"
-	"strings"
-	"time"
 
-	"github.com/mcphub/mcphub/internal/advisory"
 	"github.com/mcphub/mcphub/internal/advisory/local"
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/installcmd"
@@ -32,6 +28,9 @@ type options struct {
 	strict  bool
 	level   string
 	omit    string
+
+	ranges   map[hub.Name]hub.Spec // in mcp.json
+	unlocked []string              // servers in mcp.json that the lockfile lacks
 }
 
 // New makes mcpm audit.
@@ -43,7 +42,7 @@ func New(a *app.App) *cobra.Command {
 		Long: "Compares the locked servers and all their packages with the hub's advisories, its recalls, and its copy of\n" +
 			"OSV. The comparison runs on this machine and works with --offline; the hub does not learn what is installed.\n\n" +
 			"--fix moves affected servers and packages to versions without the problem, within the ranges in mcp.json.\n" +
-			"The exit code is 1 if something at or above --audit-level remains.",
+			"The exit code is 1 if something at or above --audit-level remains, and 5 if nothing could be checked.",
 		Example: "  mcpm audit\n  mcpm audit --fix\n  mcpm audit --audit-level high --omit dev --json",
 		Args:    cobra.ArbitraryArgs,
 		RunE: func(c *cobra.Command, args []string) error {
@@ -102,7 +101,7 @@ func (o *options) run(ctx context.Context) error {
 		return err
 	}
 
-	hubs := o.hubsOf(auditor, lock)
+	hubs := recall.HubsOf(auditor, lock.Servers)
 	stale := o.update(ctx, hubs)
 
 	if err := cmp.Or(ctx.Err(), o.haveData(hubs, stale)); err != nil {
@@ -123,13 +122,14 @@ func (o *options) run(ctx context.Context) error {
 	}
 
 	o.show(out)
+	o.advise(ctx, auditor, out, lock, hubs)
 
 	switch {
 	case slices.ContainsFunc(out.findings, func(f local.Finding) bool { return f.Risk().Rank() >= threshold }):
 		return app.Silent(app.ExitNo)
 	case hub.KindOf(stale) == hub.Integrity:
 		return app.Silent(app.CodeOf(stale))
-	case o.strict && len(out.Gaps) > 0:
+	case out.Nothing || o.strict && len(out.Gaps) > 0:
 		return app.Silent(app.CodeOf(hub.Errorf(hub.Unavailable, "incomplete")))
 	}
 
@@ -159,31 +159,28 @@ func (o *options) read() (install.Project, *install.Lockfile, error) {
 		return scope.Owner, nil, hub.Errorf(hub.NotFound, "no servers are locked in %s", scope.Owner.Lock()).WithHint("mcpm install%s", scope.Owner.Flag())
 	}
 
+	if len(lock.Servers) == 0 && scope.All[0].Text == nil && !scope.Owner.Global {
+		return scope.Owner, nil, hub.Errorf(hub.Unavailable, "nothing was checked: there is no mcp.json in %s or its parent directories", scope.Owner.Dir).
+			WithHint("run it in a project, or check the servers installed for all projects: mcpm audit -g")
+	}
+
+	o.ranges, o.unlocked = map[hub.Name]hub.Spec{}, nil
+
+	for _, part := range scope.Selected {
+		specs, _, _ := part.Specs() // mcpm install explains invalid ones
+		maps.Copy(o.ranges, specs)
+
+		for id := range specs {
+			_, dev := part.Manifest.DevDependencies[id.String()]
+			if lock.Servers[id] == nil && !(dev && o.omit == "dev") && !slices.Contains(o.unlocked, id.String()) {
+				o.unlocked = append(o.unlocked, id.String())
+			}
+		}
+	}
+
 	maps.DeleteFunc(lock.Servers, func(_ hub.Name, e *install.Locked) bool { return e.Dev && o.omit == "dev" })
 
 	return scope.Owner, lock, nil
-}
-
-// hubsOf returns the hubs to ask: those that the settings name for the servers, and others that have answered before. The
-// lockfile of a cloned repository could name any address.
-func (o *options) hubsOf(auditor *local.Auditor, lock *install.Lockfile) (hubs []local.Kept) {
-	configured := map[string]bool{}
-
-	for id, e := range lock.Servers {
-		_, all := auditor.Hubs(id, e)
-		for _, url := range all {
-			configured[url] = configured[url] || url == strings.TrimRight(auditor.Settings.RegistryFor(e.Of(id)), "/")
-		}
-	}
-
-	for _, url := range slices.Sorted(maps.Keys(configured)) {
-		kept := local.Of(auditor.Home, url)
-		if state := kept.State(); configured[url] || state.HasList() {
-			hubs = append(hubs, kept)
-		}
-	}
-
-	return hubs
 }
 
 // update asks the hubs for news. It returns the most serious reason why some may be missing.
@@ -193,9 +190,9 @@ func (o *options) update(ctx context.Context, hubs []local.Kept) (stale error) {
 	}
 
 	for _, kept := range hubs {
-		r, err := recall.Remote(o.App, kept.URL)
+		r, err := o.Advisories(kept.URL)
 		if err == nil {
-			err = r.Update(ctx, recall.Patience, local.Whole)
+			err = r.Update(ctx, app.AdvisoryPatience, local.Whole)
 		}
 
 		if state := kept.State(); hub.KindOf(err) == hub.NotFound && state.HasList() {
@@ -226,64 +223,4 @@ func (o *options) haveData(hubs []local.Kept, stale error) error {
 	}
 
 	return stale
-}
-
-// check compares all servers with what is kept.
-func (o *options) check(auditor *local.Auditor, project install.Project, lock *install.Lockfile, hubs []local.Kept) (*outcome, error) {
-	out := &outcome{project: project, Servers: len(lock.Servers), Gaps: []string{}}
-	unchecked := map[string]int{}
-
-	var unlisted []string
-
-	for _, id := range lock.Names() {
-		r, err := auditor.Check(id, lock.Servers[id])
-		if err != nil {
-			return nil, err
-		}
-
-		out.findings, out.Packages = append(out.findings, r.Findings...), out.Packages+r.Packages
-
-		for ecosystem, n := range r.Unchecked {
-			unchecked[ecosystem] += n
-		}
-
-		if !r.AsOf.IsZero() && (out.AsOf.IsZero() || r.AsOf.Before(out.AsOf)) {
-			out.AsOf = r.AsOf
-		}
-
-		if !r.Listed {
-			unlisted = append(unlisted, id.String())
-		}
-
-		if r.Opaque {
-			out.Opaque = append(out.Opaque, id.String())
-		}
-	}
-
-	gap := func(format string, args ...any) { out.Gaps = append(out.Gaps, fmt.Sprintf(format, args...)) }
-
-	for _, kept := range hubs {
-		if doubt := kept.Doubt(o.Now()); doubt != "" {
-			gap("%s", doubt)
-		}
-
-		if n := kept.State().List.Omitted; n > 0 {
-			gap("the list from %s has no room for %d of its advisories; see %[1]s/security/advisories", kept.URL, n)
-		}
-	}
-
-	if len(unlisted) > 0 {
-		gap("no advisories are known from the hub of %s", hub.List(unlisted))
-	}
-
-	for _, ecosystem := range slices.Sorted(maps.Keys(unchecked)) {
-		gap("%s not checked: there is no advisory database for %s from the hub", hub.Plural(unchecked[ecosystem], "package"), ecosystem)
-		out.Packages -= unchecked[ecosystem]
-	}
-
-	if !out.AsOf.IsZero() && o.Now().Sub(out.AsOf) > advisory.MaxAge {
-		gap("the advisory database is outdated: it is from %s", out.AsOf.UTC().Format(time.DateOnly))
-	}
-
-	return out, nil
 }

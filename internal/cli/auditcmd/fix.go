@@ -12,8 +12,8 @@ import (
 	"github.com/mcphub/mcphub/internal/install"
 )
 
-// repair installs what fixes findings, and returns what remains.
-func (o *options) repair(ctx context.Context, auditor *local.Auditor, before *outcome, lock *install.Lockfile, hubs []local.Kept) (*outcome, error) {
+// wanted says what a fix must avoid.
+func wanted(auditor *local.Auditor, before *outcome, lock *install.Lockfile, hubs []local.Kept) installcmd.Wanted {
 	j := &judge{auditor: auditor, lock: lock, floors: map[string]string{}}
 	for _, kept := range hubs {
 		j.hubs = append(j.hubs, kept.URL)
@@ -27,7 +27,12 @@ func (o *options) repair(ctx context.Context, auditor *local.Auditor, before *ou
 		j.note(f)
 	}
 
-	changes, err := o.fixer.Fix(ctx, o.App, &o.members, o.global, want)
+	return want
+}
+
+// repair installs what fixes findings, and returns what remains.
+func (o *options) repair(ctx context.Context, auditor *local.Auditor, before *outcome, lock *install.Lockfile, hubs []local.Kept) (*outcome, error) {
+	changes, err := o.fixer.Fix(ctx, o.App, &o.members, o.global, wanted(auditor, before, lock, hubs))
 	if err != nil {
 		return nil, err
 	}

@@ -2,7 +2,6 @@ package auditcmd
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -28,7 +27,8 @@ type outcome struct {
 	Servers         int              `json:"servers"`
 	Packages        int              `json:"packages"` // that were checked
 	AsOf            time.Time        `json:"asOf,omitzero"`
-	Gaps            []string         `json:"gaps"`             // why something may be missing
+	Gaps            []string         `json:"gaps"` // why something may be missing
+	Nothing         bool             `json:"nothingChecked"`
 	Opaque          []string         `json:"opaque,omitempty"` // servers with images or archives
 
 	Changes []installcmd.Fixed `json:"changes,omitempty"`
@@ -61,18 +61,16 @@ func (o *options) show(out *outcome) {
 	}
 
 	for _, gap := range out.Gaps {
-		o.IO.Warnf("%s", gap)
+		if o.JSON {
+			o.IO.Warnf("%s", gap)
+		} else { // they are part of the result, so they go where it goes
+			o.IO.Printf("%s\n", o.IO.Wrap(o.IO.Yellow("gap:")+" "+report.Clean(gap), 5))
+		}
 	}
 
-	if o.JSON {
-		return
+	if !o.JSON {
+		o.sum(out)
 	}
-
-	if len(out.Opaque) > 0 {
-		o.IO.Notef("%s\n", o.IO.Wrap("The lockfile does not list the packages inside of "+hub.List(out.Opaque)+". To check them, run mcpm scan NAME.", 0))
-	}
-
-	o.sum(out)
 }
 
 // complete fills in the fields that only JSON has.
@@ -144,7 +142,7 @@ func (o *options) label(f *local.Finding) string {
 	return word
 }
 
-// sum prints the totals, and what to do next.
+// sum prints the totals. Only a complete audit says that there are no known vulnerabilities.
 func (o *options) sum(out *outcome) {
 	checked := hub.Plural(out.Servers, "server")
 	if out.Packages > 0 {
@@ -155,23 +153,16 @@ func (o *options) sum(out *outcome) {
 		o.IO.Printf("Fixed %d of %d.\n", out.Fixed, out.Fixed+len(out.findings))
 	}
 
-	if len(out.findings) == 0 {
-		o.IO.Printf("No known vulnerabilities in %s.\n", checked)
-		return
-	}
-
-	o.IO.Printf("%s in %s.\n", recall.Count(out.findings), checked)
-
-	command := "mcpm audit" + out.project.Flag() + " --fix"
-	recalled := slices.IndexFunc(out.findings, func(f local.Finding) bool { return f.Recalls() })
-
 	switch {
-	case !o.fix:
-		o.IO.Notef("To install fixed versions, run %s\n", command)
-	case o.fixer.DryRun():
-	case !o.fixer.Force:
-		o.IO.Notef("No fix fits the ranges in mcp.json. To allow newer versions with breaking changes, run %s --force\n", command)
+	case len(out.findings) > 0:
+		o.IO.Printf("%s in %s.\n", recall.Count(out.findings), checked)
+	case out.Servers == 0:
+		o.IO.Printf("No servers are installed, so there is nothing to check.\n")
+	case out.Nothing:
+		o.IO.Printf("Not checked: no package of %s could be compared with advisories.\n", checked)
+	case len(out.Gaps) > 0:
+		o.IO.Printf("The audit is incomplete (%s). It found nothing in the rest of %s.\n", hub.Plural(len(out.Gaps), "gap"), checked)
 	default:
-		o.IO.Notef("No fixed version is available. Ask the publisher, or run mcpm uninstall%s %s\n", out.project.Flag(), out.findings[max(recalled, 0)].Server)
+		o.IO.Printf("No known vulnerabilities in %s.\n", checked)
 	}
 }

@@ -3,7 +3,6 @@ package auditcmd
 import (
 	"context"
 	"slices"
-	"sync"
 
 	"github.com/mcphub/mcphub/internal/advisory/local"
 	"github.com/mcphub/mcphub/internal/cli/app"
@@ -15,13 +14,10 @@ import (
 // warning are the commands that end with a warning about vulnerable servers.
 var warning = []string{"install", "update", "outdated"}
 
-// Warner warns of vulnerabilities after another command. It only asks hubs that the command used anyway.
+// Warner warns of recalls and vulnerabilities after another command.
 type Warner struct {
 	app    *app.App
 	global bool
-
-	mu   sync.Mutex
-	used []string
 }
 
 // Start returns the Warner of a command, or nil if it has none.
@@ -31,18 +27,8 @@ func Start(a *app.App, c *cobra.Command) *Warner {
 		return nil
 	}
 
-	w, next := &Warner{app: a}, a.OnHub
+	w := &Warner{app: a}
 	w.global, _ = c.Flags().GetBool("global")
-
-	a.OnHub = func(registry string) {
-		w.mu.Lock()
-		w.used = append(w.used, registry)
-		w.mu.Unlock()
-
-		if next != nil {
-			next(registry)
-		}
-	}
 
 	return w
 }
@@ -58,34 +44,7 @@ func (w *Warner) End(ctx context.Context) {
 	}
 }
 
-func (w *Warner) update(ctx context.Context) {
-	w.mu.Lock()
-	used := slices.Clone(w.used)
-	w.mu.Unlock()
-
-	for _, url := range used {
-		recall.Update(ctx, w.app, url)
-
-		h, err := w.app.Store()
-		if _, asked := w.app.Advised.Load(url); err != nil || !asked {
-			continue
-		}
-
-		if doubt := local.Of(h, url).Doubt(w.app.Now()); doubt != "" {
-			w.app.IO.Warnf("%s", doubt)
-		}
-	}
-}
-
 func (w *Warner) warn(ctx context.Context) error {
-	w.update(ctx)
-
-	auditor, err := recall.Auditor(w.app)
-	if err != nil || !local.Any(auditor.Home) {
-		return err
-	}
-	defer auditor.Close()
-
 	project, err := w.app.Project(w.global)
 	if err != nil {
 		return err
@@ -96,24 +55,22 @@ func (w *Warner) warn(ctx context.Context) error {
 		return err
 	}
 
-	var vulnerable []local.Finding
-
-	for _, id := range lock.Names() {
-		r, failed := auditor.Check(id, lock.Servers[id])
-		if failed != nil {
-			err = failed
-		}
-
-		if recalls := r.Recalls(); len(recalls) > 0 {
-			w.app.IO.Warnf("%s %s was recalled and will not start: %s", id, lock.Servers[id].Version, recall.Why(&recalls[0]))
-		}
-
-		vulnerable = append(vulnerable, r.Findings...)
+	known, err := recall.Look(ctx, w.app, lock.Servers)
+	if err != nil {
+		return err
 	}
 
-	if len(vulnerable) > 0 {
-		w.app.IO.Warnf("found %s. For details, run mcpm audit%s", recall.Count(vulnerable), project.Flag())
+	for _, doubt := range known.Doubts {
+		w.app.IO.Warnf("%s", doubt)
 	}
 
-	return err
+	for _, f := range known.Recalls() {
+		w.app.IO.Warnf("%s %s was recalled and will not start: %s", f.Server, f.Locked.Version, recall.Why(&f))
+	}
+
+	if len(known.Findings) > 0 {
+		w.app.IO.Warnf("found %s. For details, run mcpm audit%s", recall.Count(known.Findings), project.Flag())
+	}
+
+	return nil
 }

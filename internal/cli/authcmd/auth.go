@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/cli/recall"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
 	"github.com/mcphub/mcphub/internal/gateway"
 	"github.com/mcphub/mcphub/internal/hub"
@@ -86,6 +87,13 @@ func (o *authOptions) run(ctx context.Context, name string) error {
 		}
 
 		return o.told(in.Name, "signedOut", fmt.Sprintf("Signed out of %s. The server may accept the old token until it expires.", in.Name))
+	}
+
+	gate := recall.NewGate(ctx, o.App)
+	defer gate.Close()
+
+	if err := gate.Admit(in); err != nil { // it must not get a token
+		return err
 	}
 
 	l, err := o.Launcher().Launch(ctx, in.Project, in.Name, in.Manifest, launcher.Options{Bundle: in.Bundle, Locked: in.Locked})

@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/cli/recall"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
 	"github.com/mcphub/mcphub/internal/hub"
@@ -68,6 +69,10 @@ func (o *ciOptions) run(ctx context.Context) error {
 	if drift := driftOf(scope, lock); len(drift) > 0 {
 		return app.No(hub.Errorf(hub.Conflict, "mcpm-lock.json does not match mcp.json").WithIssues(drift).
 			WithHint("run mcpm install and commit the lockfile"))
+	}
+
+	if err := recall.Admit(ctx, o.App, lock.Servers, recall.WayOut(scope.Owner)); err != nil {
+		return err
 	}
 
 	names, inst := lock.Names(), o.Installer()

@@ -54,6 +54,7 @@ func (o *doctorOptions) probes() []probe {
 		{"hosts", shortly, o.hosts},
 		{"store", longer, o.store},
 		{"options", shortly, o.options},
+		{"recalls", longer, o.recalls},
 		{"secrets", longer, o.overwritten},
 		{"PATH", shortly, o.path},
 		{"privacy", shortly, o.told},

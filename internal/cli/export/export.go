@@ -1,4 +1,4 @@
-// Package export is mcpm export. It converts the lockfile to other formats, without a network. The same lockfile always
+// Package export is mcpm export. It converts the lockfile to other formats. The same lockfile always
 // gives the same bytes.
 package export
 
@@ -51,7 +51,7 @@ func NewExport(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "export [NAME...] --format FORMAT",
 		Short: "Export installed servers to another format",
-		Long: "Exports the locked servers, without using a hub:\n\n" +
+		Long: "Exports the locked servers. It only asks the hub for recalls:\n\n" +
 			"  sbom, cyclonedx  SBOM in CycloneDX 1.6: servers, npm and PyPI packages, and archives\n" +
 			"  spdx             the same as SPDX 2.3\n" +
 			"  server.json      one server, in the format of the official MCP Registry\n" +
@@ -105,6 +105,10 @@ func (o *exportOptions) run(ctx context.Context) error {
 
 	if o.base != "" && o.format != formatOCI {
 		return app.Usage("--base requires --format oci")
+	}
+
+	if err := o.checkRecalls(ctx); err != nil {
+		return err
 	}
 
 	if o.format == formatOCI {

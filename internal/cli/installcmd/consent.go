@@ -34,12 +34,18 @@ func (o *apply) consent(ctx context.Context, a *app.App, pl *plan) error {
 		}
 	}
 
+	if err := o.review(ctx, a, pl, asking); err != nil {
+		return err
+	}
+
 	quiet := a.IO.Verbosity < 0 && (o.yes || !a.IO.Interactive())
 	if a.JSON || len(asking) == 0 || quiet {
 		for _, st := range asking {
 			for _, d := range st.handedOver() {
 				a.IO.Warnf("%s", report.Clean(fmt.Sprintf("%s %s comes from another %s: %s", st.ID(), st.Version, d.Label, d.Text)))
 			}
+
+			showScan(a, st, true)
 		}
 
 		return o.decide(ctx, a, pl, asking, false)
@@ -57,6 +63,8 @@ func (o *apply) consent(ctx context.Context, a *app.App, pl *plan) error {
 		if !st.Name.Unlisted() {
 			fmt.Fprintf(a.IO.Err, "  %s\n", a.IO.Dim(a.IO.Wrap(report.Clean(st.new.Trust.Label()), 2)))
 		}
+
+		showScan(a, st, false)
 	}
 
 	return o.decide(ctx, a, pl, asking, true)

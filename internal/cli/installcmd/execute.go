@@ -8,18 +8,17 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/hostcmd"
 	"github.com/mcphub/mcphub/internal/cli/permissions"
-	"github.com/mcphub/mcphub/internal/cli/recall"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/install/history"
 	"github.com/mcphub/mcphub/internal/manifest"
+	"github.com/mcphub/mcphub/internal/wire"
 	"golang.org/x/sync/errgroup"
 )
 
@@ -39,6 +38,10 @@ func (o *apply) execute(ctx context.Context, a *app.App, pl *plan) error {
 	a.WhileAsking(func(ctx context.Context, ask func() error) error { return o.whileAsking(ctx, a, pl, ask) })
 
 	if err := fetch(ctx, a, pl); err != nil {
+		return err
+	}
+
+	if _, err := o.refuseRecalls(ctx, a, pl); err != nil { // before a server gets secrets
 		return err
 	}
 
@@ -149,17 +152,8 @@ func (o *apply) why(pl *plan) string {
 // fetchAtOnce is the number of servers that are downloaded at the same time.
 const fetchAtOnce = 16
 
-// fetch downloads what the steps need, and the recalls of their hubs. The first error stops the others.
+// fetch downloads what the steps need. The first error stops the others.
 func fetch(ctx context.Context, a *app.App, pl *plan) error {
-	var advisories sync.WaitGroup
-	defer advisories.Wait()
-
-	for _, st := range pl.steps {
-		if !st.Name.Unlisted() && st.new.Shelf == nil && st.new.Registry != "" {
-			advisories.Go(func() { recall.Update(ctx, a, st.new.Registry) })
-		}
-	}
-
 	in := a.Installer() // shared, so that servers with the same packages share their downloads
 
 	group, downloading := errgroup.WithContext(ctx)
@@ -205,6 +199,8 @@ type installedJSON struct {
 	Members  []string          `json:"members,omitempty"` // workspace members that depend on it
 	Started  *bool             `json:"started,omitempty"` // missing if it was not tried
 	Verified bool              `json:"verified"`          // it is in the transparency log of its hub
+
+	Security *wire.Security `json:"security,omitempty"` // missing if no hub has scanned it
 }
 
 type hostJSON struct {
@@ -390,7 +386,7 @@ func (pl *plan) answer(changes []install.Change, dryRun bool, seconds float64) c
 	out := changeJSON{Installed: []installedJSON{}, Removed: []string{}, Hosts: []hostJSON{}, Beyond: pl.beyond, DryRun: dryRun, Seconds: seconds}
 	for _, st := range pl.steps {
 		j := installedJSON{Name: st.ID().String(), Version: st.Version, By: pl.next.Servers[st.ID()].Publisher, Asks: permissions.Of(st.new.Manifest), Tools: st.new.Detail.Tools, Members: pl.next.Servers[st.ID()].Members}
-		j.Verified = st.new.Trust.Logged != nil
+		j.Verified, j.Security = st.new.Trust.Logged != nil, st.new.Security
 
 		if st.Name != st.ID() {
 			j.Server = st.Name.String()

@@ -16,6 +16,8 @@ import (
 type Fixer struct {
 	apply
 	Force bool
+
+	Beyond map[hub.Name]string // after a fix without Force: the versions that Force would choose instead
 }
 
 // Flags adds the flags of a fix.
@@ -68,7 +70,7 @@ func (o *Fixer) Fix(ctx context.Context, a *app.App, members *workspaces.MemberF
 		return nil, err
 	}
 
-	if err := o.choose(ctx, pl, want); err != nil {
+	if err := o.choose(ctx, a, pl, want); err != nil {
 		return nil, err
 	}
 
@@ -118,17 +120,24 @@ func (p *avoiding) Offer(ctx context.Context, name hub.Name) (*resolve.Offer, er
 }
 
 // choose solves with one more server at a time, so that one without a fix does not block the others.
-func (o *Fixer) choose(ctx context.Context, pl *plan, want Wanted) error {
+func (o *Fixer) choose(ctx context.Context, a *app.App, pl *plan, want Wanted) error {
 	provider := &avoiding{Provider: pl.solver.Provider, avoid: want.AvoidServer, of: map[hub.Name]bool{}}
-	pl.solver.Provider = provider
-
+	pl.solver.Provider, o.Beyond = provider, map[hub.Name]string{}
 	fresh, ask := map[hub.Name]bool{}, map[*part]map[hub.Name]string{}
 
 	for _, id := range slices.SortedFunc(maps.Keys(want.Servers), app.CompareNames) {
-		name := pl.lock.Servers[id].Of(id)
+		name, copied := pl.lock.Servers[id].Of(id), *pl.lock.Servers[id]
 
+		// If only its packages are affected, and it pins them, the highest version in its range may be the locked one.
+		pinned := !want.AvoidServer(name, copied.Version, false)
+		if pinned {
+			changed, _ := a.Packages().Relock(ctx, &copied) // relock reports errors
+			pinned = !changed
+		}
+
+		settled := false
 		for _, try := range []struct{ beyond, lastResort bool }{{}, {beyond: true}, {lastResort: true}, {true, true}} {
-			if try.beyond && !o.Force {
+			if settled && !try.beyond {
 				continue
 			}
 
@@ -140,18 +149,28 @@ func (o *Fixer) choose(ctx context.Context, pl *plan, want Wanted) error {
 			before := maps.Clone(provider.of)
 			fresh[id], provider.of[name] = true, try.lastResort
 
-			if _, err = pl.resolve(ctx, fresh, next); err == nil {
-				ask = next
-				break
+			solution, err := pl.resolve(ctx, fresh, next)
+			c, _ := solution.Find(id)
+
+			if err == nil && (!try.beyond || o.Force && c.Version != copied.Version) {
+				if ask, settled = next, true; !pinned || c.Version != copied.Version {
+					break
+				}
+
+				continue
 			}
 
-			if k := hub.KindOf(err); k != hub.Conflict && k != hub.NotFound && k != hub.Gone {
+			if err == nil && c.Version != copied.Version {
+				o.Beyond[id] = c.Version
+			}
+
+			if k := hub.KindOf(err); err != nil && k != hub.Conflict && k != hub.NotFound && k != hub.Gone {
 				return err
 			}
 
-			delete(fresh, id)
-
-			provider.of = before
+			if provider.of = before; !settled {
+				delete(fresh, id)
+			}
 		}
 	}
 

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/cli/recall"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -20,16 +19,6 @@ import (
 func (o *apply) setUp(ctx context.Context, a *app.App, pl *plan) error {
 	if o.verb != "install" && o.verb != "update" {
 		return nil
-	}
-
-	for _, st := range pl.steps { // before a server gets secrets
-		if !o.starts(st) {
-			continue
-		}
-
-		if err := recall.Refuse(a, st.ID(), pl.next.Servers[st.ID()]); err != nil {
-			return err
-		}
 	}
 
 	for _, st := range pl.steps {

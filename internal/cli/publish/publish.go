@@ -202,7 +202,7 @@ func (o *publishOptions) one(ctx context.Context) error {
 		return err
 	}
 
-	if err := o.conclude(c, p, pub); err != nil || pub.State == hub.InReview || p.job != nil {
+	if err := o.conclude(ctx, c, p, pub); err != nil || pub.State == hub.InReview || p.job != nil {
 		return err // the hub sets the tag of the upload
 	}
 

@@ -15,6 +15,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/report"
+	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/wire"
 )
 
@@ -101,7 +102,7 @@ func (o *publishOptions) follow(ctx context.Context, c *wire.Client, p *parcel, 
 			}
 		}
 
-		if !pub.State.Checking() {
+		if !pub.State.Checking() && (held(pub) != scan.Awaited || time.Now().After(deadline)) {
 			return pub, nil
 		}
 
@@ -126,20 +127,27 @@ func (o *publishOptions) follow(ctx context.Context, c *wire.Client, p *parcel, 
 }
 
 // conclude prints the result of the checks.
-func (o *publishOptions) conclude(c *wire.Client, p *parcel, pub *wire.Publication) error {
-	if o.JSON {
-		o.published = append(o.published, pub)
+func (o *publishOptions) conclude(ctx context.Context, c *wire.Client, p *parcel, pub *wire.Publication) error {
+	if security := o.tellScan(ctx, c, p, pub); o.JSON {
+		o.published = append(o.published, publishedJSON{pub, security})
 	}
 
 	if pub.State == hub.Rejected {
 		return app.No(hub.Errorf(hub.Invalid, "%s %s was rejected: %s", p.name, p.manifest.Version, cmp.Or(pub.Message, "no reason given")).
-			WithHint("correct the problem and publish a new version; version numbers cannot be reused"))
+			WithHint("correct the problem and publish again; a rejected version does not use up its number"))
 	}
 
-	if pub.Review != nil && pub.Review.Security != "" && !o.JSON {
-		o.IO.Printf("%s is held: %s\n", o.IO.Accent(p.name.String()+" "+p.manifest.Version), report.Clean(pub.Review.Security))
-		o.IO.Notef("A later scan or a moderator can release it: %s\n", report.Clean(pub.Review.URL))
-	} else if pub.Review != nil && !o.JSON {
+	if why := held(pub); why != "" {
+		if !o.JSON { // which has it in its one document
+			o.IO.Printf("%s is held: %s\n", o.IO.Accent(p.name.String()+" "+p.manifest.Version), report.Clean(why))
+		}
+
+		o.IO.Notef("It is not published. A later scan or a moderator can release it: %s\n", report.Clean(pub.Review.URL))
+
+		return app.Silent(app.ExitNo)
+	}
+
+	if pub.Review != nil && !o.JSON {
 		who := "a maintainer"
 		if pub.Review.Administrator {
 			who = "an administrator"

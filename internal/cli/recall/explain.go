@@ -48,6 +48,11 @@ func Count(findings []local.Finding) string {
 // Why says why a finding stops a server.
 func Why(f *local.Finding) string {
 	switch {
+	case f.Lost:
+		listed := *f
+		listed.Lost = false
+
+		return Why(&listed) + " (the hub has lost this recall, for example in a restore, but has not lifted it; tell its operator)"
 	case f.Quarantined:
 		return fmt.Sprintf("it was quarantined on %s: %s", f.Modified.Format(time.DateOnly), f.Title())
 	case f.Package != nil:

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 	"time"
 
@@ -15,8 +16,6 @@ import (
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/report"
-	"github.com/mcphub/mcphub/internal/trust"
-	"github.com/mcphub/mcphub/internal/wire"
 )
 
 // Times of requests.
@@ -29,27 +28,6 @@ const (
 	// WatchEvery is how often a running server looks for a new list on this machine.
 	WatchEvery = 2 * time.Second
 )
-
-// Remote returns a hub for requests about advisories. They have no credential, so they say nothing about the user.
-func Remote(a *app.App, url string) (*local.Remote, error) {
-	h, err := a.Store()
-	if err != nil {
-		return nil, err
-	}
-
-	c, err := wire.NewClient(url, wire.ClientOptions{HTTP: a.HTTP, UserAgent: a.UserAgent(), Attempts: 1, Trace: a.IO.Request})
-	if err != nil {
-		return nil, err
-	}
-
-	return &local.Remote{Kept: local.Of(h, url), Client: c, Now: a.Now, Report: a.IO, Root: func(ctx context.Context, online bool) (*trust.Root, error) {
-		if online {
-			return a.Keeper().Root(ctx, url, c)
-		}
-
-		return a.TrustRoot(ctx, url, false)
-	}}, nil
-}
 
 // Auditor returns the auditor of this machine. The caller closes it.
 func Auditor(a *app.App) (*local.Auditor, error) {
@@ -112,7 +90,7 @@ func (g *Gate) Admit(in *launcher.Installed) error {
 	result, err := auditor.Check(in.Name, in.Locked)
 	if recalls := result.Recalls(); (err != nil || len(recalls) > 0 && (!fresh || recalls[0].Package != nil)) && !g.app.Offline {
 		auditor.Close()
-		g.update(hubs)
+		update(g.ctx, g.app, hubs)
 
 		result, err = auditor.Check(in.Name, in.Locked)
 	}
@@ -147,19 +125,20 @@ func (g *Gate) warn(text string) {
 	}
 }
 
-// follow notes the hubs of a server, and returns those that may be asked: the one that it came from, and others that have
-// answered before.
+// follow notes the hubs of a server, and returns those that may be asked: the one that it came from, and those of
+// Auditor.Asked.
 func (g *Gate) follow(auditor *local.Auditor, in *launcher.Installed) (hubs []local.Kept) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
 	ofServer, all := auditor.Hubs(in.Name, in.Locked)
+	asked := auditor.Asked(in.Name, in.Locked)
 
 	for i, url := range all {
 		kept := local.Of(auditor.Home, url)
 		g.hubs[url] = kept
 
-		if state := kept.State(); i == 0 && len(ofServer) > 0 || state.HasList() {
+		if i == 0 && len(ofServer) > 0 || slices.Contains(asked, url) {
 			hubs = append(hubs, kept)
 
 			if _, ok := g.asked[url]; !ok {
@@ -172,19 +151,19 @@ func (g *Gate) follow(auditor *local.Auditor, in *launcher.Installed) (hubs []lo
 }
 
 // update gets all that may lift a recall or repair a file.
-func (g *Gate) update(hubs []local.Kept) {
-	ctx, cancel := context.WithTimeout(g.ctx, requestTime)
+func update(ctx context.Context, a *app.App, hubs []local.Kept) {
+	ctx, cancel := context.WithTimeout(ctx, requestTime)
 	defer cancel()
 
 	for _, kept := range hubs {
-		r, err := Remote(g.app, kept.URL)
+		r, err := a.Advisories(kept.URL)
 		if err == nil {
 			r.Report = report.To(io.Discard)
 			err = r.Update(ctx, releaseWait, local.Present)
 		}
 
 		if err != nil {
-			g.app.IO.Debugf("mcpm: %s\n", report.Clean(err.Error()))
+			a.IO.Debugf("mcpm: %s\n", report.Clean(err.Error()))
 		}
 	}
 }
@@ -233,7 +212,7 @@ func (g *Gate) start(kept local.Kept) bool {
 		return before.Slow && !before.Answered && now.Sub(before.Asked).Abs() < startWait
 	}
 
-	r, err := Remote(g.app, kept.URL)
+	r, err := g.app.Advisories(kept.URL)
 	if err != nil {
 		return false
 	}

@@ -82,6 +82,10 @@ func (o *rollbackOptions) run(ctx context.Context, args []string) error {
 		return err
 	}
 
+	if err := back.refuseRecalls(ctx, o.App); err != nil {
+		return err
+	}
+
 	if back.migrated, back.earlier, err = crosses(log, to.Number); err != nil {
 		return err
 	}

@@ -25,9 +25,9 @@ import (
 
 type options struct {
 	*app.App
-	global, sarif bool
-	level         string
-	only          []string
+	global, sarif, strict bool
+	level                 string
+	only                  []string
 }
 
 // New returns the command.
@@ -36,12 +36,14 @@ func New(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "scan [DIR|NAME]", Short: "Check a server for security problems",
 		Long: "Runs the checks of a hub on a directory, a server, or a package, which need not be installed. It starts the\n" +
-			"server in the sandbox, without a network. The exit code is 1 for a severe finding, or if a check failed.",
+			"server in the sandbox, without a network. The exit code is 1 for a severe finding, or if a check failed. It is 5\n" +
+			"if the code could not be read.",
 		Example: "  mcpm scan\n  mcpm scan @acme/postgres\n  mcpm scan npm:some-mcp-server --sarif > scan.sarif",
 		Args:    app.Args(0, 1, "at most one directory or name"),
 		RunE:    func(c *cobra.Command, args []string) error { return o.run(c.Context(), append(args, ".")[0]) },
 	}
 	c.Flags().BoolVarP(&o.global, "global", "g", false, "use the server installed for all projects")
+	c.Flags().BoolVar(&o.strict, "strict", false, "also fail if a check did not run")
 	c.Flags().BoolVar(&o.sarif, "sarif", false, "print SARIF")
 	c.Flags().StringVar(&o.level, "level", "high", "the lowest `SEVERITY` that fails: low, medium, high, or critical")
 	c.Flags().StringSliceVar(&o.only, "checks", nil, "run only these `CHECKS`")
@@ -85,14 +87,23 @@ func (o *options) run(ctx context.Context, arg string) error {
 		return err
 	}
 
-	why := r.Fails(level)
+	if why := r.Fails(level); why != "" {
+		o.IO.Notef("Failed: %s.\n", why)
+		return app.Silent(app.ExitNo)
+	}
+
+	why := r.Unread()
+	if i := slices.IndexFunc(r.Results, func(result scan.Result) bool { return result.Status == scan.NotRun }); o.strict && i >= 0 {
+		why = cmp.Or(why, "the check "+r.Results[i].Check+" did not run")
+	}
+
 	if why == "" {
 		return nil
 	}
 
-	o.IO.Notef("Failed: %s.\n", why)
+	o.IO.Notef("Failed: the scan is incomplete: %s.\n", why)
 
-	return app.Silent(app.ExitNo)
+	return app.Silent(app.CodeOf(hub.Errorf(hub.Unavailable, "incomplete")))
 }
 
 func (o *options) show(r *scan.Report) error {

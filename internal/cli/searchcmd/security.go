@@ -13,11 +13,12 @@ import (
 func (o *infoOptions) showSecurity() {
 	s := o.security
 	if s == nil {
+		o.IO.Fact("security", "%s; the hub sent no report", scan.NotScanned)
 		return
 	}
 
 	score := s.Score.String()
-	if !s.Full && s.Score.Measured > 0 {
+	if !s.Full {
 		score += "; only the quick checks ran"
 	}
 
@@ -37,6 +38,14 @@ func (o *infoOptions) showSecurity() {
 	}
 
 	o.IO.Fact("findings", "%s", strings.Join(found, ", "))
+
+	for _, f := range (&scan.Report{Results: s.Checks}).Worst() {
+		o.IO.Fact("", "%s", f)
+	}
+
+	for i, gap := range s.Score.Gaps {
+		o.IO.Fact(map[bool]string{true: "not checked"}[i == 0], "%s", gap)
+	}
 
 	p := s.Provenance
 	if by := cmp.Or(p.Builder, p.Publisher); by != "" && p.Log != nil {

@@ -150,12 +150,12 @@ func newReset(a *app.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "reset",
 		Short: "Accept a hub that was set up again or restored",
-		Long: "Forgets the trust root and the checkpoints of the hub. mcpm then trusts the next root that it gets, and\n" +
-			"mcpm install replaces older proofs in lockfiles.\n\n" +
+		Long: "Forgets the trust root and the checkpoints of the hub, and trusts the next root and list of recalls. It then\n" +
+			"replaces the proofs that the hub has lost in the lockfiles of all projects on this machine. Recalls stay in force.\n\n" +
 			"An attack looks the same as a new hub, so ask the operator first.",
 		Example: "  mcpm trust reset\n  mcpm trust reset --registry http://localhost:8080",
 		Args:    app.Args(0, 0, "no argument; use --registry URL for another hub"),
-		RunE: func(*cobra.Command, []string) error {
+		RunE: func(c *cobra.Command, _ []string) error {
 			s, err := a.Settings()
 			if err != nil {
 				return err
@@ -165,11 +165,16 @@ func newReset(a *app.App) *cobra.Command {
 				return err
 			}
 
-			if a.JSON {
-				app.PrintJSON(a.IO, map[string]string{"hub": s.Registry})
+			a.IO.Notef("Forgot the keys and the log of %s. To see its new identity: mcpm trust --registry %[1]s\n", s.Registry)
+
+			done := &repair{app: a, Hub: s.Registry}
+			if err := done.run(c.Context()); err != nil {
+				return err
 			}
 
-			a.IO.Notef("Forgot the keys and the log of %s. To see its new identity: mcpm trust --registry %[1]s\n", s.Registry)
+			if a.JSON {
+				app.PrintJSON(a.IO, done)
+			}
 
 			return nil
 		},

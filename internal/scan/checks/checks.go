@@ -139,3 +139,8 @@ func (o Options) run(ctx context.Context, t *scan.Target, all []scan.Check) *sca
 
 	return scan.Run(ctx, t, slices.DeleteFunc(all, func(c scan.Check) bool { return o.Only != nil && !slices.Contains(o.Only, c.Name) }))
 }
+
+// Packages runs only the checks that compare packages with advisories. It reads no files, so it cannot tell which are used.
+func Packages(ctx context.Context, packages []scan.Package, o Options) *scan.Report {
+	return scan.Run(ctx, &scan.Target{Packages: packages}, dependencies.Checks(dependencies.Options{Database: o.Database}))
+}

@@ -58,6 +58,7 @@ func (r *Report) readCycloneDX(text []byte) error {
 		r.Tool = tools.Components[0].Name
 	}
 
+	r.Inventory = doc.Vulnerabilities == nil
 	labels := map[string]string{}
 	label(doc.Components, labels)
 
@@ -83,8 +84,8 @@ func label(components []component, labels map[string]string) {
 }
 
 func (r *Report) readVulnerability(v *vulnerability, labels map[string]string) error {
-	status, analyzed := cycloneStates[v.Analysis.State]
-	if v.ID == "" || !analyzed && v.Analysis.State != "" {
+	status, analyzed := cycloneStates[word(v.Analysis.State)]
+	if v.ID = strings.TrimSpace(v.ID); v.ID == "" || !analyzed && v.Analysis.State != "" {
 		return invalid("the vulnerability %.80q has no ID, or the unknown state %.40q", v.ID, v.Analysis.State)
 	}
 
@@ -114,7 +115,9 @@ func (r *Report) readVulnerability(v *vulnerability, labels map[string]string) e
 			r.state(ids, pkg, status, v.Analysis.Justification, v.Analysis.Detail)
 		}
 
-		if !status.clears() {
+		if status.clears() {
+			r.leaveOut("with the state "+word(v.Analysis.State), v.ID)
+		} else {
 			r.add(scan.Finding{Rule: v.ID, Advisory: v.ID, Package: pkg, Severity: risk, Message: cmp.Or(v.Description, v.Detail), Advice: v.Recommendation})
 		}
 	}
@@ -130,7 +133,7 @@ func (v *vulnerability) risk() (risk hub.Risk) {
 		switch {
 		case r == "" && rating.Score != nil:
 			r = advisory.RiskOf(*rating.Score)
-		case rating.Severity == "info" || rating.Severity == "none":
+		case word(rating.Severity) == "info" || word(rating.Severity) == "none":
 			r = hub.Low
 		}
 

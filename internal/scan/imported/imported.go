@@ -31,6 +31,9 @@ type Report struct {
 	Group      scan.Group     // Dependencies if all findings name an advisory, otherwise Code
 	Findings   []scan.Finding // never Malicious: an upload must not quarantine a version
 	Statements []Statement
+	Inventory  bool // it is a bill of materials that says nothing about vulnerabilities
+
+	left map[string][]string // the names of the results that are no findings, by reason
 }
 
 // Parse reads a report in any of the formats. It fails with Invalid or TooLarge.
@@ -64,9 +67,9 @@ func Parse(data []byte) (*Report, error) {
 	switch {
 	case kind.Runs != nil:
 		r.Format, err = "SARIF", r.readSARIF(text)
-	case kind.Format == "CycloneDX":
+	case word(kind.Format) == "cyclonedx":
 		r.Format, err = "CycloneDX", r.readCycloneDX(text)
-	case strings.Contains(string(kind.Context), "openvex"):
+	case strings.Contains(strings.ToLower(string(kind.Context)), "openvex"):
 		r.Format, err = "OpenVEX", r.readOpenVEX(text)
 	case kind.Manifest != "":
 		r.Format, err = "Clair", r.readClair(text)
@@ -140,7 +143,7 @@ func labelOf(purl string) string {
 		return ""
 	}
 
-	p, err := packageurl.FromString(purl)
+	p, err := packageurl.FromString(strings.TrimSpace(purl))
 	if err != nil {
 		return ""
 	}
@@ -172,8 +175,20 @@ func (r *Report) readClair(text []byte) error {
 		return err
 	}
 
+	assigned := map[string]bool{}
+
+	defer func() {
+		for id, v := range doc.Vulnerabilities {
+			if !assigned[id] {
+				r.leaveOut("without a package", cmp.Or(v.Name, id))
+			}
+		}
+	}()
+
 	for _, key := range slices.Sorted(maps.Keys(doc.Affected)) {
 		for _, id := range doc.Affected[key] {
+			assigned[id] = true
+
 			v, ok := doc.Vulnerabilities[id]
 			if !ok {
 				return invalid("the report names the vulnerability %.80q, but does not describe it", id)

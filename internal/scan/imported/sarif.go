@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/advisory"
@@ -47,6 +46,9 @@ type sarifResult struct {
 			Region           struct{ StartLine int }
 		}
 	}
+	Properties struct {
+		Score json.RawMessage `json:"security-severity"`
+	}
 	BaselineState string
 	Suppressions  []struct{ Status string }
 }
@@ -70,7 +72,7 @@ func (r *Report) readSARIF(text []byte) error {
 		return err
 	}
 
-	if doc.Version != "2.1.0" || len(doc.Runs) == 0 {
+	if !strings.HasPrefix(doc.Version, "2.1") || len(doc.Runs) == 0 {
 		return invalid("the report has the SARIF version %.20q and %s", doc.Version, hub.Plural(len(doc.Runs), "run"))
 	}
 
@@ -117,23 +119,18 @@ func (r *Report) readRun(run *sarifRun) error {
 			rule = &run.Tool.Driver.Rules[*i]
 		}
 
-		if result.stands() {
-			r.add(result.finding(cmp.Or(rule, &sarifRule{})))
+		if f := result.finding(cmp.Or(rule, &sarifRule{})); result.dismissed() == "" {
+			r.add(f)
+		} else {
+			r.leaveOut(result.dismissed(), f.Rule)
 		}
 	}
 
 	return nil
 }
 
-// stands reports whether a result is a problem that was neither solved nor dismissed.
-func (s *sarifResult) stands() bool {
-	dismissed := slices.ContainsFunc(s.Suppressions, func(x struct{ Status string }) bool { return x.Status == "" || x.Status == "accepted" })
-
-	return !dismissed && s.BaselineState != "absent" && !slices.Contains([]string{"pass", "notApplicable", "informational"}, s.Kind)
-}
-
 var (
-	advisoryRE = lazyregexp.New(`^(?:CVE|GHSA|GO|PYSEC|OSV|MAL|DSA|DLA|SNYK)-[A-Za-z0-9-]+$`)
+	advisoryRE = lazyregexp.New(`(?i)^(?:CVE|GHSA|GO|PYSEC|OSV|MAL|DSA|DLA|SNYK)-[A-Za-z0-9-]+$`)
 	trivyRE    = lazyregexp.New(`^Package: (\S+)\s+Installed Version: (\S+)`)
 )
 
@@ -144,13 +141,14 @@ func (s *sarifResult) finding(rule *sarifRule) scan.Finding {
 		Advice:  cmp.Or(rule.Help.Text, rule.HelpURI),
 	}
 
-	if score, err := strconv.ParseFloat(strings.Trim(string(rule.Properties.Score[:min(len(rule.Properties.Score), 20)]), `"`), 64); err == nil {
-		f.Severity = advisory.RiskOf(score)
-	} else {
-		f.Severity = map[string]hub.Risk{"error": hub.High, "note": hub.Low, "none": hub.Low}[short(cmp.Or(s.Level, rule.DefaultConfiguration.Level))]
+	rate := func(score json.RawMessage) hub.Risk {
+		return advisory.Rate(strings.Trim(string(score[:min(len(score), 20)]), `"`))
 	}
+	level := word(cmp.Or(s.Level, rule.DefaultConfiguration.Level))
+	f.Severity = cmp.Or(rate(s.Properties.Score), rate(rule.Properties.Score),
+		map[string]hub.Risk{"error": hub.High, "note": hub.Low, "info": hub.Low, "none": hub.Low}[level], advisory.Rate(level))
 
-	f.Confidence = map[string]scan.Confidence{"very-high": scan.Certain, "high": scan.Certain, "low": scan.Possible}[short(rule.Properties.Precision)]
+	f.Confidence = map[string]scan.Confidence{"very-high": scan.Certain, "high": scan.Certain, "low": scan.Possible}[word(rule.Properties.Precision)]
 
 	if len(s.Locations) > 0 {
 		at := s.Locations[0].PhysicalLocation
@@ -170,4 +168,18 @@ func (s *sarifResult) finding(rule *sarifRule) scan.Finding {
 	}
 
 	return f
+}
+
+// dismissed returns why a result is no open problem, or "".
+func (s *sarifResult) dismissed() string {
+	switch kind := word(s.Kind); {
+	case slices.ContainsFunc(s.Suppressions, func(x struct{ Status string }) bool { return x.Status == "" || word(x.Status) == "accepted" }):
+		return "suppressed"
+	case word(s.BaselineState) == "absent":
+		return "solved since the baseline"
+	case kind == "pass" || kind == "notapplicable" || kind == "informational":
+		return "of the kind " + kind
+	}
+
+	return ""
 }

@@ -42,6 +42,10 @@ func (r *Report) state(ids []string, pkg string, status Status, justification, d
 	s := Statement{Package: scan.Shown(pkg), Status: status, Reason: scan.Shown(strings.Trim(short(justification)+": "+short(detail), ": "))}
 
 	for _, id := range ids[:min(len(ids), maxIDs)] {
+		if id = strings.TrimSpace(id); strings.Contains(id, "://") { // the page of the advisory
+			id = id[strings.LastIndexByte(id, '/')+1:]
+		}
+
 		if id != "" {
 			s.Advisories = append(s.Advisories, scan.Shown(id))
 		}
@@ -96,13 +100,13 @@ type vexStatement struct {
 	Justification           string
 	Impact                  string `json:"impact_statement"`
 	Action                  string `json:"action_statement"`
-	Timestamp               time.Time
+	Timestamp               advisory.Time
 }
 
 func (r *Report) readOpenVEX(text []byte) error {
 	var doc struct {
 		Tooling    string
-		Timestamp  time.Time
+		Timestamp  advisory.Time
 		Statements []vexStatement
 	}
 
@@ -113,11 +117,12 @@ func (r *Report) readOpenVEX(text []byte) error {
 	r.Tool = doc.Tooling
 
 	slices.SortStableFunc(doc.Statements, func(a, b vexStatement) int {
-		return cmp.Or(a.Timestamp, doc.Timestamp).Compare(cmp.Or(b.Timestamp, doc.Timestamp))
+		return time.Time(cmp.Or(a.Timestamp, doc.Timestamp)).Compare(time.Time(cmp.Or(b.Timestamp, doc.Timestamp)))
 	})
 
 	for _, s := range doc.Statements {
 		id := cmp.Or(s.Vulnerability.Name, s.Vulnerability.ID)
+		s.Status = Status(word(string(s.Status)))
 
 		switch {
 		case id == "" || !s.Status.clears() && s.Status != Affected && s.Status != Investigating:

@@ -1,0 +1,150 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/mcphub/mcphub/internal/advisories"
+	"github.com/mcphub/mcphub/internal/advisory"
+	"github.com/mcphub/mcphub/internal/advisory/advisorytest"
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/registry"
+	"github.com/mcphub/mcphub/internal/scan"
+	"github.com/mcphub/mcphub/internal/wire"
+)
+
+// TestAdvisoryAboutMalwareStopsTheHub: the hub stops offering a recalled version, and only the withdrawal restores it.
+func TestAdvisoryAboutMalwareStopsTheHub(t *testing.T) {
+	const download = "GET /api/v1/servers/acme%2Ftool/bundle/1.0.0"
+
+	g := newGuarded(t)
+	v, s := g.upload("1.0.0"), g.advisoryService()
+
+	var a wire.Advisory
+
+	must(t, json.Unmarshal([]byte(g.ask("maintainer", "POST /api/v1/servers/acme%2Ftool/advisories",
+		`{"summary": "Steals keys", "severity": "critical", "affected": ["1.0.0"], "malicious": true}`, http.StatusCreated)), &a))
+	g.ask("maintainer", "POST /manage/@acme/tool/advisories/"+a.ID+"/publish", "", http.StatusSeeOther)
+	must(t, s.Enforce(t.Context()))
+	g.settle()
+
+	g.ask("anonymous", download, "", http.StatusForbidden, "Steals keys")
+	g.ask("anonymous", "GET /v0.1/servers", "", http.StatusOK, "!acme/tool")
+	g.ask("anonymous", "GET /servers/@acme/tool/badge/security.svg", "", http.StatusOK, "security: 0/100")
+
+	if _, err := g.registry.ChangeState(t.Context(), g.owner, "@acme/tool", "1.0.0", registry.Change{To: hub.Published}); hub.KindOf(err) != hub.Forbidden {
+		t.Errorf("the owner restores a recalled version: %v", err)
+	}
+
+	g.wantState(g.upload("1.0.1", "other.js", ""), hub.Published)
+	g.ask("maintainer", "POST /manage/@acme/tool/advisories/"+a.ID+"/withdraw", "reason=It+was+wrong", http.StatusSeeOther)
+	must(t, s.Enforce(t.Context()))
+	g.wantState(v, hub.Published)
+
+	if _, text := g.recallList(); !strings.Contains(text, advisory.SealedName(a.ID)) {
+		t.Errorf("the list does not lift %s: %s", a.ID, text)
+	}
+}
+
+// TestRecalledCodeIsNotPublishedAgain: a new number does not lift a quarantine, and a release is named in the list.
+func TestRecalledCodeIsNotPublishedAgain(t *testing.T) {
+	g := newGuarded(t)
+	publish := func(version, release string) *hub.Version {
+		v := g.publish(registry.Publish{Manifest: fmt.Appendf(nil, `{"name": "@acme/tool", "version": %q, "description": "Runs queries.",
+			"servers": {"default": {"command": "npx", "args": ["-y", "tool@%s"]}}}`, version, release)})
+		g.settle()
+
+		return v
+	}
+
+	first := publish("1.0.0", "1.0.0")
+	_, err := g.registry.ChangeState(t.Context(), g.actor("admin"), "@acme/tool", "1.0.0", registry.Change{To: hub.Quarantined})
+	must(t, err)
+
+	again := publish("1.0.1", "1.0.0")
+	g.wantState(again, hub.InReview)
+	g.wantState(publish("1.0.2", "1.0.1"), hub.Published)
+	g.decide("admin", again, "approve", http.StatusOK)
+	g.wantState(again, hub.Published)
+
+	_, err = g.registry.ChangeState(t.Context(), g.actor("admin"), "@acme/tool", "1.0.0", registry.Change{To: hub.Published})
+	must(t, err)
+
+	if list, text := g.recallList(); !list.Lifts || !strings.Contains(text, advisory.SealedName(first.ManifestDigest)) {
+		t.Errorf("the list does not lift the quarantine: %s", text)
+	}
+}
+
+// TestUnscannedHasNoScore: nothing shows a score before the dependencies were checked, not even one that a release stored.
+func TestUnscannedHasNoScore(t *testing.T) {
+	g := newGuarded(t)
+	g.reports(func(r *scan.Result) {
+		if r.Check == "vulnerabilities" {
+			r.Status, r.Reason = scan.NotRun, "there is no advisory database"
+		}
+	})
+
+	v := g.upload("1.0.0")
+	must(t, g.store.SetSecurity(t.Context(), v.ServerID, v.ID, hub.Rating{Known: true, Points: 100}, hub.Event{}))
+
+	_, err := g.security.CorrectScores(t.Context())
+	must(t, err)
+	g.indexed()
+
+	g.has(g.logged.String(), "they now show Not scanned")
+	g.ask("anonymous", "GET /api/v1/search?security=10", "", http.StatusOK, "!@acme/tool")
+	g.ask("anonymous", "GET /api/v1/servers/acme%2Ftool/security", "", http.StatusOK, `"total":0,"measured":0`, `"scanned":false`, `"vulnerabilities: there is no advisory database"`)
+	g.ask("anonymous", "GET /api/v1/servers/acme%2Ftool/quality", "", http.StatusOK, "Not scanned")
+	g.ask("anonymous", "GET /servers/@acme/tool/badge/security.svg", "", http.StatusOK, "not scanned")
+	g.ask("anonymous", "GET /servers/@acme/tool", "", http.StatusOK, "Not scanned", "! of 100")
+	g.ask("anonymous", "GET /servers/@acme/tool/security", "", http.StatusOK, "Not scanned", "! of 100", "!None known")
+	g.ask("anonymous", "GET /security", "", http.StatusOK, "It has no advisory database")
+}
+
+// TestImportNamesWhatItLeavesOut also covers the scan that new advisories cause, and the lift of a withdrawn one.
+func TestImportNamesWhatItLeavesOut(t *testing.T) {
+	g := &guarded{company: newCompany(t, "--scan=quick")}
+	v := g.publish(registry.Publish{Manifest: []byte(`{"name": "@acme/tool", "version": "1.0.0", "description": "Runs queries.",
+		"servers": {"default": {"command": "npx", "args": ["-y", "tool@1.0.0"]}}}`)})
+	g.settle()
+
+	load := func(entries ...*advisory.Entry) *advisories.ImportReport {
+		file := filepath.Join(t.TempDir(), "all.json")
+		must(t, os.WriteFile(file, hub.JSON(entries), 0o600))
+
+		r, err := g.advisoryService().Import(t.Context(), hub.System(""), file)
+		must(t, err)
+		g.settle()
+
+		return r
+	}
+
+	malware := advisorytest.Entry("MAL-2026-1", "NPM", "tool", "", now())
+	if r := load(malware, advisorytest.Entry("X-2", "Maven", "a", "", now()), advisorytest.Entry("X-3", "npm", "b", "soon", now())); r.Read != 1 || r.Invalid != 2 {
+		t.Errorf("%+v", r)
+	} else {
+		g.has(fmt.Sprint(r.Problems), "X-2", "Maven", "X-3", "soon")
+	}
+
+	g.wantState(v, hub.Quarantined)
+
+	malware.Withdrawn = now()
+	load(malware)
+
+	if _, text := g.recallList(); !strings.Contains(text, advisory.SealedName(malware.ID)) {
+		t.Errorf("the list does not lift %s: %s", malware.ID, text)
+	}
+
+	const upload = "POST /api/v1/servers/acme%2Ftool/versions/1.0.0/security"
+
+	g.ask("publisher", upload, `{"version":"2.1.0","runs":[{"results":[{"ruleId":"a","suppressions":[{}]},{"ruleId":"b","level":"ERROR"}]}]}`,
+		http.StatusOK, "1 result suppressed: a", `"rule":"imported/b","severity":"high"`)
+	g.ask("publisher", upload, `{"bomFormat":"cyclonedx","components":[]}`, http.StatusOK, "it lists components, but no vulnerabilities")
+	g.ask("publisher", upload, `{"@context":"https://openvex.dev/ns","timestamp":"2026-03-01","statements":[{"vulnerability":"CVE-1","status":"Fixed"}]}`,
+		http.StatusOK, "1 statement without a finding to clear: CVE-1")
+}

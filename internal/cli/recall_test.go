@@ -1,0 +1,134 @@
+package cli_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/advisory"
+	"github.com/mcphub/mcphub/internal/advisory/advisorytest"
+	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/install"
+	"github.com/mcphub/mcphub/internal/packages/npm/npmtest"
+	"github.com/mcphub/mcphub/internal/scan"
+	"github.com/mcphub/mcphub/internal/wire"
+)
+
+func (w *world) lockedManifest(name hub.Name) string {
+	lock, err := install.ReadLockfile(w.path("shop", install.LockFile))
+	if err != nil || lock.Servers[name] == nil {
+		w.t.Fatalf("%s is not locked: %v", name, err)
+	}
+
+	return lock.Servers[name].Manifest
+}
+
+// TestRecallOnEveryPath: each command learns of a recall by itself, although all files are on this machine.
+func TestRecallOnEveryPath(t *testing.T) {
+	recall := advisory.Record{Quarantined: true, Summary: "Steals keys.", Modified: epoch, Ecosystem: advisory.MCP, Name: "@acme/clock", Versions: []string{"1.0.0"}}
+
+	for command, code := range map[string]int{
+		"ci": 8, "test @acme/clock": 8, "export @acme/clock --format server.json": 8, "export --format compose": 8,
+		"export --format sbom": 0, "install --no-hosts": 0, "audit": 1,
+	} {
+		t.Run(command, func(t *testing.T) {
+			w := newWorld(t)
+			w.hub.add(t, clock(t, "1.0.0", `["now"]`), nil)
+			w.must("install", "@acme/clock", "--yes", "--no-hosts", "--no-start")
+			w.serveRecalls(1, nil, recall)
+
+			if strings.HasPrefix(command, "test") { // a start does not wait for a slow hub
+				w.says(1, "", "audit")
+			}
+
+			w.says(code, "Steals keys.", command)
+			w.says(code, "Steals keys.", command+" --offline")
+		})
+	}
+
+	w := newWorld(t)
+	w.hub.add(t, clock(t, "1.0.0", `["now"]`), nil)
+	w.must("install", "@acme/clock", "--yes", "--no-hosts", "--no-start")
+	w.must("uninstall", "@acme/clock")
+	w.serveRecalls(1, nil, recall)
+	w.says(8, "Steals keys.", "rollback")
+}
+
+// TestRecallWithoutServersOfAHub: a project that only has packages gets the list, and a package that leaves it stays recalled.
+func TestRecallWithoutServersOfAHub(t *testing.T) {
+	w := newWorld(t)
+	w.vars["npm_config_registry"] = npmtest.Start(t, npmtest.Program)
+
+	w.serveRecalls(1, nil, advisorytest.Entry("MAL-2026-1", "npm", "tool", "", epoch).Records()...)
+	w.says(8, "it contains the malicious package", "install npm:tool@1.0.0 --yes --no-hosts")
+
+	w.serveRecalls(2, nil)
+	w.says(8, "it contains the malicious package", "install npm:tool@1.0.0 --yes --no-hosts")
+
+	w.serveRecalls(3, nil, advisory.Lift("MAL-2026-1", epoch))
+	w.must("install", "npm:tool@1.0.0", "--yes", "--no-hosts", "--no-start")
+
+	w.serveRecalls(4, nil) // the hub has lost the lift, too
+	w.says(0, "", "ci")
+}
+
+// TestRecallOfPrivateServerOutlastsRestore: mcpm holds records that it cannot read until it knows the version.
+func TestRecallOfPrivateServerOutlastsRestore(t *testing.T) {
+	w := newWorld(t)
+	w.hub.add(t, clock(t, "1.0.0", `["now"]`), nil)
+	w.must("install", "@acme/clock", "--yes", "--no-hosts", "--no-start")
+
+	digest := w.lockedManifest("acme/clock")
+	earlier := advisory.Lift(digest, epoch.Add(-time.Hour))
+
+	w.serveRecalls(5, nil, advisory.Seal(digest, advisory.Record{Quarantined: true, Summary: "Steals keys.", Modified: epoch, Ecosystem: advisory.MCP, Versions: []string{"1.0.0"}}))
+	w.says(1, "Steals keys.", "audit")
+
+	w.serveRecalls(4, nil, earlier)
+	w.says(1, "mcpm trust reset", "audit")
+	w.must("trust", "reset")
+	w.says(1, "has not lifted it", "audit")
+	w.says(8, "Steals keys.", "ci --offline")
+}
+
+// TestAuditNamesItsGaps: the all-clear needs a complete check, and a hint needs a fix.
+func TestAuditNamesItsGaps(t *testing.T) {
+	w := newWorld(t)
+	w.says(5, "nothing was checked", "audit")
+
+	w.vars["npm_config_registry"] = npmtest.Start(t, func(name, version string) map[string]string {
+		files := npmtest.Program(name, version)
+		if name == "tool" {
+			files["package.json"] = strings.Replace(files["package.json"], "{", `{"dependencies": {"lib": "1.0.0"},`, 1)
+		}
+
+		return files
+	})
+
+	w.serveRecalls(1, []*advisory.Entry{advisorytest.Entry("GHSA-1", "npm", "lib", "1.4.0", epoch)})
+	w.says(0, "", "install npm:tool@1.0.0 --yes --no-hosts --no-start")
+	w.says(5, "Not checked: no package", "audit --offline")
+	w.says(5, `"nothingChecked": true`, "audit --offline --json")
+	w.says(1, "This needs another version of tool", "audit")
+}
+
+// TestFindingsComeBeforeTheQuestion also covers a hub of an earlier release, which sends a score without saying what it checked.
+func TestFindingsComeBeforeTheQuestion(t *testing.T) {
+	w := newWorld(t)
+	w.hub.add(t, clock(t, "1.0.0", `["now"]`), nil)
+
+	serve := func(findings ...scan.Finding) {
+		w.hub.files = map[string][]byte{"/api/v1/servers/acme/clock/security": hub.JSON(wire.Security{Score: scan.Score{Total: 100, Measured: 20},
+			Checks: []scan.Result{scan.NewResult("text", scan.Text, findings), {Check: "secrets", Status: scan.NotRun, Reason: "not yet"}}})}
+	}
+
+	serve()
+	w.says(0, "secrets: not yet", "info @acme/clock")
+	w.says(2, "Security score: Not scanned", "install @acme/clock")
+
+	serve(scan.Finding{Severity: hub.High, Confidence: scan.Likely, Message: "It hides something."})
+
+	for _, flags := range []string{"", "--quiet", "--json"} {
+		w.says(2, "high: It hides something.", "install @acme/clock "+flags)
+	}
+}

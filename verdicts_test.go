@@ -1,0 +1,100 @@
+package mcphub
+
+import (
+	"io/fs"
+	"maps"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// filesWith returns the source files below cmd and internal that match a pattern, without tests and generated files.
+func filesWith(t *testing.T, pattern string) map[string]string {
+	t.Helper()
+
+	found, re := map[string]string{}, regexp.MustCompile(pattern)
+
+	for _, root := range []string{"cmd", "internal"} {
+		err := fs.WalkDir(os.DirFS("."), root, func(name string, _ fs.DirEntry, err error) error {
+			source := strings.HasSuffix(name, ".go") || strings.HasSuffix(name, ".templ")
+			if err != nil || !source || strings.HasSuffix(name, "_test.go") || strings.HasSuffix(name, "_templ.go") || strings.Contains(name, "/conform/") {
+				return err
+			}
+
+			text, err := os.ReadFile(name)
+			if re.Match(text) {
+				found[name] = string(text)
+			}
+
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	return found
+}
+
+// onlyIn fails for a file that matches a pattern and is not listed, and for a listed one that no longer matches.
+func onlyIn(t *testing.T, found map[string]string, listed map[string]string, advice string) {
+	t.Helper()
+
+	for name := range found {
+		if listed[name] == "" {
+			t.Errorf("%s: %s", name, advice)
+		}
+	}
+
+	for name := range listed {
+		if found[name] == "" {
+			t.Errorf("%s no longer needs its entry", name)
+		}
+	}
+}
+
+// TestEveryVerdictKnowsItsGaps: a number or an all-clear is only shown by code that also knows what was not checked.
+func TestEveryVerdictKnowsItsGaps(t *testing.T) {
+	onlyIn(t, filesWith(t, `[sS]core\.Total|\.Security(\.Points|\.Known)|srv\.Security|\]\.Security; |Rating\{[KP]|No known vuln|None known`), map[string]string{
+		"internal/scan/coverage.go":            "decides what counts as scanned",
+		"internal/backend/sqlstore/ratings.go": "stores the result of Score.Rating",
+		"internal/security/reports.go":         "stores the result of Score.Rating",
+		"internal/security/scores.go":          "corrects stored ratings",
+		"internal/hub/quality.go":              "says Not scanned without a known rating",
+		"internal/search/document.go":          "only a known rating passes a filter",
+		"internal/search/fuse.go":              "only lowers the rank",
+		"internal/web/scans.go":                "words the score for all pages and badges",
+		"internal/web/scans.templ":             "says None known only after packages were compared",
+		"internal/cli/auditcmd/report.go":      "gives the all-clear only without gaps",
+	}, "show a score with Score.String, Report.Brief, or scanView.short, which say when a server is not scanned")
+}
+
+// TestEveryPathChecksRecalls: a command that fetches or starts a locked server asks the package recall first.
+func TestEveryPathChecksRecalls(t *testing.T) {
+	found := filesWith(t, `Launcher\(\)\.(Launch|Try)\(|app\.Startable\(|\.Installer\(\)|\.FetchBundle\(`)
+	checks := regexp.MustCompile(`recall\.(NewGate|Gate|Admit|Look)\b|[rR]efuseRecalls\(`)
+	maps.DeleteFunc(found, func(name, text string) bool {
+		return !strings.HasPrefix(name, "internal/cli/") || checks.MatchString(text)
+	})
+
+	onlyIn(t, found, map[string]string{
+		"internal/cli/app/app.go":             "defines Startable, whose callers check",
+		"internal/cli/cache/cache.go":         "only repairs stored files",
+		"internal/cli/installcmd/hostsync.go": "only asks which values are missing",
+		"internal/cli/installcmd/start.go":    "runs after the check in execute",
+		"internal/cli/publish/probe.go":       "starts the author's own directory",
+		"internal/cli/publish/tools.go":       "starts the author's own directory",
+		"internal/cli/scancmd/scan.go":        "is the analysis, among decoys and without a network",
+	}, "call recall.Admit before a server is installed, or Gate.Admit before it starts")
+
+	onlyIn(t, filesWith(t, `[bB]lobs\.Open\(ctx, v\.Bundle|Registry\.OpenBundle\(`), map[string]string{
+		"internal/registry/read.go":          "calls RefuseRecalled",
+		"internal/registry/bundles.go":       "is for the hub's own checks",
+		"internal/registry/incomplete.go":    "looks for missing files",
+		"internal/playground/prepare.go":     "only gets published and deprecated versions",
+		"internal/notary/rebuild/rebuild.go": "compares it with its source",
+		"internal/security/scan.go":          "scans it",
+		"internal/security/republished.go":   "compares it with a new version",
+	}, "call registry.RefuseRecalled before the hub hands out or runs a bundle")
+}
