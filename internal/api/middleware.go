@@ -158,6 +158,10 @@ func (s *server) cors(c *gin.Context) {
 		return
 	}
 
+	if s.guardLocalMCP(c); c.IsAborted() {
+		return
+	}
+
 	h := c.Writer.Header()
 	h["Access-Control-Allow-Origin"] = anyOrigin
 	h["Access-Control-Expose-Headers"] = exposedHeaders

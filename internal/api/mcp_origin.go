@@ -1,0 +1,60 @@
+package api
+
+import (
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/gin-gonic/gin"
+
+	"github.com/mcphub/mcphub/internal/hub"
+)
+
+// guardLocalMCP keeps web pages from using the /mcp of a hub on the visitor's own machine, directly or through DNS rebinding. It
+// also refuses preflights.
+func (s *server) guardLocalMCP(c *gin.Context) {
+	r := c.Request
+	if r.URL.Path != "/mcp" {
+		return
+	}
+
+	local, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
+	if local == nil || !hub.Loopback(local.String()) {
+		return
+	}
+
+	if header, value := foreignHeader(r, s.BaseURL); header != "" {
+		s.problem(c, hub.Errorf(hub.Forbidden, "/mcp on a loopback address does not accept the %s %.100q", header, value).
+			WithHint("use %s/mcp; if a proxy serves the hub at another address, set --base-url to it", s.BaseURL))
+	}
+}
+
+// foreignHeader returns the header that shows that a request comes from another site, or "".
+func foreignHeader(r *http.Request, baseURL string) (header, value string) {
+	base, err := url.Parse(baseURL)
+	if err != nil {
+		return "Host", r.Host
+	}
+
+	public, host := !hub.Loopback(base.Host), (&url.URL{Host: r.Host}).Hostname()
+	own := func(name string) bool { return hub.Loopback(name) || strings.EqualFold(name, base.Hostname()) }
+
+	// Some proxies send the name of their upstream. No one can register a name without a dot.
+	if upstream := public && !strings.ContainsAny(host, ".:"); !own(host) && !upstream {
+		return "Host", r.Host
+	}
+
+	// What comes through the proxy of a public hub is open to all origins, like the API. A page cannot add headers to its preflight.
+	origin := r.Header.Get("Origin")
+	if origin == "" || public && (strings.EqualFold(host, base.Hostname()) || r.Header["X-Forwarded-For"] != nil || r.Header["Forwarded"] != nil) {
+		return "", ""
+	}
+
+	// Desktop applications have schemes of their own, which no web page can have.
+	if u, err := url.Parse(origin); err == nil && u.Scheme != "" && (u.Scheme != "http" && u.Scheme != "https" || own(u.Hostname())) {
+		return "", ""
+	}
+
+	return "Origin", origin
+}
