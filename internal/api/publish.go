@@ -330,6 +330,12 @@ func (s *server) publication(ctx context.Context, in *VersionRef) (*jsonOut[wire
 		return nil, err
 	}
 
+	if current, err := s.Registry.CurrentName(ctx, strings.TrimPrefix(name, "@")); err != nil {
+		return nil, err
+	} else if actor.May(hub.MayStage, current) { // others must not learn the new name
+		name = current
+	}
+
 	v, events, err := s.Registry.Stages(ctx, actor, name, in.Version)
 	if err != nil {
 		return nil, err

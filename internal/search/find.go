@@ -48,6 +48,8 @@ type Page struct {
 	Facets    map[hub.Facet][]hub.FacetCount // each facet is counted without its own filter
 	Next      bool                           // there are more results
 	Notice    string                         // why the results may be incomplete
+
+	named *hub.Server // whose full name is Text; nil for none
 }
 
 // Find answers a query. If the text index is down, it searches names in the store; if the vectors are down, it searches
@@ -79,7 +81,15 @@ func (s *Service) Find(ctx context.Context, q Query) (*Page, error) {
 		return p, nil
 	}
 
-	if !q.Exact {
+	if p.Filter, err = s.withCurrentNames(ctx, p.Filter); err != nil {
+		return nil, err
+	}
+
+	if p.named, err = s.Named(ctx, text); err != nil {
+		return nil, err
+	}
+
+	if !q.Exact && p.named == nil {
 		p.Corrected = s.correct(ctx, text)
 		text = cmp.Or(p.Corrected, text)
 	}
@@ -116,6 +126,7 @@ func (s *Service) Find(ctx context.Context, q Query) (*Page, error) {
 		return nil, vectorErr
 	}
 
+	hits = namedFirst(p, q, p.named, hits)
 	p.Notice = s.notice(ctx, q, p, len(hits) == 0, vectorErr)
 
 	return p, s.fillPage(ctx, p, q, text, hits)
@@ -352,6 +363,10 @@ func (s *Service) fillPage(ctx context.Context, p *Page, q Query, text string, h
 			words = "" // the order is given
 		}
 
+		if p.named != nil { // so that no other entry for its package takes its place
+			words = string(p.named.Name)
+		}
+
 		if hits, also, err = s.merge(ctx, hits, words, q.Offset+q.Limit+1); err != nil {
 			return err
 		}
@@ -420,6 +435,11 @@ func (s *Service) searchNames(ctx context.Context, p *Page, q Query, notice stri
 	rows, err := s.store.Page(ctx, hub.CatalogQuery{Limit: q.Limit, Version: "latest", Search: strings.TrimPrefix(strings.TrimSpace(p.Text), "@")})
 	if err != nil {
 		return err
+	}
+
+	if p.named != nil {
+		rows = slices.DeleteFunc(rows, func(row hub.CatalogRow) bool { return row.Name == p.named.Name })
+		rows = slices.Insert(rows[:min(len(rows), q.Limit-1)], 0, hub.CatalogRow{Name: p.named.Name})
 	}
 
 	p.Total = int64(len(rows))

@@ -29,6 +29,10 @@ func (s *Service) List(ctx context.Context, q hub.ServerQuery, filter hub.Labels
 	}
 	defer release()
 
+	if filter, err = s.withCurrentNames(ctx, filter); err != nil {
+		return nil, nil, err
+	}
+
 	filter = s.withWildcard(filter)
 
 	found, err := s.index.Search(ctx, hub.SearchQuery{Filter: filter, Sort: hub.ByID, Limit: hub.MaxSearch})

@@ -141,7 +141,14 @@ func (s *site) browse(w http.ResponseWriter, r *http.Request) error {
 
 func (s *site) publisher(w http.ResponseWriter, r *http.Request) error {
 	given := r.PathValue("scope")
+
 	scope := strings.TrimPrefix(given, "@")
+	if current, err := s.Registry.CurrentScope(r.Context(), scope); err == nil && !strings.EqualFold(current, scope) {
+		scope = current
+	} else if err != nil && hub.KindOf(err) != hub.Invalid {
+		return err
+	}
+
 	spelled := strings.TrimSuffix(hub.Name(scope+"/x").String(), "/x")
 
 	path := "/publishers/" + url.PathEscape(spelled)

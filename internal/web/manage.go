@@ -114,7 +114,7 @@ func (s *site) manageNamespace(c *consoleRequest) (templ.Component, error) {
 		return nil, err
 	}
 
-	v.Scope, v.Transferable = n.Scope, n.Reserved() || strings.Contains(n.Scope, ".")
+	v.Scope, v.Transferable = n.Scope, c.Admin || n.Reserved() || strings.Contains(n.Scope, ".")
 	if v.Visibility, err = s.Registry.DefaultVisibility(c.ctx, n.Scope); err != nil {
 		return nil, err
 	}
