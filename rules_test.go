@@ -2,6 +2,7 @@ package mcphub
 
 import (
 	"go/ast"
+	"go/token"
 	"go/types"
 	"regexp"
 	"slices"
@@ -129,6 +130,53 @@ func TestTextIsDecodedByInput(t *testing.T) {
 var ownFiles = []string{
 	"internal/advisory/local/kept.go", "internal/cli/gatewaycmd/memory.go", "internal/guard/pins/", "internal/install/history/", "internal/launcher/runtimes/runtimes.go", "internal/launcher/try.go",
 	"internal/notary/witness/", "internal/packages/fetch/document.go", "internal/packages/mirror/", "internal/verify/",
+}
+
+// A list that is cut must say so: hub.First and hub.Some count the rest, and hub.AllServers and paged reach all of it.
+func TestNoListEndsSilently(t *testing.T) {
+	for _, f := range functions(t, "cmd", "internal/advisories", "internal/api", "internal/auth", "internal/cli", "internal/registry", "internal/security", "internal/trial", "internal/web") {
+		for node := range ast.Preorder(f.decl) {
+			switch n := node.(type) {
+			case *ast.SliceExpr:
+				if n.Low == nil && n.High != nil && strings.HasPrefix(types.ExprString(n.High), "min(") && !f.explained(n) && !f.counts(n.X) {
+					f.report(t, n, "use hub.First, hub.Some, or paged, and show that there is more")
+				}
+			case *ast.CompositeLit:
+				if isOnePage(n) && !f.explained(n) && !f.mentions("After") {
+					f.report(t, n, "use hub.AllServers, or continue after the page")
+				}
+			}
+		}
+	}
+}
+
+// counts reports whether a function subtracts from the length of a list, or compares it, as it must to report the rest.
+func (f function) counts(list ast.Expr) bool {
+	for node := range ast.Preorder(f.decl) {
+		if b, ok := node.(*ast.BinaryExpr); ok && (b.Op == token.SUB || b.Op == token.GTR) && types.ExprString(b.X) == "len("+types.ExprString(list)+")" && types.ExprString(b.Y) != "0" {
+			return true
+		}
+	}
+
+	return false
+}
+
+func (f function) mentions(name string) bool {
+	for node := range ast.Preorder(f.decl) {
+		if id, ok := node.(*ast.Ident); ok && id.Name == name {
+			return true
+		}
+	}
+
+	return false
+}
+
+// isOnePage reports whether a literal asks for a full page of servers, which looks like all of them on a small hub.
+func isOnePage(lit *ast.CompositeLit) bool {
+	return lit.Type != nil && types.ExprString(lit.Type) == "hub.ServerQuery" && slices.ContainsFunc(lit.Elts, func(e ast.Expr) bool {
+		field, ok := e.(*ast.KeyValueExpr)
+		return ok && types.ExprString(field.Key) == "Limit" && types.ExprString(field.Value) == "100"
+	})
 }
 
 // A hint with a range, a path, or what the user typed only works in a shell with quotes.

@@ -11,7 +11,7 @@ import (
 
 // review logs access that may have outlived its reason, and names that pass for others, each with its repair.
 func (p *hubProgram) review(ctx context.Context) {
-	for _, warn := range append(p.reviews, p.registry.WarnOfAccess, p.registry.WarnOfSquatters) {
+	for _, warn := range append(p.reviews, p.registry.WarnOfAccess, p.registry.WarnOfSquatters, p.registry.WarnOfUnseen) {
 		if err := warn(ctx); err != nil && ctx.Err() == nil {
 			p.log.Error("could not review accounts and their access", "error", err)
 		}

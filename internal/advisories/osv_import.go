@@ -46,7 +46,7 @@ func (s *Service) Import(ctx context.Context, actor hub.Actor, paths ...string) 
 		}
 
 		if u.report.Read == 0 {
-			return hub.Errorf(hub.Invalid, "found no advisories in %s", strings.Join(append(paths, u.report.Problems[:min(len(u.report.Problems), 5)]...), "; ")).
+			return hub.Errorf(hub.Invalid, "found no advisories in %s", hub.Some(append(paths, u.report.Problems...), len(paths)+5)).
 				WithHint("use an export of OSV, such as npm/all.zip, or files in the OSV format that end in .json")
 		}
 
@@ -172,7 +172,7 @@ func (s *Service) Download(ctx context.Context, actor hub.Actor) (*ImportReport,
 	}
 
 	if report.Invalid > 0 {
-		s.Log.WarnContext(ctx, "skipped invalid OSV advisories", "count", report.Invalid, "first", report.Problems[:min(len(report.Problems), 5)])
+		s.Log.WarnContext(ctx, "skipped invalid OSV advisories", "count", report.Invalid, "first", report.Problems[:min(len(report.Problems), 5)]) // count has all
 	}
 
 	return report, failed

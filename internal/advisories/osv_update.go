@@ -10,7 +10,6 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/advisory"
@@ -79,7 +78,7 @@ func (u *update) add(name string, data []byte, whole bool) error {
 
 	if len(leftOut) > 0 {
 		part := map[bool]string{true: "a part of "}[len(records) > 0]
-		u.skip(part+e.ID+" in "+name, errors.New(strings.Join(leftOut[:min(len(leftOut), 3)], "; ")))
+		u.skip(part+e.ID+" in "+name, errors.New(hub.Some(leftOut, 3)))
 
 		if len(records) == 0 { // an entry that cannot be read must not remove its earlier edition
 			return nil
@@ -304,7 +303,7 @@ func newest(list []advisory.Record) []advisory.Record {
 		return cmp.Or(b.Modified.Compare(a.Modified), cmp.Compare(a.ID, b.ID))
 	})
 
-	return list[:min(len(list), latestOfEach)]
+	return list[:min(len(list), latestOfEach)] // the database has all
 }
 
 // store writes a database to the blob store, in gzip.

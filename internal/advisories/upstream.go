@@ -211,7 +211,7 @@ func (s *Service) mirroredQuarantines(ctx context.Context, records []advisory.Re
 
 		seen[[2]string{srv.ID, r.Versions[0]}] = true
 		reason := []rune(r.Summary)
-		out = append(out, quarantine{srv.ID, r.Versions[0], string(reason[:min(len(reason), registry.MaxMessage)]), r.Modified})
+		out = append(out, quarantine{srv.ID, r.Versions[0], string(reason[:min(len(reason), registry.MaxMessage)]), r.Modified}) // a text, not a list
 	}
 
 	return out, nil

@@ -246,7 +246,7 @@ func namesNear(wanted string) []string {
 	}
 
 	names := []string{base}
-	base = strings.TrimRight(base[:min(len(base), hub.MaxScope-7)], "-")
+	base = strings.TrimRight(base[:min(len(base), hub.MaxScope-7)], "-") // room for a number
 
 	for i := 2; i < 10; i++ {
 		names = append(names, fmt.Sprintf("%s-%d", base, i))

@@ -191,7 +191,7 @@ func (s *Service) Stages(ctx context.Context, actor hub.Actor, ref, version stri
 		return nil, nil, err
 	}
 
-	events, err := s.store.EventsOf(ctx, v.ID, 50)
+	events, err := s.store.EventsOf(ctx, v.ID, hub.NoLimit)
 
 	return v, events, err
 }

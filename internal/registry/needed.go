@@ -45,40 +45,30 @@ func (s *Service) notNeeded(ctx context.Context, v *hub.Version) error {
 // whoNeeds returns the sorted names of other servers on this hub with an installable version that depends on srv in a
 // range that counts. It reads all servers without an index, since versions are rarely unpublished.
 func (s *Service) whoNeeds(ctx context.Context, srv *hub.Server, counts func(resolve.Range) bool) ([]string, error) {
-	here := false
-	q := hub.ServerQuery{Sort: hub.SortName, Limit: 100, Mirrored: &here}
-
 	var names []string
 
-	for {
-		page, err := s.store.List(ctx, q)
+	for other, err := range hub.AllServers(ctx, s.store, hub.ServerQuery{Mirrored: new(false)}) {
 		if err != nil {
 			return nil, err
 		}
 
-		for _, other := range page {
-			if other.ID == srv.ID {
-				continue
-			}
-
-			versions, err := s.store.Versions(ctx, other.ID)
-			if err != nil {
-				return nil, err
-			}
-
-			if slices.ContainsFunc(versions, func(v *hub.Version) bool {
-				return v.State.Resolvable() && slices.ContainsFunc(rangesFor(v, srv.Name), counts)
-			}) {
-				names = append(names, other.Name.String())
-			}
+		if other.ID == srv.ID {
+			continue
 		}
 
-		if len(page) < q.Limit {
-			return names, nil
+		versions, err := s.store.Versions(ctx, other.ID)
+		if err != nil {
+			return nil, err
 		}
 
-		q.After = &hub.ServerAfter{Name: page[len(page)-1].Name}
+		if slices.ContainsFunc(versions, func(v *hub.Version) bool {
+			return v.State.Resolvable() && slices.ContainsFunc(rangesFor(v, srv.Name), counts)
+		}) {
+			names = append(names, other.Name.String())
+		}
 	}
+
+	return names, nil
 }
 
 // rangesFor returns the ranges in which a version depends on a server. There are several if it also uses aliases.

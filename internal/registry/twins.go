@@ -2,9 +2,11 @@ package registry
 
 import (
 	"context"
+	"strconv"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/input"
 )
 
 // noTwin refuses a version that differs from an existing one only in its build metadata. To SemVer they are equal, so no
@@ -33,4 +35,24 @@ func (s *Service) noTwin(ctx context.Context, d *draft, old *hub.Server) error {
 	}
 
 	return nil
+}
+
+// WarnOfUnseen logs the versions with an invisible character, which earlier releases accepted.
+func (s *Service) WarnOfUnseen(ctx context.Context) error {
+	for q := (hub.CatalogQuery{Limit: 100}); ; {
+		rows, err := s.store.Page(hub.SeeingAll(ctx), q)
+		if err != nil || len(rows) == 0 {
+			return err
+		}
+
+		for _, row := range rows {
+			if what := input.Unseen(row.Version); what != "" {
+				escaped := strings.Trim(strconv.QuoteToASCII(row.Name.String()+"@"+row.Version), `"`)
+				s.log.WarnContext(ctx, "a version "+what+", so it looks like another one", "server", row.Name, "version", row.Version,
+					"repair", "mcphub admin server remove $'"+strings.ReplaceAll(escaped, "'", `\'`)+"'")
+			}
+		}
+
+		q.AfterName, q.AfterVersion = rows[len(rows)-1].Name, rows[len(rows)-1].Version
+	}
 }

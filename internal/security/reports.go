@@ -223,8 +223,14 @@ func (s *Service) tell(ctx context.Context, v *hub.Version, news []scan.Finding)
 	}
 
 	var b strings.Builder
-	for _, f := range news[:min(len(news), 10)] {
+
+	named, more := hub.First(news, 10)
+	for _, f := range named {
 		fmt.Fprintf(&b, "%s: %s\n", f.Severity, f.Message)
+	}
+
+	if more > 0 {
+		fmt.Fprintf(&b, "and %d more\n", more)
 	}
 
 	s.Registry.Notify(ctx, hub.MayMaintain, string(v.Name), hub.Notice{Subject: fmt.Sprintf("%s %s has %s", v.Name, v.Version, hub.Plural(len(news), "new security finding")),

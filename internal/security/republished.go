@@ -41,7 +41,7 @@ func (s *Service) repeatsRecalled(ctx context.Context, v *hub.Version) (string, 
 		return "", err
 	}
 
-	for _, old := range all[:min(len(all), maxCompared)] {
+	for _, old := range all[:min(len(all), maxCompared)] { // each one is a download; the scan checks the code anyway
 		if other, _ := s.codeOf(ctx, old); other == code { // a lost bundle must not keep a fix from being published
 			return "it has the same code as " + old.Version + ", which is recalled", nil
 		}

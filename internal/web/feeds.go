@@ -151,7 +151,7 @@ func (s *site) versionsFeed(w http.ResponseWriter, r *http.Request) error {
 
 	var entries []atomEntry
 
-	for _, v := range versions[:min(len(versions), feedSize)] {
+	for _, v := range versions[:min(len(versions), feedSize)] { // a feed has the newest entries
 		link := s.BaseURL + ui.VersionPath(srv.Name, v.Version)
 
 		e := atomEntry{Title: srv.Name.String() + " " + v.Version, ID: link, Updated: v.UpdatedAt.UTC().Format(time.RFC3339), Link: atomLink{Rel: "alternate", Type: "text/html", Href: link}, Summary: hub.Plain(srv.Description)}

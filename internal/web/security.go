@@ -67,6 +67,7 @@ type centerView struct {
 	Withdrawals []registry.Withdrawal
 	Scans       bool
 	Alerts      []alerts.Alert
+	Paging      paging
 	Figures     []figure
 	ScansHere   string
 }
@@ -98,7 +99,7 @@ func (s *site) center(w http.ResponseWriter, r *http.Request) (err error) {
 		}
 	}
 
-	v.Alerts = v.Alerts[:min(len(v.Alerts), 20)]
+	v.Alerts, v.Paging = paged(r, v.Alerts)
 
 	return s.show(w, r, http.StatusOK, centerPage(v))
 }
@@ -135,7 +136,7 @@ func (s *site) alertsFeed(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	var entries []atomEntry
-	for _, a := range all[:min(len(all), feedSize)] {
+	for _, a := range all[:min(len(all), feedSize)] { // a feed has the newest entries
 		entries = append(entries, atomEntry{Title: a.Title, ID: s.BaseURL + "/security#alert-" + a.ID, Updated: a.At.Format(time.RFC3339),
 			Link: atomLink{Rel: "alternate", Type: "text/html", Href: s.BaseURL + a.Path}, Summary: describe.Sentence(a.Text)})
 	}
@@ -231,5 +232,5 @@ func (s *site) incidents(ctx context.Context, limit int) ([]registry.Withdrawal,
 	all, err := s.directory.Withdrawals(ctx, feedSize)
 	all = slices.DeleteFunc(all, func(w registry.Withdrawal) bool { return w.State != hub.Quarantined && w.Reason == "" })
 
-	return all[:min(limit, len(all))], err
+	return all[:min(limit, len(all))], err // the page calls them recent
 }

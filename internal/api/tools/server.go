@@ -21,16 +21,18 @@ type serverIn struct {
 
 type serverOut struct {
 	found
-	License      string       `json:"license,omitempty"`
-	Repository   string       `json:"repository,omitempty"`
-	State        string       `json:"state"`
-	Security     []string     `json:"security,omitempty" jsonschema:"The security score, the worst findings, and what was not checked."`
-	Message      string       `json:"message,omitempty" jsonschema:"Reason for the deprecation or yank."`
-	Published    string       `json:"published,omitempty"`
-	Versions     []string     `json:"versions" jsonschema:"Newest first, at most 20."`
-	Capabilities []capability `json:"capabilities"`
-	Permissions  *permissions `json:"permissions,omitempty" jsonschema:"Declared permissions. Missing if the publisher declared none."`
-	Values       []value      `json:"values,omitempty" jsonschema:"Settings that the user must or can set."`
+	License          string       `json:"license,omitempty"`
+	Repository       string       `json:"repository,omitempty"`
+	State            string       `json:"state"`
+	Security         []string     `json:"security,omitempty" jsonschema:"The security score, the worst findings, and what was not checked."`
+	Message          string       `json:"message,omitempty" jsonschema:"Reason for the deprecation or yank."`
+	Published        string       `json:"published,omitempty"`
+	Versions         []string     `json:"versions" jsonschema:"Newest first, at most 20."`
+	MoreVersions     int          `json:"moreVersions,omitempty" jsonschema:"Number of older versions that are not listed."`
+	Capabilities     []capability `json:"capabilities"`
+	MoreCapabilities int          `json:"moreCapabilities,omitempty" jsonschema:"Number of tools, resources, and prompts that are not listed. The server's page has all."`
+	Permissions      *permissions `json:"permissions,omitempty" jsonschema:"Declared permissions. Missing if the publisher declared none."`
+	Values           []value      `json:"values,omitempty" jsonschema:"Settings that the user must or can set."`
 }
 
 type capability struct {
@@ -91,11 +93,15 @@ func (t *tools) server(ctx context.Context, in serverIn) (serverOut, error) {
 		out.Published = v.PublishedAt.Format(time.DateOnly)
 	}
 
-	for _, other := range versions[:min(len(versions), maxVersions)] {
+	versions, out.MoreVersions = hub.First(versions, maxVersions)
+	for _, other := range versions {
 		out.Versions = append(out.Versions, other.Version)
 	}
 
-	for _, c := range v.Capabilities[:min(len(v.Capabilities), maxCapabilities)] {
+	capabilities, more := hub.First(v.Capabilities, maxCapabilities)
+	out.MoreCapabilities = more
+
+	for _, c := range capabilities {
 		out.Capabilities = append(out.Capabilities, capability{string(c.Type), c.Name, short(c.Description)})
 	}
 

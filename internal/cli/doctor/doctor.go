@@ -54,6 +54,7 @@ func (o *doctorOptions) probes() []probe {
 		{"hosts", shortly, o.hosts},
 		{"store", longer, o.store},
 		{"options", shortly, o.options},
+		{"permissions", longer, o.proposals},
 		{"recalls", longer, o.recalls},
 		{"secrets", longer, o.overwritten},
 		{"PATH", shortly, o.path},

@@ -41,6 +41,8 @@ func (o *initOptions) defaults() {
 	about.License = spdx.Canonical(about.License)
 	if unknown, err := spdx.Check(about.License); o.license == "" && err == nil && len(unknown) == 0 {
 		o.license = about.License
+	} else if o.license == "" && about.License != "" {
+		o.IO.Warnf("left out the license %.60q of %s, because it is not an SPDX expression; set one with --license", about.License, o.found.File)
 	}
 
 	base := path.Base(cmp.Or(about.Name, filepath.Base(o.Dir))) // an npm scope is no scope of the hub

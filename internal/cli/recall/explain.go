@@ -216,7 +216,6 @@ func activity(a *app.App, in *launcher.Installed) string {
 	delete(tools, "")
 
 	most := slices.SortedFunc(maps.Keys(tools), func(a, b string) int { return cmp.Or(tools[b]-tools[a], cmp.Compare(a, b)) })
-	most = most[:min(len(most), 5)]
 
 	for i, name := range most {
 		most[i] = fmt.Sprintf("%.60s (%d)", name, tools[name])
@@ -225,5 +224,5 @@ func activity(a *app.App, in *launcher.Installed) string {
 	const minute = "2006-01-02 15:04"
 
 	return fmt.Sprintf("%s from %s to %s, %d refused%s", hub.Plural(calls, "call"), first.Local().Format(minute), last.Local().Format(minute), refused,
-		app.Join(": ", strings.Join(most, ", ")))
+		app.Join(": ", hub.Some(most, 5)))
 }
