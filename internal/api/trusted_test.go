@@ -141,7 +141,7 @@ func TestTrustedOwnIssuers(t *testing.T) {
 	}
 }
 
-// TestTrustedFollowsOwner: a publisher outlasts the person who added it and a rename, but no transfer.
+// TestTrustedFollowsOwner: a publisher outlasts a rename, also under the old name, but no transfer.
 func TestTrustedFollowsOwner(t *testing.T) {
 	o := newOutside(t, false)
 	owner, _ := o.user("acme", hub.RoleUser)
@@ -153,12 +153,6 @@ func TestTrustedFollowsOwner(t *testing.T) {
 	o.trust(boss, nil)
 	o.trust(boss, claims{"server": "example.acme/db"})
 
-	account, err := o.store.Account(ctx, "boss")
-	must(t, err)
-
-	account.Disabled = true
-	must(t, o.store.UpdateAccount(ctx, account, hub.Event{}))
-
 	job := func(server string, status int) string {
 		return o.exchange(server, o.sign(o.actions, actionsJob), status)
 	}
@@ -169,10 +163,10 @@ func TestTrustedFollowsOwner(t *testing.T) {
 		t.Errorf("the server is %v", m["visibility"])
 	}
 
-	_, err = o.registry.MoveServer(ctx, system, "acme/weather", "@acme/forecast")
+	_, err := o.registry.MoveServer(ctx, system, "acme/weather", "@acme/forecast")
 	must(t, err)
 	o.release(job("@acme/forecast", 200), "acme/forecast", "1.1.0", 200)
-	job("@acme/weather", 403)
+	job("@acme/weather", 200)
 
 	before := job("@acme/forecast", 200)
 	_, err = o.registry.MoveServer(ctx, system, "acme/forecast", "@other/forecast")

@@ -54,6 +54,9 @@ var alsoKnownAs = map[string][]string{
 	"io.github.modelcontextprotocol": {"anthropic"}, "com.microsoft": {"azure", "playwright"}, "co.elastic": {"elasticsearch"},
 }
 
+// anonymousNamespace is auth.AnonymousNamespace, which everyone shares, as in the official registry.
+const anonymousNamespace = "io.modelcontextprotocol.anonymous"
+
 var starterNames = sync.OnceValues(catalogs.StarterNames)
 
 // fillerSkeletons are compared with skeletons, in which words have no separators.
@@ -131,14 +134,18 @@ func (s *Service) makers(ctx context.Context) ([]*maker, error) {
 // passesFor returns the maker that a namespace resembles most, and how much. It returns nil if isMaker is true for a maker whose
 // name the namespace claims. Owning a lookalike of a famous maker does not count for that.
 func passesFor(makers []*maker, n hub.Namespace, isMaker func(*maker) bool) (found *maker, most likeness) {
+	if n.Scope == anonymousNamespace {
+		return nil, unlike
+	}
+
 	for _, m := range makers {
-		if m.scope == n.Scope && m.famous {
+		if m.famous && strings.HasPrefix(n.Scope+".", m.scope+".") { // only the maker can prove a subdomain
 			return nil, unlike
 		}
 	}
 
 	for _, m := range makers { // the famous ones come first
-		if m.scope == n.Scope || !n.CreatedAt.IsZero() && n.CreatedAt.Before(m.since) {
+		if strings.HasPrefix(n.Scope+".", m.scope+".") || !n.CreatedAt.IsZero() && n.CreatedAt.Before(m.since) {
 			continue
 		}
 
