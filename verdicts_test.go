@@ -74,6 +74,7 @@ func TestEveryVerdictKnowsItsGaps(t *testing.T) {
 func TestEveryPathChecksRecalls(t *testing.T) {
 	found := filesWith(t, `Launcher\(\)\.(Launch|Try)\(|app\.Startable\(|\.Installer\(\)|\.FetchBundle\(`)
 	checks := regexp.MustCompile(`recall\.(NewGate|Gate|Admit|Look)\b|[rR]efuseRecalls\(`)
+
 	maps.DeleteFunc(found, func(name, text string) bool {
 		return !strings.HasPrefix(name, "internal/cli/") || checks.MatchString(text)
 	})

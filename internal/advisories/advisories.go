@@ -92,6 +92,7 @@ func (s *Service) Run(ctx context.Context, jobs bool) {
 
 	repeat("send notices of advisories", followEvery, s.Announce)
 	repeat("withdraw recalled versions", followEvery/4, s.enforceChanges())
+
 	if s.OSVURL != "" {
 		repeat("download OSV advisories", lookEvery, s.whenDue("osv", s.OSVInterval, func(ctx context.Context) error {
 			_, err := s.Download(ctx, hub.System("osv"))

@@ -73,6 +73,7 @@ func (u *update) add(name string, data []byte, whole bool) error {
 	records, leftOut := e.Read()
 	if slices.ContainsFunc(records, func(r advisory.Record) bool { return r.Ecosystem == advisory.MCP }) {
 		records = slices.DeleteFunc(records, func(r advisory.Record) bool { return r.Ecosystem == advisory.MCP })
+
 		leftOut = append(leftOut, "advisories about servers need a signature; use mcphub admin advisories sync")
 	}
 

@@ -74,6 +74,7 @@ func version2(vector string) (float64, bool) {
 	}
 
 	ease := 20 * weight("AV", "LAN", 0.395, 0.646, 1) * weight("AC", "HML", 0.35, 0.61, 0.71) * weight("Au", "MSN", 0.45, 0.56, 0.704)
+
 	if harmless == 1 {
 		return 0, valid
 	}

@@ -119,6 +119,7 @@ func (s *Service) Status(ctx context.Context, v *hub.Version) (*Status, error) {
 	}
 
 	st.Score = st.Report.Score(originOf(st.Origin))
+
 	return st, nil
 }
 

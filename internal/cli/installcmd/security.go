@@ -23,6 +23,7 @@ const scanPatience = 10 * time.Second
 // the packages are known. It returns the vulnerabilities.
 func (o *apply) refuseRecalls(ctx context.Context, a *app.App, pl *plan) ([]local.Finding, error) {
 	servers := recall.Servers{}
+
 	for _, st := range pl.steps {
 		// A version that stays must not keep other servers from being fixed or removed.
 		if o.verb == "install" || st.previous == nil || st.previous.Version != st.Version {

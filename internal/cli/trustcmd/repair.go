@@ -147,6 +147,7 @@ func (r *repair) renew(ctx context.Context, p install.Project, id hub.Name, e *i
 	if p.Global {
 		update = fmt.Sprintf("mcpm install -g %s@latest", id)
 	}
+
 	switch k := hub.KindOf(err); {
 	case k == hub.NotFound || k == hub.Gone:
 		r.problem("%s: the hub no longer has %s %s, or you are not signed in. Ask its publisher to publish it again, and repeat mcpm trust reset. If the hub has another version, you can also run %s", p.Dir, id, e.Version, update)
