@@ -132,6 +132,8 @@ func loadConfig(cmd *cobra.Command) (*config, error) {
 			return "", nil
 		}
 
+		value = strings.TrimSuffix(value, "\r") // from a file of variables that was saved on Windows
+
 		if flags.Lookup(name).Value.Type() == "stringSlice" {
 			return name, strings.Split(value, ",")
 		}
@@ -147,7 +149,7 @@ func loadConfig(cmd *cobra.Command) (*config, error) {
 	}
 
 	if err := k.Unmarshal("", c); err != nil {
-		return nil, hub.Errorf(hub.Invalid, "settings: %v", err).WithHint("see mcphub serve --help")
+		return nil, wrongValue(k, flags, c.from, path, err)
 	}
 
 	return c, c.complete()
@@ -221,7 +223,7 @@ func loadFile(k *koanf.Koanf, flags *pflag.FlagSet) (string, error) {
 
 	for _, key := range k.Keys() {
 		if flags.Lookup(key) == nil {
-			return "", hub.Errorf(hub.Invalid, "settings in %s: unknown setting %q", path, key).WithHint("see mcphub serve --help")
+			return "", unknownSetting(flags, path, key)
 		}
 	}
 

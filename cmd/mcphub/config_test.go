@@ -76,6 +76,8 @@ func TestSettingsFileAsSaved(t *testing.T) {
 		"\xff\xfer\x00o\x00l\x00e\x00:\x00 \x00w\x00e\x00b\x00\n\x00": `role: "web"`,
 		"# B\xfcro\nrole: web\n":            "is not UTF-8: line 1 has the byte 0xfc",
 		"role: " + strings.Repeat("[", 200): "is nested deeper than 100 levels",
+		"role: web\nrate-limit: 3,000\n":    "mcphub.yaml line 2: rate-limit must be a whole number",
+		"\n\nbase_url: http://hub\n":        "line 3: unknown setting \"base_url\"\nhint: did you mean base-url?",
 	} {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)

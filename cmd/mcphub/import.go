@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -144,6 +145,8 @@ func printReport(out io.Writer, r *registry.ImportReport) error {
 	for _, e := range r.Entries {
 		switch {
 		case e.Status == registry.Blocked: // an allowlist may block thousands
+		case e.Reason != "" && e.Name != e.Source && e.Status == "refused":
+			fmt.Fprintf(w, "%s\t%s\t%s\n", e.Status, report.Clean(cmp.Or(e.Name, "no name")), report.Clean(e.Reason+" (in "+e.Source+")"))
 		case e.Reason != "":
 			fmt.Fprintf(w, "%s\t%s\t%s\n", e.Status, report.Clean(e.Name), report.Clean(e.Reason))
 		case len(e.Warnings) > 0 && e.Status != string(hub.Unchanged):

@@ -99,3 +99,19 @@ func unknownFlag(c *cobra.Command, args string) string {
 
 	return ""
 }
+
+// A hint works from where the user is, and with the hub that they chose.
+func TestHintsKeepFlags(t *testing.T) {
+	w := newWorld(t)
+	w.stock()
+	w.write("shop/mcp.json", "{}")
+	w.write("my app/mcp.json", "{}")
+	delete(w.vars, "MCPM_REGISTRY")
+
+	got := w.show("-C", "../my app", "--registry", w.hub.URL, "install", "@acme/postgres", "--yes", "--no-hosts") + w.show("--registry", w.hub.URL, "info", "postgres")
+	for _, want := range []string{"mcpm config -C '../my app' @acme/postgres --set DATABASE_URL", "Undo with mcpm rollback -C '../my app'.", "mcpm info --registry http://hub.test @acme/postgres"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("no %q in\n%s", want, got)
+		}
+	}
+}

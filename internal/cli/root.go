@@ -93,8 +93,12 @@ func Main(ctx context.Context, env *app.Env, args []string) int {
 
 	begin := root.PersistentPreRunE
 	root.PersistentPreRunE = func(c *cobra.Command, args []string) error {
+		from := a.Dir
+
 		err := begin(c, args)
 		if err == nil {
+			keepFlags(a, root, from)
+
 			watch = updatecheck.Start(a, c.Name(), app.Version)
 			warner = auditcmd.Start(a, c)
 		}

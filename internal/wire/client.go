@@ -165,7 +165,10 @@ func (c *Client) do(ctx context.Context, r call, out any) error {
 		return c.unreachable(ctx, err)
 	}
 
-	if err := json.Unmarshal(data, out); err != nil {
+	if err := json.Unmarshal(data, out); err != nil && bytes.HasPrefix(bytes.TrimSpace(data), []byte("<")) {
+		return hub.Errorf(hub.Unavailable, "%s sent a web page instead of data", c.base).
+			WithHint("if a proxy or your network requires a sign-in, sign in; otherwise check that %s is an mcphub", c.base).WithCause(err)
+	} else if err != nil {
 		return hub.Errorf(hub.Unavailable, "%s sent an invalid response for %s", c.base, r.path[0]).
 			WithHint("check that %s is an mcphub, or use another one: --registry URL", c.base).WithCause(err)
 	}

@@ -115,8 +115,10 @@ func Report(io *term.IO, err error, asJSON bool) {
 		e = hub.Errorf("internal", "%v", err).WithHint("this is a bug in mcpm; run the command again with -v and report the output")
 	}
 
+	hint := io.Advice(e.Hint)
+
 	if asJSON {
-		PrintJSON(io, map[string]any{"error": errorJSON{e.Kind, e.Message, e.Hint, CodeOf(err), e.Issues}})
+		PrintJSON(io, map[string]any{"error": errorJSON{e.Kind, e.Message, hint, CodeOf(err), e.Issues}})
 	}
 
 	fmt.Fprintf(io.Err, "%s\n", io.Wrap(io.Red("error:")+" "+report.Clean(e.Message), 0))
@@ -133,7 +135,7 @@ func Report(io *term.IO, err error, asJSON bool) {
 	}
 
 	label := io.Accent("hint:")
-	for line := range strings.Lines(e.Hint) { // several lines are several solutions
+	for line := range strings.Lines(hint) { // several lines are several solutions
 		fmt.Fprintf(io.Err, "%s %s\n", label, io.Wrap(report.Clean(strings.TrimSuffix(line, "\n")), 6))
 		label = "     "
 	}

@@ -28,6 +28,8 @@ type IO struct {
 	Width                 int  // columns of the terminal, or 0 for no limit
 	Verbosity             int  // -1 for -q, 0, 1 for -v, 2 for -vv
 
+	Rewrite func(string) string // adapts the commands in messages to the flags of this run; may be nil
+
 	reader *bufio.Reader
 	bars   bars
 }
@@ -71,7 +73,7 @@ func (t *IO) Printf(format string, args ...any) { fmt.Fprintf(t.Out, format, arg
 // Notef writes a note to stderr, unless -q is set.
 func (t *IO) Notef(format string, args ...any) {
 	if t.Verbosity >= 0 {
-		t.message(t.lines(fmt.Sprintf(format, args...)))
+		t.message(t.lines(t.Advice(fmt.Sprintf(format, args...))))
 	}
 }
 
@@ -91,7 +93,16 @@ func (t *IO) Request(method, url, answer string, took time.Duration) {
 
 // Warnf writes a warning to stderr. It removes control characters.
 func (t *IO) Warnf(format string, args ...any) {
-	t.message(t.Wrap(t.Yellow("warning:")+" "+report.Clean(fmt.Sprintf(format, args...)), 0) + "\n")
+	t.message(t.Wrap(t.Yellow("warning:")+" "+report.Clean(t.Advice(fmt.Sprintf(format, args...))), 0) + "\n")
+}
+
+// Advice returns a message with its commands as the user has to type them.
+func (t *IO) Advice(text string) string {
+	if t.Rewrite == nil {
+		return text
+	}
+
+	return t.Rewrite(text)
 }
 
 // Only the terminal's own colors, so that they match the user's theme.

@@ -36,7 +36,8 @@ var inboxes = map[string]string{
 var (
 	// madeUpLabel matches a part of a host name that stands for the reader's own.
 	madeUpLabel = lazyregexp.New(`^(your.*|.*-your-.*|my-?(own|company|domain|site|website|host|server|instance|org|app|api|team|tenant|shop|store|project|service|subdomain|workspace|resource|account|bucket|cluster)(-.*)?|` +
-		`(.*-)?(example|placeholder|changeme|subdomain|companyname|hostname|x{3,})s?(-.*)?|some-?(site|host|domain|company|where)|company|tenant|instance)$`)
+		`(.*-)?(example|placeholder|changeme|subdomain|companyname|hostname|x{3,})s?(-.*)?|some-?(site|host|domain|company|where)|` +
+		`(company|tenant|instance|org|organization|account|workspace|team|store|shop|project|resource|bucket|cluster|site|user|customer|domain|region)[-_]?(name|id)|company|tenant|instance)$`)
 	// madeUpName matches the name of a domain, in front of its public suffix, that manuals use for any domain.
 	madeUpName = lazyregexp.New(`^(my-.*|acme(-?corp)?|contoso|fabrikam|foo|bar|foobar|baz|domain|host|server|site|website|test|sample|dummy|fake|evil|attacker|malicious)$`)
 )

@@ -17,7 +17,7 @@ func TestDoubt(t *testing.T) {
 	for reason, names := range map[string]string{
 		"anyone can publish there": "gist.github.com raw.githubusercontent.com github.com yargs.js.org kim.github.io x.pages.dev x.vercel.app s3.amazonaws.com b.s3.eu-west-1.amazonaws.com " +
 			"storage.googleapis.com x.blob.core.windows.net pastebin.com webhook.site a.ngrok-free.app my-openai.127.0.0.1.nip.io unpkg.com cdn.jsdelivr.net discord.com hooks.slack.com",
-		"it looks like a placeholder": "your-n8n.com yourcompany.atlassian.net api.example.com example.org mycompany.okta.com my-jira.atlassian.net xxx.zendesk.com acme.com contoso.com foo.io",
+		"it looks like a placeholder": "your-n8n.com yourcompany.atlassian.net api.example.com example.org mycompany.okta.com my-jira.atlassian.net xxx.zendesk.com tenant-name.sharepoint.com shopname.myshopify.net acme.com contoso.com foo.io",
 		"":                            "api.github.com sheets.googleapis.com api.telegram.org slack.com api.stripe.com my.1password.com api.myanimelist.net test.api.amadeus.com db.internal localhost 10.0.0.7",
 	} {
 		for host := range strings.FieldsSeq(names) {

@@ -165,7 +165,7 @@ func refused(at *url.URL, res *http.Response) error {
 		return hub.Errorf(hub.NotFound, "the registry does not have %s", what)
 	case code == http.StatusUnauthorized:
 		return hub.Errorf(hub.Unauthenticated, "the registry asks for a password or token for %s", what).
-			WithHint("sign in with the package manager that you use for it; mcpm reads its configuration")
+			WithHint("for npm, run npm login or put the token into .npmrc; for PyPI, use the configuration of uv or pip, or .netrc")
 	case code == http.StatusForbidden:
 		return hub.Errorf(hub.Forbidden, "the registry does not allow access to %s", what).WithHint("check the token in your configuration")
 	case code == http.StatusTooManyRequests || code >= http.StatusInternalServerError:

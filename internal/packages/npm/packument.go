@@ -202,6 +202,11 @@ func (m *Manifest) bundled() map[string]bool {
 func parsePackument(raw []byte) (*packument, error) {
 	p := &packument{parsed: map[string]*Manifest{}}
 	if _, err := fastjson.Parse(raw, p, fastjson.ZeroCopy); err != nil { // five times as fast as encoding/json
+		if bytes.HasPrefix(bytes.TrimSpace(raw), []byte("<")) {
+			return nil, hub.Errorf(hub.Unavailable, "the registry sent a web page instead of the description of a package").
+				WithHint("if a proxy or your network requires a sign-in, sign in; otherwise check the address of the registry in .npmrc")
+		}
+
 		return nil, hub.Errorf(hub.Unavailable, "the registry sent an invalid description of a package: %v", err).WithHint("check your registry settings")
 	}
 

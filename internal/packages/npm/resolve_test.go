@@ -184,7 +184,7 @@ func TestBuildFails(t *testing.T) {
 			b@1.0.0 a@2
 			a@2.0.0 b@2
 			b@2.0.0 a@1`, hub.Invalid, "versions that exclude each other"},
-		"no such version": {"a@1.0.0 b@^3\nb@1.0.0", hub.NotFound, `no version of b that fits "^3"`},
+		"no such version": {"a@1.0.0 b@^3\nb@1.0.0", hub.NotFound, `no version of b that fits "^3" (needed by a 1.0.0)`},
 	} {
 		root, err := buildTree(t.Context(), newShelf(t, c.shelf), "a", &Manifest{Dependencies: dependencies{{"a", "1.0.0"}}}, nil)
 		if err == nil {

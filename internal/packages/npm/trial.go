@@ -1,7 +1,10 @@
 package npm
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/hub"
@@ -59,13 +62,28 @@ func (b *builder) get(ctx context.Context, e *edge) (*node, error) {
 	}
 
 	if k := hub.KindOf(err); !e.kind.isOptional() || k != hub.NotFound && k != hub.Invalid {
-		return nil, err
+		return nil, e.neededBy(err)
 	}
 
 	n := newNode(e.name, &Manifest{Name: e.spec.name})
 	n.failed = err
 
 	return n, nil
+}
+
+// neededBy adds the package that asks for a dependency to an error, because users have often never heard of the dependency.
+func (e *edge) neededBy(err error) error {
+	from := cmp.Or(e.from.source, e.from)
+
+	known, ok := errors.AsType[*hub.Error](err)
+	if !ok || from.m == nil || from.m.Name == "" {
+		return err
+	}
+
+	named := *known
+	named.Message += fmt.Sprintf(" (needed by %.214s %.64s)", from.m.Name, from.m.Version)
+
+	return &named
 }
 
 // fetchPeers gets what a package expects beside it. What its user asks for has priority, since it was tested with that.
