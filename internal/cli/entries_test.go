@@ -245,3 +245,103 @@ func TestOptionsOfAServerOnTheHub(t *testing.T) {
 
 	w.prints("[--read-only] MODE=safe", "run", "@acme/shop")
 }
+
+func TestChangedFilesStay(t *testing.T) {
+	for _, command := range []string{"cache verify --repair", "doctor --fix", "cache clean --yes"} {
+		w := shopWorld(t)
+		w.paste("npm:shop-mcp")
+		w.write("out/said", "")
+		w.vars["SCRIPT"] = `f="${0%/*}/package.json"; chmod u+w "$f"; echo pears > "$f"`
+		w.must("run", "shop", "--sandbox=false")
+		w.prints("were moved to", strings.Fields(command)...)
+
+		if saved, _ := filepath.Glob(w.path("home/.mcpm/saved/*/node_modules/shop-mcp/*")); len(saved) != 1 {
+			t.Errorf("%s kept %q", command, saved)
+		}
+	}
+}
+
+func TestRollbackRestoresEditedEntries(t *testing.T) {
+	const file = "home/.cursor/mcp.json"
+
+	w := shopWorld(t)
+	w.paste("npm:shop-mcp")
+	w.write(file, regexp.MustCompile(`"args":\s*\[([^\]]*)\]`).ReplaceAllString(w.read(file), `"args": [$1, "--", "--mine"], "disabled": true, "timeout": 90`))
+	w.must("uninstall", "shop")
+
+	if w.paste("npm:shop-mcp"); strings.Contains(w.read(file), "disabled") {
+		t.Error("a new installation is disabled")
+	}
+
+	w.must("rollback")
+	w.prints("added to Cursor", "rollback")
+
+	for _, want := range []string{`"disabled"`, `"timeout"`, `"--mine"`} {
+		if strings.Count(w.read(file), want) != 1 {
+			t.Errorf("%s\nwant %s", w.read(file), want)
+		}
+	}
+
+	if w.must("uninstall", "shop"); w.read(file) != "{}\n" {
+		t.Error(w.read(file))
+	}
+}
+
+func TestOtherCheckoutsLearnWhatIsConfigured(t *testing.T) {
+	const hint = "config shop --arg --read-only --arg --db=VALUE --arg --password --arg VALUE --tools "
+
+	w := shopWorld(t)
+	w.paste("npm:shop-mcp")
+	w.must(strings.Fields("config shop --arg --read-only --arg --db=hunter --arg --password --arg --hunter")...)
+	w.must("config", "shop", "--tools", "a,b")
+
+	if said := w.paste(); strings.Contains(w.read("shop/mcp.json"), "hunter") || strings.Contains(said, "not on this machine") {
+		t.Error(said, w.read("shop/mcp.json"))
+	}
+
+	other := shopWorld(t)
+	other.vars["npm_config_registry"] = w.vars["npm_config_registry"]
+	other.write("shop/mcp.json", w.read("shop/mcp.json"))
+	other.prints(hint, "install", "--yes", "--no-start")
+	other.prints(hint, "ci")
+	other.must("uninstall", "shop")
+	w.must("config", "shop", "--no-args", "--tools", "all")
+
+	if text := w.read("shop/mcp.json") + other.read("shop/mcp.json"); strings.Contains(text, "configured") {
+		t.Error(text)
+	}
+}
+
+func TestEmptyValuesAreUsedOrNamed(t *testing.T) {
+	w := shopWorld(t)
+	w.paste("npx shop-mcp --prefix '' last")
+	w.prints("[--prefix  last]", "run", "shop")
+	w.remove("shop/mcpm-lock.json")
+	w.paste()
+	w.prints("[--prefix  last]", "run", "shop")
+
+	w.prints("needs MODE", "install", "--yes", "--no-start", "claude mcp add db -e MODE= -- npx db-mcp")
+	w.must("config", "db", "--set", "MODE=")
+	w.prints("MODE= TOKEN", "run", "db")
+}
+
+func TestFilesOfAMovedProject(t *testing.T) {
+	w := shopWorld(t)
+	w.paste("npm:shop-mcp")
+	w.vars["SCRIPT"] = "echo pears > notes"
+	w.prints("MODE", "run", "shop")
+
+	if err := os.Rename(w.path("shop"), w.path("store")); err != nil {
+		t.Fatal(err)
+	}
+
+	w.write("shop/unrelated", "")
+	w.vars["SCRIPT"] = ""
+
+	for _, command := range []string{"install", "ci", "doctor"} {
+		w.prints("get them back", command, "-C", w.path("store"))
+	}
+
+	w.must("cache", "clean", "--yes")
+	w.prints("get them back", "run", "shop", "-C", w.path("store"))
+}

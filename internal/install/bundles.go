@@ -67,7 +67,7 @@ func (h Home) SaveBundle(a Artifact, open Download) (err error) {
 		return err
 	}
 
-	if err := os.RemoveAll(dir); err != nil { // a directory without its archive is not trusted
+	if err := h.removeBundleDir(dir); err != nil { // a directory without its archive is not trusted
 		return err
 	}
 
@@ -292,7 +292,7 @@ func ended(err error) bool { return errors.Is(err, io.EOF) || errors.Is(err, io.
 func tampered(dir, file, why string) error {
 	return hub.Errorf(hub.Integrity, "it does not match the lockfile").WithIssues([]hub.Issue{
 		{Message: "file      " + file}, {Message: "problem   " + strings.TrimSpace(why)}, {Message: "path      " + dir},
-	}).WithHint("delete this directory and run mcpm install")
+	}).WithHint("mcpm cache verify --repair")
 }
 
 func isDir(p string) bool {

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/mcphub/mcphub/internal/hosts"
 	"github.com/mcphub/mcphub/internal/hub"
@@ -177,7 +176,7 @@ func (h Home) Selection(p Project) (Selection, error) {
 	out := Selection{}
 
 	for dir, servers := range rec.Only {
-		if dir == p.valuesKey() || !p.Global && strings.HasPrefix(dir, p.Dir+string(os.PathSeparator)) && ProjectAt(dir).Root == p.Dir {
+		if p.covers(dir) {
 			out[dir] = servers
 		}
 	}

@@ -50,6 +50,15 @@ func (h Home) Projects() ([]Project, error) {
 	return slices.DeleteFunc(all, func(p Project) bool { return !isFile(p.Lock()) }), nil
 }
 
+// Gone returns the directories of projects that were moved, renamed, or deleted.
+func (h Home) Gone() []string {
+	var dirs []string
+
+	_ = readJSON(h.projectsPath(), &dirs) // Remember and Projects report the error
+
+	return slices.DeleteFunc(dirs, func(dir string) bool { return isFile(Project{Dir: dir}.Lock()) || isFile(Project{Dir: dir}.Manifest()) })
+}
+
 // GC removes what no known lockfile needs, or everything, and returns the result. With dry it only counts. Other
 // processes wait before they create trees.
 func (h Home) GC(platform string, all, dry bool) (contentstore.Freed, error) {

@@ -26,6 +26,7 @@ type Registrar struct {
 	DryRun    bool              // only report changes
 	GiveBack  bool              // when an entry is removed, restore the user's entry that it replaced
 	Returning bool              // removed servers may be added again, so remember their applications
+	Earlier   []HostEntry       // how servers that are added again were in the files
 	OnPath    bool              // the mcpm in PATH is this one, so that files in repositories can name it
 	Force     bool              // also replace entries that the user edited
 
@@ -233,6 +234,11 @@ func (r *Registrar) addTo(h hosts.Host, path string, f *hostrecord.File, p Proje
 		next.Created, next.Dirs, next.Backup, next.Undo = missing, nil, "", hosts.Undo{}
 	}
 
+	text, restored, err := r.restore(h, path, text, next, have, p, names)
+	if err != nil {
+		return nil, err
+	}
+
 	var changes []Change
 
 	for _, name := range names {
@@ -255,8 +261,8 @@ func (r *Registrar) addTo(h hosts.Host, path string, f *hostrecord.File, p Proje
 		}
 
 		c := Change{Host: h, Path: path, Server: name, Key: key, Action: action}
-		if action == "added" {
-			c.Twice = next.Elsewhere(p.valuesKey(), name)
+		if action == "added" || slices.Contains(restored, key) {
+			c.Action, c.Twice = "added", next.Elsewhere(p.valuesKey(), name)
 		}
 
 		changes = append(changes, c)

@@ -3,10 +3,13 @@ package install
 import (
 	"archive/tar"
 	"compress/gzip"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"io"
 	"os"
 	"path"
+	"path/filepath"
 
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 )
@@ -14,10 +17,11 @@ import (
 // SavedDir returns the directory with the files that servers had saved next to their code when that was removed.
 func (h Home) SavedDir() string { return h.path("saved") }
 
-// removeBundleDir removes an unpacked bundle, except the files that were added to it. Call it before its archive is removed.
+// removeBundleDir removes an unpacked bundle, except the files that were added or changed. Call it before its archive is removed.
 func (h Home) removeBundleDir(dir string) error {
-	if known, err := namesIn(dir + ".tgz"); err == nil { // without its archive, they cannot be told from its own
-		if err := contentstore.Rescue(dir, known, h.SavedDir()); err != nil {
+	if isDir(dir) && filepath.Dir(dir) == h.path("store", "sha512") {
+		shipped, _ := sumsIn(dir + ".tgz") // without its archive, any file may have been changed
+		if err := contentstore.Rescue(dir, shipped, h.SavedDir()); err != nil {
 			return err
 		}
 	}
@@ -25,7 +29,7 @@ func (h Home) removeBundleDir(dir string) error {
 	return os.RemoveAll(dir)
 }
 
-func namesIn(archive string) (map[string]bool, error) {
+func sumsIn(archive string) (map[string]string, error) {
 	f, err := os.Open(archive)
 	if err != nil {
 		return nil, err
@@ -37,18 +41,23 @@ func namesIn(archive string) (map[string]bool, error) {
 		return nil, err
 	}
 
-	names := map[string]bool{}
+	sums := map[string]string{}
 
 	for files := tar.NewReader(gz); ; {
 		header, err := files.Next()
 		if errors.Is(err, io.EOF) {
-			return names, nil
+			return sums, nil
 		}
 
 		if err != nil {
 			return nil, err
 		}
 
-		names[path.Clean(header.Name)] = true
+		sum := sha256.New()
+		if _, err := io.Copy(sum, io.LimitReader(files, header.Size)); err != nil {
+			return nil, err
+		}
+
+		sums[path.Clean(header.Name)] = hex.EncodeToString(sum.Sum(nil))
 	}
 }

@@ -14,7 +14,6 @@ func TestNoDirectoryOfAServerIsRemoved(t *testing.T) {
 	known := map[string]string{
 		"install/saved.go":              "bundles, after Rescue",
 		"install/store.go":              "manifests and archives",
-		"install/bundles.go":            "a bundle whose installation did not finish",
 		"install/contentstore/store.go": "trees, after Rescue",
 		"install/contentstore/gc.go":    "unpacked archives and unfinished trees",
 		"install/contentstore/build.go": "unfinished trees",

@@ -28,6 +28,10 @@ func (ln *Launcher) withData(at sandboxpolicy.Machine, p install.Project, name h
 		at.Kept = DataDir(h, p, name, hub.Name(m.Name))
 	}
 
+	if o.Locked != nil && o.Chosen == nil { // an installation says it at its end
+		TellLeft(ln.Report, h, p, name, o.Locked.Of(name))
+	}
+
 	return at
 }
 
@@ -83,12 +87,16 @@ func HasFiles(dir string) (found bool) {
 
 // Saved returns the directories of mcpm in which a server has saved files.
 func Saved(h install.Home, p install.Project, name, of hub.Name) []string {
+	return slices.DeleteFunc(ownDirs(h, p, name, of), func(dir string) bool { return !HasFiles(dir) })
+}
+
+func ownDirs(h install.Home, p install.Project, name, of hub.Name) []string {
 	spelled := of
 	if !of.Unlisted() { // as in its manifest
 		spelled = hub.Name(of.String())
 	}
 
-	return slices.DeleteFunc([]string{DataDir(h, p, name, spelled), WorkDir(h, p.Dir, name, spelled)}, func(dir string) bool { return !HasFiles(dir) })
+	return []string{DataDir(h, p, name, spelled), WorkDir(h, p.Dir, name, spelled)}
 }
 
 // Source returns a text that is the same for all versions of a server. The names of images, archives, and repositories

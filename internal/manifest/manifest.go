@@ -28,14 +28,15 @@ type Manifest struct {
 	Platforms  []string          `json:"platforms,omitempty"` // supported systems: "linux", or "linux/arm64" for one architecture; nil for any
 	Runtime    string            `json:"runtime,omitempty"`   // docker, node, python, go, binary, remote
 
-	Servers         map[string]ServerSpec `json:"servers,omitempty"`
-	Configuration   map[string]Input      `json:"configuration,omitempty"`
-	Permissions     *Permissions          `json:"permissions,omitempty"`
-	Dependencies    map[string]string     `json:"dependencies,omitempty"`
-	DevDependencies map[string]string     `json:"devDependencies,omitempty"`
-	Overrides       map[string]string     `json:"overrides,omitempty"`
-	Options         map[string]*Options   `json:"options,omitempty"` // by dependency; never published
-	Workspaces      []string              `json:"workspaces,omitempty"`
+	Servers         map[string]ServerSpec  `json:"servers,omitempty"`
+	Configuration   map[string]Input       `json:"configuration,omitempty"`
+	Permissions     *Permissions           `json:"permissions,omitempty"`
+	Dependencies    map[string]string      `json:"dependencies,omitempty"`
+	DevDependencies map[string]string      `json:"devDependencies,omitempty"`
+	Overrides       map[string]string      `json:"overrides,omitempty"`
+	Options         map[string]*Options    `json:"options,omitempty"`    // by dependency; never published
+	Configured      map[string]*Configured `json:"configured,omitempty"` // by dependency; never published
+	Workspaces      []string               `json:"workspaces,omitempty"`
 
 	// PublisherMeta is the publisher's object in _meta of server.json.
 	PublisherMeta map[string]any `json:"publisherMeta,omitempty"`

@@ -67,8 +67,24 @@ func Personal(text string) (personal bool) {
 // of the text like SetDependency.
 func SetOptions(src []byte, name string, o *Options) ([]byte, error) {
 	if o.Empty() {
-		return edit.SetOptions(src, name, nil)
+		return edit.SetMember(src, "options", name, nil)
 	}
 
-	return edit.SetOptions(src, name, o)
+	return edit.SetMember(src, "options", name, o)
+}
+
+// Configured says what a user set for a dependency on their own machine, so that other checkouts can say what they lack.
+// It has no effect on a server.
+type Configured struct {
+	Args  []string `json:"args,omitempty"` // without their values
+	Tools []string `json:"tools,omitempty"`
+}
+
+// SetConfigured is like SetOptions for "configured".
+func SetConfigured(src []byte, name string, c Configured) ([]byte, error) {
+	if len(c.Args)+len(c.Tools) == 0 {
+		return edit.SetMember(src, "configured", name, nil)
+	}
+
+	return edit.SetMember(src, "configured", name, c)
 }

@@ -107,6 +107,7 @@ func (d *draft) dockerOption(o option) bool {
 		d.Mounts = append(d.Mounts, m)
 	case "--entrypoint":
 		d.Command = o.value
+		return o.value != "" // mcpm cannot remove the entry point of an image
 	default:
 		d.Options = append(d.Options, o.name+"="+o.value)
 	}

@@ -236,7 +236,7 @@ func (r *Request) arguments(p *model.Package, s snippet.Server) {
 			value, option = r.value(option, word, accessOf(s)), ""
 		}
 
-		p.PackageArguments = append(p.PackageArguments, model.Argument{Type: model.ArgumentTypePositional, InputWithVariables: value})
+		p.PackageArguments = append(p.PackageArguments, positional(value))
 	}
 
 	if host, port := optionIn(s.Args, "--host"), optionIn(s.Args, "--port"); host != "" && port != "" && !snippet.Placeholder(host) {
@@ -244,6 +244,17 @@ func (r *Request) arguments(p *model.Package, s snippet.Server) {
 			r.allowHost(rule)
 		}
 	}
+}
+
+// positional returns an argument with a value, which may be empty. Only reading JSON tells an empty value from none.
+func positional(value model.InputWithVariables) (a model.Argument) {
+	if value.Value == "" {
+		_ = a.UnmarshalJSON([]byte(`{"value": ""}`)) // it is valid
+	}
+
+	a.Type, a.InputWithVariables = model.ArgumentTypePositional, value
+
+	return a
 }
 
 // optionIn returns the value of an option, or "".

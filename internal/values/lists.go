@@ -15,11 +15,12 @@ const (
 
 // List returns a stored list.
 func List(stored map[string]install.Value, name string) []string {
-	var out []string
-	if v := stored[name]; v.Plain {
-		_ = json.Unmarshal([]byte(v.Text), &out) // only mcpm writes it
-	}
+	return ListOf(stored[name].Text)
+}
 
+// ListOf is the inverse of TextOf. It returns nil for "".
+func ListOf(text string) (out []string) {
+	_ = json.Unmarshal([]byte(text), &out) // only mcpm writes it
 	return out
 }
 

@@ -196,7 +196,7 @@ func Verify(ctx context.Context, a *app.App, repair bool) (*Verified, error) {
 		return nil, err
 	}
 
-	found := &Verified{Servers: len(servers)}
+	found, dropped := &Verified{Servers: len(servers)}, false
 	for _, s := range servers {
 		in := &launcher.Installed{Name: s.name, Project: s.project, Locked: s.entry}
 
@@ -207,6 +207,8 @@ func Verify(ctx context.Context, a *app.App, repair bool) (*Verified, error) {
 
 		err = in.Wrap(err)
 		if k := hub.KindOf(err); repair && !a.Offline && (k == hub.Integrity || k == hub.NotFound) {
+			dropped = dropped || k == hub.Integrity
+
 			if err = drop(a, h, s.entry); err == nil {
 				err = a.Installer().Restore(ctx, s.project, s.name, s.entry)
 			}
@@ -228,7 +230,17 @@ func Verify(ctx context.Context, a *app.App, repair bool) (*Verified, error) {
 		}
 	}
 
+	if dropped {
+		tellSaved(a, h)
+	}
+
 	return found, nil
+}
+
+func tellSaved(a *app.App, h install.Home) {
+	if launcher.HasFiles(h.SavedDir()) {
+		a.IO.Notef("Files that were added to the code of servers, or changed, were moved to %s.\n", h.SavedDir())
+	}
 }
 
 // look reads all files of a server.
@@ -347,9 +359,7 @@ func sweep(a *app.App, everything, dry bool) error {
 		return err
 	}
 
-	if launcher.HasFiles(h.SavedDir()) {
-		a.IO.Notef("Files that servers saved next to their code were moved to %s.\n", h.SavedDir())
-	}
+	tellSaved(a, h)
 
 	freed.Bytes += compiled
 	if a.JSON {

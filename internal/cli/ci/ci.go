@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/cli/installcmd"
 	"github.com/mcphub/mcphub/internal/cli/recall"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
@@ -90,6 +91,10 @@ func (o *ciOptions) run(ctx context.Context) error {
 
 	if err := o.remember(scope.Owner, lock); err != nil {
 		return err
+	}
+
+	for _, part := range scope.Selected {
+		installcmd.TellLacking(o.App, part.Project, lock)
 	}
 
 	o.report(scope, names, inst.Unproven)

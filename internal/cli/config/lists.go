@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/cli/installcmd"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/values"
 )
@@ -69,6 +70,14 @@ func (o *configOptions) storeLists(ctx context.Context, s *server) error {
 		return err
 	}
 
+	added := len(set) > 0
+
+	for _, name := range unset {
+		set[name] = ""
+	}
+
+	noted := installcmd.NoteConfigured(o.App, s.project, s.name, set)
+
 	if o.JSON {
 		app.PrintJSON(o.IO, map[string]any{"name": s.name.String(), "args": orEmpty(values.List(s.stored, values.Arguments)), "tools": orEmpty(values.List(s.stored, values.Tools))})
 		return nil
@@ -78,10 +87,6 @@ func (o *configOptions) storeLists(ctx context.Context, s *server) error {
 		o.IO.Notef("%s starts with %s.\n", s.name, hub.Plural(len(values.List(s.stored, values.Arguments)), "additional argument"))
 	}
 
-	if len(o.args) > 0 && !s.project.Global {
-		o.IO.Notef("They only apply on this machine. To share arguments with the project, add them to \"options\" in mcp.json.\n")
-	}
-
 	if o.tools != "" {
 		what := "all tools"
 		if list := values.List(s.stored, values.Tools); len(list) > 0 {
@@ -89,6 +94,10 @@ func (o *configOptions) storeLists(ctx context.Context, s *server) error {
 		}
 
 		o.IO.Notef("Applications see %s of %s.\n", what, s.name)
+	}
+
+	if noted && added {
+		o.IO.Notef("This applies on this machine. mcp.json records it without values, so that other checkouts learn what they lack.\n")
 	}
 
 	return nil

@@ -3,6 +3,7 @@ package doctor
 import (
 	"context"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -29,6 +30,8 @@ func (o *doctorOptions) options(context.Context) []finding {
 			sharing[dir] = append(sharing[dir], name.String())
 		}
 
+		out = append(out, leftBehind(h, p, name, e)...)
+
 		if trial.Locked(e).Empty() {
 			return
 		}
@@ -43,7 +46,7 @@ func (o *doctorOptions) options(context.Context) []finding {
 
 	if launcher.HasFiles(h.SavedDir()) {
 		out = append(out, finding{
-			Name: "saved files", Status: notice, Text: "servers saved files next to their code, which was removed. The files are in " + h.SavedDir(),
+			Name: "saved files", Status: notice, Text: "files were added to the code of servers, or changed, before it was removed. They are in " + h.SavedDir(),
 			Hint: "move those that you need, and delete the directory",
 		})
 	}
@@ -53,6 +56,28 @@ func (o *doctorOptions) options(context.Context) []finding {
 			out = append(out, finding{
 				Name: names[0], Status: notice, Text: hub.List(names) + " save files in the same directory, " + dir,
 				Hint: "move the files out of it and start each server, which then gets its own directory next to it",
+			})
+		}
+	}
+
+	return out
+}
+
+// leftBehind finds the files that a server saved before its project was moved.
+func leftBehind(h install.Home, p install.Project, name hub.Name, e *install.Locked) (out []finding) {
+	users := []install.Project{p}
+
+	for _, member := range e.Members {
+		if member != install.RootMember {
+			users = append(users, install.Project{Dir: filepath.Join(p.Dir, filepath.FromSlash(member)), Root: p.Dir})
+		}
+	}
+
+	for _, user := range users {
+		for _, l := range launcher.LeftBehind(h, user, name, e.Of(name)) {
+			out = append(out, finding{
+				Name: name.String(), Status: notice, Text: l.String() + ". Delete that directory when you no longer need it",
+				Hint: "if the project is now " + user.Dir + ", get them back: " + l.Command(),
 			})
 		}
 	}

@@ -19,8 +19,8 @@ import (
 
 // Bring installs servers for another command: it asks like mcpm install, writes mcp.json and the lockfile, and returns
 // the versions by name. The caller updates the AI applications, and stores the values in given. A project's
-// mcp.json gets their names, so that other checkouts learn what they lack.
-func Bring(ctx context.Context, a *app.App, p install.Project, refs []app.Ref, given map[hub.Name]map[string]string, yes, dryRun bool) (map[hub.Name]string, error) {
+// mcp.json gets their names, and those of the options in args, so that other checkouts learn what they lack.
+func Bring(ctx context.Context, a *app.App, p install.Project, refs []app.Ref, given map[hub.Name]map[string]string, args map[hub.Name]string, yes, dryRun bool) (map[hub.Name]string, error) {
 	h, err := a.Store()
 	if err != nil {
 		return nil, err
@@ -63,6 +63,10 @@ func Bring(ctx context.Context, a *app.App, p install.Project, refs []app.Ref, g
 
 		if !p.Global {
 			pl.requests[r.Name] = &trial.Request{Options: &manifest.Options{Values: names}}
+
+			if args[r.Name] != "" {
+				on.args[r.Name] = args[r.Name]
+			}
 		}
 	}
 

@@ -85,6 +85,10 @@ func (o *apply) configure(ctx context.Context, a *app.App, pl *plan, st step) er
 			given[values.Arguments], err = askArguments(ctx, a)
 		}
 
+		if list := given[values.Arguments]; list != "" && !p.Global {
+			pl.of(st.ID()).args[st.ID()] = list
+		}
+
 		maps.DeleteFunc(given, func(_, v string) bool { return v == "" })
 
 		return err

@@ -235,6 +235,12 @@ func (o *apply) report(ctx context.Context, a *app.App, pl *plan, begun time.Tim
 		}
 	}
 
+	if o.verb != "uninstall" {
+		for _, pt := range pl.on {
+			TellLacking(a, pt.Project, pl.next)
+		}
+	}
+
 	seconds := (a.Now().Sub(begun) - o.waited).Seconds()
 	if a.JSON {
 		ans := pl.answer(changes, o.dryRun, seconds)

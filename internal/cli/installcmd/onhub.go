@@ -106,6 +106,8 @@ func (o *installOptions) requestFor(m *manifest.Manifest, key string, s snippet.
 		sent := in.Header == (s.Type == snippet.Remote)
 		if !sent || in.Value == "" && !in.Header && !slices.ContainsFunc(inputs, func(x values.Input) bool { return x.Name == in.Name }) {
 			r.Unused = append(r.Unused, in.Name)
+		} else if in.Value+in.Example+in.Refers == "" && !slices.ContainsFunc(inputs, func(x values.Input) bool { return x.Name == in.Name && x.Required }) {
+			r.Unused = append(r.Unused, "the empty value of "+in.Name) // a required one is asked for
 		}
 	}
 

@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/resolve"
+	"github.com/mcphub/mcphub/internal/values"
 )
 
 // part is one mcp.json of a plan. All files of a workspace are resolved together, but only the selected ones change.
@@ -21,6 +22,7 @@ type part struct {
 	*workspaces.Part
 	edits   []edit
 	options map[hub.Name]*manifest.Options // to write; empty ones are removed
+	args    map[hub.Name]string            // stored lists of arguments to record in "configured"
 	local   map[hub.Name]string            // the directories of workspace members that are used as servers
 }
 
@@ -127,6 +129,10 @@ func (pt *part) newText(text []byte) ([]byte, error) {
 			if text, err = manifest.RemoveDependency(text, e.ID().String()); err == nil {
 				text, err = manifest.SetOptions(text, e.ID().String(), nil)
 			}
+
+			if err == nil {
+				text, err = manifest.SetConfigured(text, e.ID().String(), manifest.Configured{})
+			}
 		} else {
 			text, err = manifest.SetDependency(text, e.ID().String(), e.Spec.Value(), e.dev)
 		}
@@ -139,6 +145,13 @@ func (pt *part) newText(text []byte) ([]byte, error) {
 	for _, id := range slices.Sorted(maps.Keys(pt.options)) {
 		var err error
 		if text, err = manifest.SetOptions(text, id.String(), pt.options[id]); err != nil {
+			return nil, err
+		}
+	}
+
+	for _, id := range slices.Sorted(maps.Keys(pt.args)) {
+		var err error
+		if text, err = withConfigured(text, id, map[string]string{values.Arguments: pt.args[id]}); err != nil {
 			return nil, err
 		}
 	}

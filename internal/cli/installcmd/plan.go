@@ -87,7 +87,7 @@ func newPlan(a *app.App, scope *workspaces.Selection, command string) (*plan, er
 	pl.provider.Unlisted = pl.trial
 
 	for _, p := range scope.All {
-		pt := &part{Part: p, options: map[hub.Name]*manifest.Options{}}
+		pt := &part{Part: p, options: map[hub.Name]*manifest.Options{}, args: map[hub.Name]string{}}
 
 		pl.parts = append(pl.parts, pt)
 		if slices.Contains(scope.Selected, p) {

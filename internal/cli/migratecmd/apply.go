@@ -11,36 +11,45 @@ import (
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/migrate"
+	"github.com/mcphub/mcphub/internal/values"
 )
 
 // bring installs the servers and stores their values. Installed servers keep their version.
 func (o *options) bring(ctx context.Context, p install.Project, mapped []*item) error {
 	var refs []app.Ref
 
-	values := map[hub.Name]map[string]string{}
+	given, args := map[hub.Name]map[string]string{}, map[hub.Name]string{}
 
 	for _, it := range mapped {
 		n := it.match.name
-		if values[n] == nil {
-			values[n] = map[string]string{}
+		if given[n] == nil {
+			given[n] = map[string]string{}
 
 			if !it.match.here {
 				refs = append(refs, it.match.ref)
 			}
 		}
 
-		maps.Copy(values[n], it.match.fit.Values)
+		maps.Copy(given[n], it.match.fit.Values)
+
+		if i := slices.Index(it.match.words, "--"); i >= 0 && args[n] == "" {
+			args[n] = values.TextOf(it.match.words[i+1:])
+		}
 	}
 
 	if len(refs) > 0 {
-		if _, err := installcmd.Bring(ctx, o.App, p, refs, values, o.yes, false); err != nil {
+		if _, err := installcmd.Bring(ctx, o.App, p, refs, given, args, o.yes, false); err != nil {
 			return err
 		}
 	}
 
 	for _, n := range names(mapped) {
-		if err := installcmd.KeepEntry(ctx, o.App, p, n, values[n], migrate.Secret); err != nil {
+		if err := installcmd.KeepEntry(ctx, o.App, p, n, given[n], migrate.Secret); err != nil {
 			return err
+		}
+
+		if args[n] != "" && here(mapped, n) {
+			installcmd.NoteConfigured(o.App, p, n, map[string]string{values.Arguments: args[n]})
 		}
 	}
 

@@ -42,6 +42,7 @@ func mergeInto(old []byte, m *manifest.Manifest) ([]byte, error) {
 
 	all := *m
 	all.Schema, all.Dependencies, all.DevDependencies, all.Overrides, all.Workspaces = was.Schema, was.Dependencies, was.DevDependencies, was.Overrides, was.Workspaces
+	all.Options, all.Configured = was.Options, was.Configured
 
 	return render(&all)
 }

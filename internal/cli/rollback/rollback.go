@@ -272,7 +272,7 @@ func (o *rollbackOptions) syncHosts(b *back) ([]install.Change, error) {
 		return nil, err
 	}
 
-	r.GiveBack, r.Returning = b.migrated && b.earlier, true
+	r.GiveBack, r.Returning, r.Earlier = b.migrated && b.earlier, true, b.to.Entries
 
 	var wants []install.Want
 	for _, part := range b.parts {

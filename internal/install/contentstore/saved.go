@@ -10,50 +10,72 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 )
 
-// Rescue moves the files in dir that known does not have to a new directory in saved. Without a sandbox, some servers save
-// their data next to their code, and removing the code must not delete it. Names in known have slashes.
-func Rescue(dir string, known map[string]bool, saved string) error {
+// Rescue keeps the files in dir that were added or changed, in a new directory in saved. Without a sandbox, some servers save
+// their data next to their code or in a file that came with it, and removing the code must not delete it. shipped has the
+// digests in hex of the original files, by their paths with slashes.
+func Rescue(dir string, shipped map[string]string, saved string) error {
 	base := filepath.Base(dir)
 	to := filepath.Join(saved, base[:min(len(base), 12)]+"-"+rand.Text()[:6])
 
-	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() && d.Name() != "__pycache__" {
-			return err
-		}
-
-		if d.IsDir() {
+	return filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+		case d.IsDir() && d.Name() == "__pycache__":
 			return fs.SkipDir
+		case d.Type().IsRegular():
+			var rel string
+			if rel, err = filepath.Rel(dir, path); err == nil {
+				err = rescueFile(path, filepath.Join(to, rel), shipped[filepath.ToSlash(rel)])
+			}
 		}
 
-		rel, err := filepath.Rel(dir, path)
-		if err != nil || known[filepath.ToSlash(rel)] || !d.Type().IsRegular() {
-			return err
+		if errors.Is(err, fs.ErrNotExist) { // the other files still count
+			return nil
 		}
 
-		if err := os.MkdirAll(filepath.Dir(filepath.Join(to, rel)), 0o700); err != nil {
-			return err
-		}
-
-		return atomicfile.Move(path, filepath.Join(to, rel))
+		return err
 	})
-	if errors.Is(err, fs.ErrNotExist) {
+}
+
+// rescueFile keeps a file unless it has the digest sum, which is "" for an added file.
+func rescueFile(from, to, sum string) error {
+	got := ""
+	if sum != "" {
+		got, _, _ = sumOf(from, hashOf(sum)) // an unreadable file is kept
+		if got == sum {
+			return nil
+		}
+	}
+
+	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
+		return err
+	}
+
+	if got == "" {
+		return atomicfile.Move(from, to)
+	}
+
+	// It may be a hard link, through which the server of another tree could overwrite what was kept.
+	if _, err := copyFile(from, to); err != nil {
+		return err
+	}
+
+	return os.Chmod(to, 0o600)
+}
+
+// rescue keeps the files that were added to a tree or changed. If its index is damaged, that may be any of them.
+func (s Store) rescue(id string) error {
+	if s.Saved == "" || !s.Has(id) { // no server ran in an unfinished tree
 		return nil
 	}
 
-	return err
-}
+	shipped := map[string]string{}
 
-// rescue moves the files that were added to a tree. Without its index, they cannot be told from its own.
-func (s Store) rescue(id string) error {
-	x, err := s.read(id)
-	if err != nil || s.Saved == "" {
-		return nil //nolint:nilerr // see above
+	if x, err := s.read(id); err == nil {
+		for _, f := range x.files {
+			shipped[f.path] = f.sum
+		}
 	}
 
-	known := make(map[string]bool, len(x.files))
-	for _, f := range x.files {
-		known[f.path] = true
-	}
-
-	return Rescue(s.treePath(id), known, s.Saved)
+	return Rescue(s.treePath(id), shipped, s.Saved)
 }

@@ -28,7 +28,7 @@ import (
 // The caller keeps others away while it changes a tree of the same ID.
 type Store struct {
 	Dir   string
-	Saved string // gets the files that were added to a tree when it is removed; "" deletes them
+	Saved string // gets the files that were added to a tree or changed when it is removed; "" deletes them
 }
 
 func (s Store) path(elem ...string) string { return filepath.Join(append([]string{s.Dir}, elem...)...) }

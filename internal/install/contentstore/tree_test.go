@@ -281,3 +281,36 @@ func text(err error) string {
 
 	return strings.Join(out, "\n")
 }
+
+func TestChangedFilesAreKept(t *testing.T) {
+	s := contentstore.Store{Dir: t.TempDir(), Saved: t.TempDir()}
+	save := func(id, text string) {
+		path := filepath.Join(s.Path(id), "db.json")
+		must(t, errors.Join(os.Chmod(path, 0o600), os.WriteFile(path, []byte(text), 0o600)))
+	}
+
+	for _, id := range []string{"removed", "linked", "damaged"} {
+		_, err := add(t, s, id, map[string]string{"db.json": "[ ]", "index.js": "code"})
+		must(t, err)
+	}
+
+	save("removed", "[1]")
+	must(t, s.Remove("removed"))
+	save("linked", "[2]")
+	save("damaged", "[2]")
+	must(t, os.WriteFile(s.Path("damaged")+".index", nil, 0o600))
+
+	_, err := s.GC(func(string) bool { return false }, false)
+	must(t, err)
+
+	for pattern, want := range map[string]string{"removed-*/*": "[1]", "linked-*/*": "[2]", "damaged-*/db.json": "[2]"} {
+		found, _ := filepath.Glob(filepath.Join(s.Saved, pattern))
+		if len(found) != 1 {
+			t.Fatalf("%s: %q", pattern, found)
+		}
+
+		if got, _ := os.ReadFile(found[0]); string(got) != want {
+			t.Errorf("%s has %s, want %s", pattern, got, want)
+		}
+	}
+}

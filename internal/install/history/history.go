@@ -41,7 +41,8 @@ type Generation struct {
 
 	Members map[string]Member `json:"members,omitempty"` // members of a workspace, by directory
 
-	Hosts *install.Selection `json:"hosts,omitempty"` // nil in generations of earlier releases
+	Hosts   *install.Selection  `json:"hosts,omitempty"`   // nil in generations of earlier releases
+	Entries []install.HostEntry `json:"entries,omitempty"` // as they were when the project left this generation
 }
 
 // Member has the files of a workspace member. Missing files are nil.
@@ -104,6 +105,8 @@ func (l Log) snapshot(p install.Project) (Generation, error) {
 	if chosen, e := l.home.Selection(p); e == nil { // the commands that change applications report the error
 		g.Hosts = &chosen
 	}
+
+	g.Entries = l.home.HostEntries(p)
 
 	if err == nil && total > maxFile/2 {
 		err = hub.Errorf(hub.TooLarge, "the files of %s have %d bytes; the limit for a generation is %d", p.Dir, total, maxFile/2)
@@ -234,11 +237,11 @@ func (l Log) note(p install.Project, at time.Time, why string, frozen int) (int,
 	if current > 0 {
 		g, err := l.Read(current)
 		if err == nil && g.same(now) {
-			if reflect.DeepEqual(g.Hosts, now.Hosts) {
+			if reflect.DeepEqual(g.Hosts, now.Hosts) && (current == frozen || reflect.DeepEqual(g.Entries, now.Entries)) {
 				return current, nil
 			}
 
-			if g.Hosts = now.Hosts; current != frozen {
+			if g.Hosts, g.Entries = now.Hosts, now.Entries; current != frozen {
 				return current, l.write(*g)
 			}
 		}

@@ -147,7 +147,12 @@ func (f *File) Words(h hosts.Host, project string, name hub.Name, have map[strin
 		return nil
 	}
 
-	rest := hosts.Runs(h, have[k])[3:]
+	return WordsOf(h, have[k])
+}
+
+// WordsOf is like File.Words for an entry for which Runs is true.
+func WordsOf(h hosts.Host, value json.RawMessage) []string {
+	rest := hosts.Runs(h, value)[3:]
 	if len(rest) > 1 && rest[0] == "-C" {
 		rest = rest[2:]
 	}

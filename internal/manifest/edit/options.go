@@ -9,32 +9,30 @@ import (
 	"github.com/tailscale/hujson"
 )
 
-const options = "options"
-
-// SetOptions sets the member key of "options" to a value, or removes it if the value is nil. It removes "options" with
+// SetMember sets the member key of the object field to a value, or removes it if the value is nil. It removes the field with
 // its last member. It fails like Set.
-func SetOptions(src []byte, key string, value any) ([]byte, error) {
+func SetMember(src []byte, field, key string, value any) ([]byte, error) {
 	e, err := newEditor(src)
 	if err != nil {
 		return nil, err
 	}
 
-	if member(e.root, options) == nil {
+	if member(e.root, field) == nil {
 		if value == nil {
 			return src, nil
 		}
 
-		e.insert(e.root, len(e.root.Members), options, &hujson.Object{}, e.indent(1), e.indent(0))
+		e.insert(e.root, len(e.root.Members), field, &hujson.Object{}, e.indent(1), e.indent(0))
 	}
 
-	obj, ok := member(e.root, options).Value.Value.(*hujson.Object)
+	obj, ok := member(e.root, field).Value.Value.(*hujson.Object)
 	if !ok {
-		return nil, notObject(options)
+		return nil, notObject(field)
 	}
 
 	if value == nil {
 		if removeKey(obj, key) && len(obj.Members) == 0 && len(bytes.TrimSpace(obj.AfterExtra)) == 0 {
-			removeKey(e.root, options)
+			removeKey(e.root, field)
 		}
 
 		return e.bytes()
