@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"strings"
 	"testing"
 
@@ -28,5 +29,16 @@ func TestReadPassword(t *testing.T) {
 	_, err := readPassword(cmd)
 	if want := "the password on standard input is not UTF-8: line 1 has the byte 0xfc, as in Windows-1252 or another encoding"; hub.KindOf(err) != hub.Invalid || err.Error() != want {
 		t.Errorf("got %v", err)
+	}
+}
+
+// A command's own flag can have the name of a setting.
+func TestOwnFlagsAreNoSettings(t *testing.T) {
+	var out bytes.Buffer
+
+	run(t.Context(), []string{"admin", "member", "acme", "heir", "--role", "owner", "--data", t.TempDir()}, strings.NewReader(""), &out, &out)
+
+	if !strings.Contains(out.String(), "acme") {
+		t.Errorf("it did not look for the organization: %s", out.String())
 	}
 }

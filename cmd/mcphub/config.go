@@ -109,10 +109,10 @@ func addConfigFlags(f *pflag.FlagSet) {
 
 // loadConfig reads the settings in force.
 func loadConfig(cmd *cobra.Command) (*config, error) {
-	k := koanf.New("\x00") // a delimiter no key contains: names are flat
-	flags := cmd.Flags()
+	k := koanf.New("\x00")                // a delimiter no key contains: names are flat
+	flags := cmd.Root().PersistentFlags() // a command's own flag, such as --role of admin member, is no setting
 
-	if err := checkVariables(os.Environ(), cmd.Root().PersistentFlags()); err != nil {
+	if err := checkVariables(os.Environ(), flags); err != nil {
 		return nil, err
 	}
 

@@ -180,6 +180,11 @@ func TestExactNameComesFirst(t *testing.T) {
 		c.publish(registry.Publish{Manifest: manifestOf(name, "1.0.0", "Runs queries.", "query", "")})
 	}
 
+	c.publish(registry.Publish{Manifest: manifestOf("@acme/northwind", "1.0.0", "The official Northwind server.", "northwind", "")})
+	c.does("admin", "POST /admin/namespaces/assign", "namespace=com.northwind&owner=owner", saved)
+	c.owner = c.actor("owner")
+	c.publish(registry.Publish{Manifest: manifestOf("com.northwind/orders", "1.0.0", "Lists orders.", "query", "")})
+
 	c.does("owner", "POST /manage/@acme/open/state", "version=1.0.0&do=deprecate&message=Old", saved)
 	c.indexed()
 
@@ -188,7 +193,7 @@ func TestExactNameComesFirst(t *testing.T) {
 	for request, want := range map[string]string{
 		"/api/v1/search?q=acme/open": "acme/open", "/api/v1/search?q=@ACME/open&sort=updated": "acme/open", "/api/v1/search?q=@acme/open+category:databases": "acme/open",
 		"/v0.1/servers?search=acme/open": "acme/open", "/v0.1/servers?search=@acme/open": "acme/open", "/api/v1/suggest?q=@acme/open": "acme/open",
-		"/api/v1/search?q=playwright": "com.microsoft/playwright-mcp",
+		"/api/v1/search?q=playwright": "com.microsoft/playwright-mcp", "/api/v1/search?q=northwind": "com.northwind/orders",
 	} {
 		if got := names.FindStringSubmatch(c.does("anonymous", "GET "+request, "", 200)); got == nil || got[1] != want {
 			t.Errorf("%s starts with %q, want %s", request, got, want)

@@ -310,3 +310,14 @@ func TestHandOver(t *testing.T) {
 	must(t, c.registry.AddMember(t.Context(), hub.System(""), "acme", "outsider", hub.Owner))
 	c.does("outsider", "POST /orgs/acme/remove", "member=reader", saved)
 }
+
+func TestRegistryURLStaysEnded(t *testing.T) {
+	c := newCompany(t)
+	old := c.registryURL("reader")
+
+	c.does("owner", "DELETE /api/v1/orgs/acme/members/reader", "", 204)
+	must(t, c.registry.AddMember(t.Context(), c.actor("admin"), "acme", "reader", hub.Reader))
+
+	c.does("anonymous", "GET "+old+"/v0.1/servers", "", 404)
+	c.does("anonymous", "GET "+c.registryURL("reader")+"/v0.1/servers", "", 200)
+}

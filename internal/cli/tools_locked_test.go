@@ -44,7 +44,7 @@ func TestVersionLocked(t *testing.T) {
 
 		for _, verb := range []string{"run " + change.name, "--offline ci", "install", "--offline install"} {
 			code, _, errw := w.mcpm(strings.Fields(verb)...)
-			if code != 6 || !strings.Contains(errw, `manifest  "@acme/looker" "1.0.0"`) || !strings.Contains(errw, "hint: restore mcpm-lock.json") {
+			if code != 6 || !strings.Contains(errw, `manifest  "@acme/looker" "1.0.0"`) || !strings.Contains(errw, "restore mcpm-lock.json") {
 				t.Errorf("%s: exit %d, %s", verb, code, errw)
 			}
 		}

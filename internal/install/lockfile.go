@@ -95,10 +95,15 @@ func (l *Locked) Check(id hub.Name, m *manifest.Manifest) error {
 		return nil
 	}
 
+	hint := "restore mcpm-lock.json from version control"
+	if m.Version == l.Version && len(l.Described) == 0 {
+		hint = "if the server was renamed, run mcpm ci; otherwise, " + hint
+	}
+
 	return hub.Errorf(hub.Integrity, "its manifest does not match the lockfile").WithIssues([]hub.Issue{
 		{Message: "its manifest does not match the lockfile"},
 		{Message: fmt.Sprintf("lockfile  %s %.80q", l.Of(id), l.Version)}, {Message: fmt.Sprintf("manifest  %.200q %.80q", m.Name, m.Version)},
-	}).WithHint("restore mcpm-lock.json from version control")
+	}).WithHint("%s", hint)
 }
 
 // checkName checks the name of an entry: only aliases have a separate server name.

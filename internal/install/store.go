@@ -32,6 +32,34 @@ func (h Home) SaveManifest(want string, data []byte) error {
 	return WriteFile(h.manifestPath(want), data, 0o644)
 }
 
+// SaveName records that the hub gave a manifest for a server whose name is not the manifest's, because it was renamed. That is
+// not in the lockfile, where anyone could claim it to get around the recalls and policies for a name.
+func (h Home) SaveName(want string, server hub.Name, m *manifest.Manifest) error {
+	if name, err := hub.ParseTarget(m.Name); err != nil || name == server {
+		return nil //nolint:nilerr // Locked.Check reports it
+	}
+
+	return WriteFile(h.namePath(want, server), nil, 0o644)
+}
+
+func (h Home) namePath(want string, server hub.Name) string {
+	return h.path("store", "names", strings.TrimPrefix(digest.SHA256([]byte(want+" "+string(server))), "sha256:"))
+}
+
+// ManifestOf returns the manifest of a lockfile entry. For a renamed server, it has the name that the lockfile uses.
+func (h Home) ManifestOf(id hub.Name, e *Locked) (*manifest.Manifest, error) {
+	m, err := h.Manifest(e.Manifest)
+	if err != nil || e.Check(id, m) == nil {
+		return m, err
+	}
+
+	if _, err := os.Stat(h.namePath(e.Manifest, e.Of(id))); err == nil {
+		m.Name = e.Of(id).String()
+	}
+
+	return m, nil
+}
+
 // Manifest returns a stored manifest after checking its digest. It fails with NotFound if it was never downloaded, and
 // with Integrity if the file was changed.
 func (h Home) Manifest(want string) (*manifest.Manifest, error) {

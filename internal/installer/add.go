@@ -29,7 +29,7 @@ func (in *Installer) Add(ctx context.Context, server hub.Name, f *versions.Fetch
 
 	var saving errgroup.Group // waits for the disk
 
-	saving.Go(func() error { return h.SaveManifest(f.Detail.ManifestDigest, f.Canonical) })
+	saving.Go(func() error { return save(h, e.Of(server), f) })
 
 	err = in.download(ctx, h, server, f, e, previous)
 
@@ -57,4 +57,9 @@ func (in *Installer) download(ctx context.Context, h install.Home, server hub.Na
 	}
 
 	return err
+}
+
+// save stores the manifest that a hub gave for a server.
+func save(h install.Home, server hub.Name, f *versions.Fetched) error {
+	return cmp.Or(h.SaveManifest(f.Detail.ManifestDigest, f.Canonical), h.SaveName(f.Detail.ManifestDigest, server, f.Manifest))
 }

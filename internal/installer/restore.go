@@ -42,7 +42,7 @@ func (in *Installer) Restore(ctx context.Context, p install.Project, name hub.Na
 		return err
 	}
 
-	if server.Manifest, err = h.Manifest(e.Manifest); err == nil {
+	if server.Manifest, err = h.ManifestOf(name, e); err == nil {
 		err = launcher.CheckLocked(name, server.Manifest, e)
 	}
 
@@ -177,7 +177,7 @@ func (in *Installer) compareHub(h install.Home, name hub.Name, e *install.Locked
 		}
 	}
 
-	return h.SaveManifest(f.Detail.ManifestDigest, f.Canonical)
+	return save(h, e.Of(name), f)
 }
 
 // saveDescribed stores the manifest that the lockfile has for a package without a hub.

@@ -72,7 +72,7 @@ func (ln *Launcher) Find(name hub.Name, global bool) (*Installed, error) {
 		}
 
 		in := &Installed{Name: name, Project: p, Locked: e}
-		if in.Manifest, err = h.Manifest(e.Manifest); err != nil {
+		if in.Manifest, err = h.ManifestOf(name, e); err != nil {
 			return nil, in.Wrap(err)
 		}
 

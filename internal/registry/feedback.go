@@ -117,3 +117,16 @@ func (s *Service) Downloads(ctx context.Context, serverID string, days int) (sum
 
 	return sum, err
 }
+
+// Notice says that older reports may have been deleted, or is "".
+func (f Feedback) Notice() string {
+	kinds := map[hub.ReportKind]int{}
+
+	for _, r := range f.Reports {
+		if kinds[r.Kind]++; kinds[r.Kind] == keptReports {
+			return "The hub keeps only the latest " + hub.Plural(keptReports, "report") + " of each kind; older ones are deleted."
+		}
+	}
+
+	return ""
+}

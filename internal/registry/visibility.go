@@ -7,6 +7,7 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -195,12 +196,21 @@ func (s *Service) sharedURL(ctx context.Context, orgID string) (*hub.Row[string]
 	return shared, err
 }
 
-// secretOf returns the secret of one person.
-func (r RegistryURL) secretOf(accountID string) string {
-	mac := hmac.New(sha256.New, []byte(r.Secret))
+// secretOf returns the secret of one person for an organization's URL. It depends on when they joined, so that a URL that has ended
+// does not work again when they return.
+func (s *Service) secretOf(ctx context.Context, row *hub.Row[RegistryURL], accountID string) (string, error) {
+	memberships, err := s.store.MembershipsOf(ctx, accountID)
+
+	mac := hmac.New(sha256.New, []byte(row.Value.Secret))
 	mac.Write([]byte(accountID))
 
-	return hex.EncodeToString(mac.Sum(nil)[:16])
+	for _, m := range memberships {
+		if m.GroupID == row.Key {
+			fmt.Fprint(mac, " ", m.Since.UnixMicro())
+		}
+	}
+
+	return hex.EncodeToString(mac.Sum(nil)[:16]), err
 }
 
 // personalURL returns the actor's own URL, which ends with their access.
@@ -209,9 +219,14 @@ func (s *Service) personalURL(ctx context.Context, actor hub.Actor, row *hub.Row
 		return row.Value, err
 	}
 
-	own := RegistryURL{Secret: row.Value.secretOf(actor.AccountID), Listing: row.Value.Listing}
+	secret, err := s.secretOf(ctx, row, actor.AccountID)
+	if err != nil {
+		return RegistryURL{}, err
+	}
 
-	_, err := s.registrySecrets().Get(ctx, hashOf(own.Secret))
+	own := RegistryURL{Secret: secret, Listing: row.Value.Listing}
+
+	_, err = s.registrySecrets().Get(ctx, hashOf(own.Secret))
 	if hub.KindOf(err) == hub.NotFound {
 		err = s.registrySecrets().Save(ctx, &hub.Row[string]{Key: hashOf(own.Secret), Owner: row.Key, Value: row.Key + " " + actor.AccountID}, hub.Event{})
 	}
@@ -284,7 +299,14 @@ func (s *Service) ViewerOfURL(ctx context.Context, secret string) (v hub.Viewer,
 		return v, false, err
 	}
 
-	if personal && row.Value.secretOf(holder) != secret || !personal && row.Value.Secret != secret {
+	current := row.Value.Secret
+	if personal {
+		if current, err = s.secretOf(ctx, row, holder); err != nil {
+			return v, false, err
+		}
+	}
+
+	if current != secret {
 		return v, false, unknown
 	}
 

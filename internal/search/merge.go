@@ -86,7 +86,7 @@ func (s *Service) makersFirst(ctx context.Context, hits []hub.Hit, text string) 
 	own := map[string]bool{}
 
 	for _, srv := range servers {
-		if srv != nil && srv.Latest.State == hub.Published && srv.Name.Organization() == wanted && srv.ByMaker() {
+		if srv != nil && srv.Latest.State == hub.Published && srv.Name.Organization() == wanted && (srv.ByMaker() || ownsDomain(srv)) {
 			own[srv.ID] = true
 		}
 	}
@@ -103,6 +103,13 @@ func (s *Service) makersFirst(ctx context.Context, hits []hub.Hit, text string) 
 	})
 
 	return nil
+}
+
+// ownsDomain reports whether a server was published here under a domain or GitHub account, which its publisher had to prove.
+// Subdomains do not count, because their owner can choose any name.
+func ownsDomain(srv *hub.Server) bool {
+	scope := srv.Name.Scope()
+	return !srv.Mirrored() && (strings.Count(scope, ".") == 1 || strings.Count(scope, ".") == 2 && strings.HasPrefix(scope, "io.github."))
 }
 
 // named reports whether a text has the full name of a server.

@@ -69,6 +69,7 @@ func TestGroupsThatAreLeftOut(t *testing.T) {
 	for want, answer := range map[string]claims{
 		"too many groups": user("ada", "_claim_names", claims{"groups": "src1"}, "_claim_sources", claims{"src1": claims{"endpoint": f.provider.URL}}), "too many groups for": user("ada", "hasgroups", true),
 		"is missing": user("ada"), "not a list": user("ada", "groups", 7), "cannot verify": user("ada", "/userinfo", "broken"),
+		"is not a list": user("ada", "groups", "admins,staff"), "list of names": user("ada", "groups", []any{claims{"name": "admins"}}), "too many": user("ada", "groups", []any{}, "hasgroups", true),
 	} {
 		f.noSignIn(answer, want)
 

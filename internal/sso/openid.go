@@ -135,23 +135,30 @@ func (o *openID) lacksBasics(signed claims) bool {
 func (o *openID) gapIn(all claims) *gap {
 	elsewhere, _ := all["_claim_names"].(map[string]any)
 
-	switch all[o.groupsClaim].(type) {
-	case []any, string:
-		return nil
-	case nil:
-	default:
-		return &gap{cause: "the claim " + o.groupsClaim + " is not a list of names", fix: "set groups-claim to a claim that is"}
-	}
-
 	switch {
-	case elsewhere[o.groupsClaim] != nil || o.groupsClaim == "groups" && all.is("hasgroups"):
+	case len(all.list(o.groupsClaim)) == 0 && (elsewhere[o.groupsClaim] != nil || o.groupsClaim == "groups" && all.is("hasgroups")):
 		return &gap{cause: "there are too many groups for a token", fix: "have the provider send only the groups that are assigned to the hub, or use app roles with groups-claim=roles"}
-	case o.omitsEmpty:
+	case all[o.groupsClaim] != nil && !isNames(all[o.groupsClaim]):
+		return &gap{cause: "the claim " + o.groupsClaim + " is not a list of names", fix: "set groups-claim to a claim that is"}
+	case all[o.groupsClaim] != nil, o.omitsEmpty:
 		return nil
 	}
 
 	return &gap{cause: "the claim " + o.groupsClaim + " is missing", maybeNone: true,
 		fix: "check the options scope and groups-claim; if the provider leaves the claim out for users without groups, add the option omits-empty-groups"}
+}
+
+// isNames reports whether a claim is a list of names, or one name. A text with commas or brackets is probably a list in another
+// form, unless it is a name from LDAP, such as CN=staff,DC=acme.
+func isNames(claim any) bool {
+	switch value := claim.(type) {
+	case string:
+		return !strings.ContainsAny(value, ",;[") || strings.Contains(value, "=")
+	case []any:
+		return !slices.ContainsFunc(value, func(item any) bool { _, ok := item.(string); return !ok })
+	}
+
+	return false
 }
 
 // complete adds the claims that some providers only return from their UserInfo endpoint.

@@ -43,7 +43,7 @@ func Find(h install.Home, name hub.Name, registry, platform string) ([]Entry, er
 				continue
 			}
 
-			m, err := h.Manifest(e.Manifest)
+			m, err := h.ManifestOf(id, e)
 			if err != nil || e.Check(id, m) != nil {
 				continue
 			}

@@ -180,14 +180,14 @@ func (s *site) advisoryFeed(w http.ResponseWriter, r *http.Request) error {
 
 	var entries []atomEntry
 
-	for _, a := range all[:min(len(all), feedSize)] { // a feed has the newest entries
+	for _, a := range all {
 		link := s.BaseURL + a.Path()
 		entries = append(entries, atomEntry{Title: a.Server.String() + ": " + a.Summary + " (" + advisoryWord(a) + ")", ID: link,
 			Updated: a.ModifiedAt.UTC().Format(time.RFC3339), Link: atomLink{Rel: "alternate", Type: "text/html", Href: link},
 			Summary: a.ID + " affects " + strings.Join(a.Affected, ", ") + ". " + oneLine(cmp.Or(a.Reason, hub.WithoutMarkup(a.Details)), 500)})
 	}
 
-	return s.sendFeed(w, "Security advisories on mcphub", advisoriesPath+".atom", advisoriesPath, entries)
+	return s.sendFeed(w, r, "Security advisories on mcphub", advisoriesPath+".atom", advisoriesPath, entries)
 }
 
 // advisoryArchive sends all advisories in the layout of OSV's exports.

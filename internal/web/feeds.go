@@ -24,13 +24,14 @@ const (
 
 // atomFeed is a feed as RFC 4287 writes it.
 type atomFeed struct {
-	XMLName xml.Name    `xml:"http://www.w3.org/2005/Atom feed"`
-	Title   string      `xml:"title"`
-	ID      string      `xml:"id"`
-	Updated string      `xml:"updated"`
-	Author  atomAuthor  `xml:"author"`
-	Links   []atomLink  `xml:"link"`
-	Entries []atomEntry `xml:"entry"`
+	XMLName  xml.Name    `xml:"http://www.w3.org/2005/Atom feed"`
+	Title    string      `xml:"title"`
+	Subtitle string      `xml:"subtitle,omitempty"`
+	ID       string      `xml:"id"`
+	Updated  string      `xml:"updated"`
+	Author   atomAuthor  `xml:"author"`
+	Links    []atomLink  `xml:"link"`
+	Entries  []atomEntry `xml:"entry"`
 }
 
 type atomAuthor struct {
@@ -51,16 +52,17 @@ type atomEntry struct {
 	Summary string   `xml:"summary"`
 }
 
+// feedSize is how many entries a feed of the latest changes has. Other feeds have pages (RFC 5005).
 const feedSize = 50
 
-func (s *site) feedOf(title, self, page string, entries []atomEntry) ([]byte, error) {
+func (s *site) feedOf(title, self, page string, entries []atomEntry) atomFeed {
 	f := atomFeed{Title: title, ID: s.BaseURL + self, Author: atomAuthor{Name: "mcphub"}, Entries: entries, Updated: time.Unix(0, 0).UTC().Format(time.RFC3339),
 		Links: []atomLink{{Rel: "self", Type: "application/atom+xml", Href: s.BaseURL + self}, {Rel: "alternate", Type: "text/html", Href: s.BaseURL + page}}}
 	for _, e := range entries {
 		f.Updated = max(f.Updated, e.Updated)
 	}
 
-	return marshalXML(f)
+	return f
 }
 
 func marshalXML(v any) ([]byte, error) {
@@ -90,7 +92,7 @@ func (s *site) changesFeed(w http.ResponseWriter, r *http.Request) error {
 		entries = append(entries, s.entry(srv, srv.UpdatedAt))
 	}
 
-	return s.sendFeed(w, "Recently updated on mcphub", "/feed.atom", "/servers?sort=updated", entries)
+	return s.sendLatest(w, "Recently updated on mcphub", "/feed.atom", "/servers?sort=updated", entries)
 }
 
 // feed answers the feeds that are not about changes or one server.
@@ -115,7 +117,7 @@ func (s *site) feed(w http.ResponseWriter, r *http.Request) error {
 			entries = append(entries, e)
 		}
 
-		return s.sendFeed(w, "New servers on mcphub", "/feeds/new.atom", "/", entries)
+		return s.sendLatest(w, "New servers on mcphub", "/feeds/new.atom", "/", entries)
 	case "security.atom":
 		list, err := s.directory.Withdrawals(r.Context(), feedSize)
 		if err != nil {
@@ -128,14 +130,34 @@ func (s *site) feed(w http.ResponseWriter, r *http.Request) error {
 				Updated: wd.At.UTC().Format(time.RFC3339), Link: atomLink{Rel: "alternate", Type: "text/html", Href: link}, Summary: describe.Sentence(wd.Reason)})
 		}
 
-		return s.sendFeed(w, "Withdrawn versions on mcphub", "/feeds/security.atom", "/security", entries)
+		return s.sendLatest(w, "Withdrawn versions on mcphub", "/feeds/security.atom", "/security", entries)
 	}
 
 	return s.nothing(w, r)
 }
 
-func (s *site) sendFeed(w http.ResponseWriter, title, self, page string, entries []atomEntry) error {
-	b, err := s.feedOf(title, self, page, entries)
+// sendLatest sends a feed that only has the latest entries, and says so.
+func (s *site) sendLatest(w http.ResponseWriter, title, self, page string, entries []atomEntry) error {
+	f := s.feedOf(title, self, page, entries)
+	f.Subtitle = "Only the latest entries, at most " + itoa(feedSize) + "."
+
+	return s.sendAtom(w, f)
+}
+
+// sendFeed sends the requested page of all entries.
+func (s *site) sendFeed(w http.ResponseWriter, r *http.Request, title, self, page string, all []atomEntry) error {
+	entries, p := paged(r, all)
+
+	f := s.feedOf(title, self, page, entries)
+	if p.Next != "" {
+		f.Links = append(f.Links, atomLink{Rel: "next", Type: "application/atom+xml", Href: s.BaseURL + self + p.Next})
+	}
+
+	return s.sendAtom(w, f)
+}
+
+func (s *site) sendAtom(w http.ResponseWriter, f atomFeed) error {
+	b, err := marshalXML(f)
 	if err != nil {
 		return err
 	}
@@ -151,7 +173,7 @@ func (s *site) versionsFeed(w http.ResponseWriter, r *http.Request) error {
 
 	var entries []atomEntry
 
-	for _, v := range versions[:min(len(versions), feedSize)] { // a feed has the newest entries
+	for _, v := range versions {
 		link := s.BaseURL + ui.VersionPath(srv.Name, v.Version)
 
 		e := atomEntry{Title: srv.Name.String() + " " + v.Version, ID: link, Updated: v.UpdatedAt.UTC().Format(time.RFC3339), Link: atomLink{Rel: "alternate", Type: "text/html", Href: link}, Summary: hub.Plain(srv.Description)}
@@ -165,7 +187,7 @@ func (s *site) versionsFeed(w http.ResponseWriter, r *http.Request) error {
 
 	path := ui.ServerPath(srv.Name)
 
-	return s.sendFeed(w, "Versions of "+srv.Name.String(), path+"/versions.atom", path+"/versions", entries)
+	return s.sendFeed(w, r, "Versions of "+srv.Name.String(), path+"/versions.atom", path+"/versions", entries)
 }
 
 // mapSize is how many addresses one site map has; the protocol allows 50,000.

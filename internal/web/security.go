@@ -136,12 +136,12 @@ func (s *site) alertsFeed(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	var entries []atomEntry
-	for _, a := range all[:min(len(all), feedSize)] { // a feed has the newest entries
+	for _, a := range all {
 		entries = append(entries, atomEntry{Title: a.Title, ID: s.BaseURL + "/security#alert-" + a.ID, Updated: a.At.Format(time.RFC3339),
 			Link: atomLink{Rel: "alternate", Type: "text/html", Href: s.BaseURL + a.Path}, Summary: describe.Sentence(a.Text)})
 	}
 
-	return s.sendFeed(w, "Security alerts on mcphub", "/security/alerts.atom", "/security", entries)
+	return s.sendFeed(w, r, "Security alerts on mcphub", "/security/alerts.atom", "/security", entries)
 }
 
 func (s *site) subscriptions(c *consoleRequest) (templ.Component, error) {

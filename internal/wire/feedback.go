@@ -30,6 +30,7 @@ type Feedback struct {
 	Downloads int64    `json:"downloads" example:"412" doc:"How often mcpm fetched a version in this period, also in CI."`
 	Installs  int64    `json:"installs" example:"37" doc:"All installs by users who enable analytics."`
 	Reports   []Report `json:"reports" doc:"The latest reports, newest first."`
+	Notice    string   `json:"notice,omitempty" doc:"Set if older reports are missing." example:"The hub keeps only the latest 200 reports of each kind; older ones are deleted."`
 }
 
 // Report sends a report about a server to its publisher.

@@ -28,6 +28,7 @@ type options struct {
 	strict  bool
 	level   string
 	omit    string
+	omitted int // servers that --omit leaves out
 
 	ranges   map[hub.Name]hub.Spec // in mcp.json
 	unlocked []string              // servers in mcp.json that the lockfile lacks
@@ -178,7 +179,9 @@ func (o *options) read() (install.Project, *install.Lockfile, error) {
 		}
 	}
 
+	all := len(lock.Servers)
 	maps.DeleteFunc(lock.Servers, func(_ hub.Name, e *install.Locked) bool { return e.Dev && o.omit == "dev" })
+	o.omitted = all - len(lock.Servers)
 
 	return scope.Owner, lock, nil
 }

@@ -18,7 +18,7 @@ func (o *options) check(auditor *local.Auditor, project install.Project, lock *i
 	out := &outcome{project: project, Servers: len(lock.Servers), Gaps: []string{}}
 	unchecked, ofHubs := map[string]int{}, 0
 
-	var unlisted, unordered, unknown []string
+	var unlisted, unordered, unknown, remote []string
 
 	for _, id := range lock.Names() {
 		e := lock.Servers[id]
@@ -44,6 +44,10 @@ func (o *options) check(auditor *local.Auditor, project install.Project, lock *i
 			unlisted = append(unlisted, id.String())
 		case !e.Of(id).Unlisted():
 			ofHubs++
+
+			if slices.ContainsFunc(e.Artifacts, func(a install.Artifact) bool { return a.Type == hub.RemotePackage }) && r.Packages == 0 && !r.Opaque {
+				remote = append(remote, id.String())
+			}
 		case r.Packages == 0 && !r.Opaque:
 			unknown = append(unknown, id.String())
 		}
@@ -53,7 +57,7 @@ func (o *options) check(auditor *local.Auditor, project install.Project, lock *i
 		}
 	}
 
-	out.Nothing = out.Servers > 0 && out.Packages == 0 && (len(unchecked) > 0 || ofHubs == 0)
+	out.Nothing = out.Servers+o.omitted > 0 && out.Packages == 0 && (len(unchecked) > 0 || ofHubs == 0)
 
 	remedy := "its operator can set --osv-url, or run mcphub admin advisories import FILE"
 	if o.Offline {
@@ -66,6 +70,7 @@ func (o *options) check(auditor *local.Auditor, project install.Project, lock *i
 
 	out.gapAbout(unlisted, "no advisories are known from the hub of %s")
 	out.gapAbout(unknown, "%s not checked: there are no advisories about servers without a hub or packages")
+	out.gapAbout(remote, "%s only checked for advisories about the server itself: the code of a remote server is unknown")
 	out.gapAbout(unordered, "%s not checked: the version cannot be compared with the advisories")
 	out.gapAbout(o.unlocked, "%s not checked: in mcp.json, but not in the lockfile; run mcpm install"+project.Flag())
 

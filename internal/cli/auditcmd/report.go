@@ -156,6 +156,8 @@ func (o *options) sum(out *outcome) {
 	switch {
 	case len(out.findings) > 0:
 		o.IO.Printf("%s in %s.\n", recall.Count(out.findings), checked)
+	case out.Servers == 0 && o.omitted > 0:
+		o.IO.Printf("Nothing was checked: --omit %s leaves out all of %s.\n", o.omit, hub.Plural(o.omitted, "server"))
 	case out.Servers == 0:
 		o.IO.Printf("No servers are installed, so there is nothing to check.\n")
 	case out.Nothing:

@@ -448,7 +448,7 @@ func (pl *plan) keep(ctx context.Context, h install.Home, c resolve.Choice, old 
 
 // asLocked refuses an entry whose version differs from its manifest, because it could not start.
 func (pl *plan) asLocked(h install.Home, id hub.Name, e *install.Locked) error {
-	m, err := h.Manifest(e.Manifest)
+	m, err := h.ManifestOf(id, e)
 	if err == nil {
 		err = e.Check(id, m)
 	}

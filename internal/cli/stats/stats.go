@@ -69,7 +69,7 @@ func show(ctx context.Context, a *app.App, args []string) error {
 	a.IO.Printf("%s\n", a.IO.Accent(report.Clean(f.Name)))
 	a.IO.Fact("downloads", "%s in the last %d days", hub.Thousands(f.Downloads), f.Days)
 	a.IO.Fact("installs", "%s by users who enable analytics", hub.Thousands(f.Installs))
-	a.IO.Fact("reports", "%d", len(f.Reports))
+	a.IO.Fact("reports", "%d%s", len(f.Reports), app.Join(". ", report.Clean(f.Notice)))
 
 	for _, r := range f.Reports {
 		if r.Kind == string(hub.ReportFailure) {
