@@ -38,7 +38,7 @@ func TestOwnFlagsAreNoSettings(t *testing.T) {
 
 	run(t.Context(), []string{"admin", "member", "acme", "heir", "--role", "owner", "--data", t.TempDir()}, strings.NewReader(""), &out, &out)
 
-	if !strings.Contains(out.String(), "acme") {
-		t.Errorf("it did not look for the organization: %s", out.String())
+	if !strings.Contains(out.String(), "no hub found") {
+		t.Errorf("it did not look for the hub: %s", out.String())
 	}
 }
