@@ -195,7 +195,7 @@ func (v *view) target(from int, path string) (int, error) {
 	var file *os.File
 	if stat.Mode&unix.S_IFMT == unix.S_IFDIR {
 		err = root.Mkdir("."+path, 0o755)
-	} else if file, err = root.OpenFile("."+path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o444); err == nil {
+	} else if file, err = root.OpenFile("."+path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0); err == nil { // if it is kept, it must not read as an empty file
 		err = file.Close()
 	}
 
