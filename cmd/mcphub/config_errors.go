@@ -15,7 +15,7 @@ import (
 
 // placeIn returns the settings file with the line of a key.
 func placeIn(path, key string) string {
-	text, _ := input.File(path, maxSettings) // it was read before
+	text, _ := input.File(path, maxSettings) // loadFile has already reported an unreadable file
 	key, _, _ = strings.Cut(key, "\x00")
 
 	for i, line := range bytes.Split(text, []byte("\n")) {

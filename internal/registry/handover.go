@@ -18,7 +18,7 @@ func (s *Service) anyAccount(ctx context.Context, ref string) (*hub.Account, err
 	return s.store.Account(ctx, ref)
 }
 
-// HandOver gives a namespace with its servers to a person or organization, whoever has it now. If it is the name of its owner, that
+// HandOver gives a namespace with its servers to a person or organization, regardless of its owner. If it is the name of its owner, that
 // account gets another name, which HandOver returns. It fails with Forbidden unless the actor is an administrator.
 func (s *Service) HandOver(ctx context.Context, actor hub.Actor, scope, recipient string) (renamed string, err error) {
 	taken := s.ClaimNamespace(ctx, actor, scope, recipient)

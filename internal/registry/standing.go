@@ -10,7 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub"
 )
 
-// Entitled fails with Forbidden unless whoever has an ID still has a permission for a target. All that takes effect later than it
+// Entitled fails with Forbidden unless the holder of an ID still has a permission for a target. All that takes effect later than it
 // was started asks here: offers, queued and staged versions, approvals, and trusted publishers. The error does not name the person.
 func (s *Service) Entitled(ctx context.Context, id string, p hub.Permission, target string) error {
 	if s.people == nil || id == hub.System("").AccountID || id == "anonymous" {

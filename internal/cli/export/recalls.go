@@ -8,7 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/install"
 )
 
-// checkRecalls refuses to export a recalled server in a form that runs without mcpm. An SBOM describes what is there, so it only
+// checkRecalls refuses to export a recalled server in a form that runs without mcpm. An SBOM describes what is installed, so it only
 // gets a warning.
 func (o *exportOptions) checkRecalls(ctx context.Context) error {
 	p, err := o.Project(o.global)

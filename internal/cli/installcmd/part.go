@@ -49,7 +49,7 @@ func (pt *part) wanted() (map[hub.Name]hub.Spec, map[hub.Name]bool, error) {
 		return nil, nil, err
 	}
 
-	own, _ := hub.ParseSpecs(pt.Manifest.Dependencies) // it was read before
+	own, _ := hub.ParseSpecs(pt.Manifest.Dependencies) // loadFile has already reported an unreadable file
 	dev := map[hub.Name]bool{}
 
 	for n := range want {

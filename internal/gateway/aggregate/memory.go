@@ -22,7 +22,7 @@ func (s *session) clientCapabilities() json.RawMessage {
 		Capabilities json.RawMessage `json:"capabilities"`
 	}
 
-	_ = json.Unmarshal(s.serverInitParams(), &hello) // it was read before
+	_ = json.Unmarshal(s.serverInitParams(), &hello) // loadFile has already reported an unreadable file
 
 	return hello.Capabilities
 }
