@@ -84,7 +84,8 @@ func TestClientErrors(t *testing.T) {
 		{"the generic registry's form", 404, "application/json", `{"error":"Server not found"}`, "Server not found", hub.NotFound},
 		{"a proxy's page", 403, "text/html", `<h1>no</h1>`, "HOST responded with 403 Forbidden: a proxy or firewall refused the request", hub.Forbidden},
 		{"an internal fault", 500, "application/problem+json", `{"kind":"internal","detail":"the hub failed","requestId":"r7"}`, "the hub failed (request r7)", hub.Unavailable},
-		{"no JSON", 200, "text/html", `<html>`, "BASE sent an invalid response for servers", hub.Unavailable},
+		{"a web page", 200, "text/html", `<html>`, "BASE sent a web page instead of data", hub.Unavailable},
+		{"no JSON", 200, "application/json", `{"name`, "BASE sent an invalid response for servers", hub.Unavailable},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			c := client(t, wire.ClientOptions{}, func(w http.ResponseWriter, _ *http.Request) {
