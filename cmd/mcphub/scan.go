@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/scan/checks"
 	"github.com/mcphub/mcphub/internal/scan/prepare"
-	"github.com/mcphub/mcphub/internal/trial"
 	"github.com/spf13/cobra"
 )
 
@@ -118,7 +118,7 @@ func subjectOf(ctx context.Context, p *prepare.Preparer, arg string) (*prepare.S
 			WithHint("use npm:NAME@VERSION, pypi:NAME@VERSION, or oci:IMAGE:TAG; for servers on a hub, use mcpm scan")
 	}
 
-	m, err := trial.Draft(target, version)
+	m, err := manifest.Draft(target, version)
 
 	return &prepare.Subject{Manifest: m}, err
 }

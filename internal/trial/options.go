@@ -105,7 +105,7 @@ func FromOptions(name hub.Name, o *manifest.Options, at Place) (*Request, error)
 	r := &Request{Given: map[string]string{}, Options: o, at: at, written: true}
 
 	var err error
-	if r.Draft, err = Draft(name, ""); err != nil {
+	if r.Draft, err = manifest.Draft(name, ""); err != nil {
 		return nil, err
 	}
 

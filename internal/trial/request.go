@@ -40,7 +40,7 @@ func NewRequest(s snippet.Server, at Place) (*Request, error) {
 	}
 
 	r := &Request{Given: map[string]string{}, at: at}
-	if r.Draft, err = Draft(name, ""); err != nil {
+	if r.Draft, err = manifest.Draft(name, ""); err != nil {
 		return nil, err
 	}
 

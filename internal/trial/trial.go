@@ -121,29 +121,7 @@ func (t *Trial) draft(name hub.Name, version string) (*manifest.Manifest, error)
 		}
 	}
 
-	return Draft(name, version)
-}
-
-// Draft returns a manifest with nothing but the package.
-func Draft(name hub.Name, version string) (*manifest.Manifest, error) {
-	kind, identifier := name.Package()
-
-	spec := manifest.ServerSpec{}
-
-	switch kind {
-	case "":
-		return nil, hub.Errorf(hub.Invalid, "%s is not a package", name)
-	case hub.GitPackage: // the repository has the manifest
-	case hub.RemotePackage:
-		spec.Remote = &model.Transport{Type: model.TransportTypeStreamableHTTP, URL: identifier}
-	default:
-		spec.Package = &model.Package{RegistryType: kind, Identifier: identifier, Version: version, Transport: model.Transport{Type: model.TransportTypeStdio}}
-		if kind == hub.OCIPackage || kind == hub.MCPBPackage { // the identifier has the version
-			spec.Package.Version = ""
-		}
-	}
-
-	return &manifest.Manifest{Name: string(name), Version: version, Servers: map[string]manifest.ServerSpec{"default": spec}}, nil
+	return manifest.Draft(name, version)
 }
 
 // next returns the manifest of another version of a package.

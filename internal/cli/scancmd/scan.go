@@ -15,11 +15,11 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/serverref"
 	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
+	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/safehttp"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/scan/checks"
 	"github.com/mcphub/mcphub/internal/scan/prepare"
-	"github.com/mcphub/mcphub/internal/trial"
 	"github.com/spf13/cobra"
 )
 
@@ -178,7 +178,7 @@ func (o *options) download(ctx context.Context, ref app.Ref) (*prepare.Subject, 
 	}
 
 	if kind, _ := ref.Name.Package(); slices.Contains([]string{hub.NPMPackage, hub.PyPIPackage, hub.OCIPackage, hub.RemotePackage}, kind) {
-		m, err := trial.Draft(ref.Name, version)
+		m, err := manifest.Draft(ref.Name, version)
 		return &prepare.Subject{Manifest: m}, err
 	}
 
