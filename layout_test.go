@@ -22,7 +22,7 @@ const module = "github.com/mcphub/mcphub"
 // then applies. Such packages may also import each other and be imported by the outer one.
 var mayImport = map[string][]string{
 	// foundation
-	"internal/hub":        {},
+	"internal/core":       {},
 	"internal/sandbox":    {},
 	"internal/certs":      {},
 	"internal/topk":       {},

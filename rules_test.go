@@ -68,7 +68,7 @@ func (f function) report(t *testing.T, node ast.Node, advice string) {
 // Windows neither renames nor removes an open file.
 func TestNoOpenFileIsRenamedOrRemoved(t *testing.T) {
 	for _, f := range functions(t, "cmd", "internal") {
-		if f.dir == "internal/hub/atomicfile" || strings.HasSuffix(f.path, "_linux.go") || strings.HasSuffix(f.path, "_unix.go") {
+		if f.dir == "internal/lib/atomicfile" || strings.HasSuffix(f.path, "_linux.go") || strings.HasSuffix(f.path, "_unix.go") {
 			continue
 		}
 
@@ -93,7 +93,7 @@ func TestNoOpenFileIsRenamedOrRemoved(t *testing.T) {
 // A bare status such as 413 or 502 does not tell users that a proxy sent it, or what to do.
 func TestStatusesAreExplained(t *testing.T) {
 	for _, f := range functions(t, "cmd", "internal") {
-		for _, c := range f.callsOf("hub.Errorf", "fmt.Errorf", "fmt.Sprintf", "errors.New") {
+		for _, c := range f.callsOf("core.Errorf", "fmt.Errorf", "fmt.Sprintf", "errors.New") {
 			bare := slices.ContainsFunc(c.Args, func(arg ast.Expr) bool {
 				return slices.Contains([]string{"resp.Status", "res.Status"}, types.ExprString(arg))
 			})
@@ -132,18 +132,18 @@ var ownFiles = []string{
 	"internal/notary/witness/", "internal/packages/fetch/document.go", "internal/packages/mirror/", "internal/verify/",
 }
 
-// A list that is cut must say so: hub.First and hub.Some count the rest, and hub.AllServers and paged reach all of it.
+// A list that is cut must say so: core.First and core.Some count the rest, and core.AllServers and paged reach all of it.
 func TestNoListEndsSilently(t *testing.T) {
 	for _, f := range functions(t, "cmd", "internal/advisories", "internal/api", "internal/auth", "internal/cli", "internal/registry", "internal/security", "internal/trial", "internal/web") {
 		for node := range ast.Preorder(f.decl) {
 			switch n := node.(type) {
 			case *ast.SliceExpr:
 				if n.Low == nil && n.High != nil && strings.HasPrefix(types.ExprString(n.High), "min(") && !f.explained(n) && !f.counts(n.X) {
-					f.report(t, n, "use hub.First, hub.Some, or paged, and show that there is more")
+					f.report(t, n, "use core.First, core.Some, or paged, and show that there is more")
 				}
 			case *ast.CompositeLit:
 				if isOnePage(n) && !f.explained(n) && !f.mentions("After") {
-					f.report(t, n, "use hub.AllServers, or continue after the page")
+					f.report(t, n, "use core.AllServers, or continue after the page")
 				}
 			}
 		}
@@ -173,7 +173,7 @@ func (f function) mentions(name string) bool {
 
 // isOnePage reports whether a literal asks for a full page of servers, which looks like all of them on a small hub.
 func isOnePage(lit *ast.CompositeLit) bool {
-	return lit.Type != nil && types.ExprString(lit.Type) == "hub.ServerQuery" && slices.ContainsFunc(lit.Elts, func(e ast.Expr) bool {
+	return lit.Type != nil && types.ExprString(lit.Type) == "core.ServerQuery" && slices.ContainsFunc(lit.Elts, func(e ast.Expr) bool {
 		field, ok := e.(*ast.KeyValueExpr)
 		return ok && types.ExprString(field.Key) == "Limit" && types.ExprString(field.Value) == "100"
 	})

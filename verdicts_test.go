@@ -61,7 +61,7 @@ func TestEveryVerdictKnowsItsGaps(t *testing.T) {
 		"internal/backend/sqlstore/ratings.go": "stores the result of Score.Rating",
 		"internal/security/reports.go":         "stores the result of Score.Rating",
 		"internal/security/scores.go":          "corrects stored ratings",
-		"internal/hub/quality.go":              "says Not scanned without a known rating",
+		"internal/core/quality.go":             "says Not scanned without a known rating",
 		"internal/search/document.go":          "only a known rating passes a filter",
 		"internal/search/fuse.go":              "only lowers the rank",
 		"internal/web/scans.go":                "words the score for all pages and badges",

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
 	apiv0 "github.com/modelcontextprotocol/registry/pkg/api/v0"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -89,7 +89,7 @@ func seedHub(ctx context.Context, url string, rows []row) error {
 		}
 
 		srv.ID, v.ID, v.ServerID = fmt.Sprintf("01900000-0000-7000-8000-%012d", i), fmt.Sprintf("01900001-0000-7000-8000-%012d", i), fmt.Sprintf("01900000-0000-7000-8000-%012d", i)
-		if _, err := store.Import(ctx, srv, v, hub.Event{At: r.at, Actor: "system", Action: "version.published", Subject: v.ID, Name: string(srv.Name)}); err != nil {
+		if _, err := store.Import(ctx, srv, v, core.Event{At: r.at, Actor: "system", Action: "version.published", Subject: v.ID, Name: string(srv.Name)}); err != nil {
 			return fmt.Errorf("seed %s %s: %w", srv.Name, v.Version, err)
 		}
 	}
@@ -97,7 +97,7 @@ func seedHub(ctx context.Context, url string, rows []row) error {
 	return nil
 }
 
-func stored(r row) (*hub.Server, *hub.Version, error) {
+func stored(r row) (*core.Server, *core.Version, error) {
 	m := manifest.FromServerJSON(r.server)
 
 	raw, err := json.Marshal(r.server)
@@ -106,12 +106,12 @@ func stored(r row) (*hub.Server, *hub.Version, error) {
 	}
 
 	srv := manifest.ServerFacts(m)
-	srv.Name, srv.Origin, srv.CreatedAt = hub.Name(r.server.Name), "bench", r.at
+	srv.Name, srv.Origin, srv.CreatedAt = core.Name(r.server.Name), "bench", r.at
 	canonical := m.Canonical()
-	v := &hub.Version{Name: srv.Name, Version: r.server.Version, State: hub.Published, Format: hub.FormatServer, Manifest: canonical,
+	v := &core.Version{Name: srv.Name, Version: r.server.Version, State: core.Published, Format: core.FormatServer, Manifest: canonical,
 		ManifestDigest: digest.SHA256(canonical), ServerJSON: raw, Facts: manifest.Facts(m, false), Mirrored: true,
 		CreatedAt: r.at, PublishedAt: r.at, UpdatedAt: r.at, StatusChangedAt: r.at}
-	srv.Score = hub.Score(&srv, v.Facts, false)
+	srv.Score = core.Score(&srv, v.Facts, false)
 
 	return &srv, v, nil
 }

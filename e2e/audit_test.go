@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/advisory/advisorytest"
+	domain "github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	domain "github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 )
 

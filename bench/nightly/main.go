@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/sandbox"
 	"github.com/mcphub/mcphub/internal/scan"
@@ -137,7 +137,7 @@ func severe(r *scan.Report) string {
 	var all []string
 
 	for _, f := range r.Findings() {
-		if f.Severity.Rank() >= hub.High.Rank() {
+		if f.Severity.Rank() >= core.High.Rank() {
 			all = append(all, f.Rule+" at "+f.Where())
 		}
 	}

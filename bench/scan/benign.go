@@ -17,7 +17,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -59,7 +59,7 @@ func (b *benign) targets(ctx context.Context) ([]*scan.Target, error) {
 			return nil, err
 		}
 
-		t := &scan.Target{Name: hub.Name(m.Name), Version: m.Version, Manifest: m, Capabilities: manifest.CapabilitiesOf(m)}
+		t := &scan.Target{Name: core.Name(m.Name), Version: m.Version, Manifest: m, Capabilities: manifest.CapabilitiesOf(m)}
 
 		for _, key := range slices.Sorted(maps.Keys(m.Servers)) {
 			p := m.Servers[key].Package

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 	"github.com/mcphub/mcphub/internal/sandbox"
 	"github.com/mcphub/mcphub/internal/scan"
@@ -71,7 +71,7 @@ func (o options) run(ctx context.Context) error {
 	return nil
 }
 
-func atLeast(found []scan.Finding, severity hub.Risk) bool {
+func atLeast(found []scan.Finding, severity core.Risk) bool {
 	return slices.ContainsFunc(found, func(f scan.Finding) bool { return f.Severity.Rank() >= severity.Rank() })
 }
 
@@ -80,7 +80,7 @@ type row struct{ servers, expected, medium, high, ciscoAny, ciscoHigh int }
 
 func (r *row) add(expected bool, found []scan.Finding, cisco string) {
 	for counter, yes := range map[*int]bool{
-		&r.servers: true, &r.expected: expected, &r.medium: atLeast(found, hub.Medium), &r.high: atLeast(found, hub.High), &r.ciscoAny: cisco != "", &r.ciscoHigh: cisco == "HIGH",
+		&r.servers: true, &r.expected: expected, &r.medium: atLeast(found, core.Medium), &r.high: atLeast(found, core.High), &r.ciscoAny: cisco != "", &r.ciscoHigh: cisco == "HIGH",
 	} {
 		if yes {
 			*counter++
@@ -100,7 +100,7 @@ func (r row) print(name string) {
 
 func (o options) show(name string, found []scan.Finding) {
 	for _, f := range found {
-		if o.verbose || f.Severity.Rank() >= hub.High.Rank() {
+		if o.verbose || f.Severity.Rank() >= core.High.Rank() {
 			fmt.Printf("%s %s %s %s:%d%s%s: %s [%s]\n", f.Severity, f.Rule, name, f.File, f.Line, f.Tool, f.Package, f.Message, scan.Shown(f.Excerpt))
 		}
 	}

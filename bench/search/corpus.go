@@ -13,24 +13,24 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/search"
 )
 
 // entry is one server of the corpus.
 type entry struct {
-	Name         hub.Name         `json:"name"`
-	Title        string           `json:"title"`
-	Description  string           `json:"description"`
-	Keywords     []string         `json:"keywords"`
-	Categories   []string         `json:"categories"`
-	Capabilities []hub.Capability `json:"capabilities"`
-	PackageTypes []string         `json:"packageTypes"`
-	Transports   []string         `json:"transports"`
-	Runtime      string           `json:"runtime"`
-	License      string           `json:"license"`
-	Score        int              `json:"score"`
-	Readme       string           `json:"readme"`
+	Name         core.Name         `json:"name"`
+	Title        string            `json:"title"`
+	Description  string            `json:"description"`
+	Keywords     []string          `json:"keywords"`
+	Categories   []string          `json:"categories"`
+	Capabilities []core.Capability `json:"capabilities"`
+	PackageTypes []string          `json:"packageTypes"`
+	Transports   []string          `json:"transports"`
+	Runtime      string            `json:"runtime"`
+	License      string            `json:"license"`
+	Score        int               `json:"score"`
+	Readme       string            `json:"readme"`
 }
 
 // readLines decodes a file of one JSON value a line.
@@ -99,11 +99,11 @@ func open(ctx context.Context, dir string, e engines) (*bench, error) {
 
 // mute is an index that finds no words while it is on.
 type mute struct {
-	hub.Index
+	core.Index
 	on bool
 }
 
-func (m *mute) Search(ctx context.Context, q hub.SearchQuery) (hub.SearchResult, error) {
+func (m *mute) Search(ctx context.Context, q core.SearchQuery) (core.SearchResult, error) {
 	res, err := m.Index.Search(ctx, q)
 	for i := range res.Hits {
 		if m.on {
@@ -121,13 +121,13 @@ func (b *bench) close() {
 
 func (b *bench) add(ctx context.Context, c entry) error {
 	at := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	facts := hub.LatestFacts{PackageTypes: c.PackageTypes, Transports: c.Transports, Runtime: c.Runtime, Tools: len(c.Capabilities)}
-	srv := &hub.Server{ID: newID(uuid.NameSpaceURL, c.Name), Name: c.Name, Title: c.Title, Description: c.Description,
+	facts := core.LatestFacts{PackageTypes: c.PackageTypes, Transports: c.Transports, Runtime: c.Runtime, Tools: len(c.Capabilities)}
+	srv := &core.Server{ID: newID(uuid.NameSpaceURL, c.Name), Name: c.Name, Title: c.Title, Description: c.Description,
 		Keywords: c.Keywords, Categories: c.Categories, License: c.License, Score: c.Score, Origin: "https://catalogue.example"}
-	v := &hub.Version{ID: newID(uuid.NameSpaceDNS, c.Name), ServerID: srv.ID, Name: c.Name, Version: "1.0.0", State: hub.Published,
-		Format: hub.FormatMCP, Manifest: []byte("{}"), ServerJSON: []byte("{}"), Readme: c.Readme, Capabilities: c.Capabilities, Facts: facts,
+	v := &core.Version{ID: newID(uuid.NameSpaceDNS, c.Name), ServerID: srv.ID, Name: c.Name, Version: "1.0.0", State: core.Published,
+		Format: core.FormatMCP, Manifest: []byte("{}"), ServerJSON: []byte("{}"), Readme: c.Readme, Capabilities: c.Capabilities, Facts: facts,
 		Mirrored: true, CreatedAt: at, PublishedAt: at}
-	_, err := b.store.Import(ctx, srv, v, hub.Event{})
+	_, err := b.store.Import(ctx, srv, v, core.Event{})
 
 	return err
 }

@@ -26,8 +26,8 @@ import (
 	"github.com/mcphub/mcphub/internal/backend/bleveindex"
 	"github.com/mcphub/mcphub/internal/backend/localvec"
 	"github.com/mcphub/mcphub/internal/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/embed"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/limiter"
 	"github.com/mcphub/mcphub/internal/search"
 )
@@ -155,15 +155,15 @@ func measureAll(ctx context.Context, s *search.Service, queries []query, d time.
 
 	var asked atomic.Int64
 
-	find := func(facets []hub.Facet) func(int) error {
+	find := func(facets []core.Facet) func(int) error {
 		return func(int) error {
 			_, err := s.Find(ctx, search.Query{Text: sentence(queries, int(asked.Add(1))), Limit: 20, Facets: facets})
 			return err
 		}
 	}
 
-	shownFacets := []hub.Facet{hub.FacetCategory, hub.FacetTool, hub.FacetHost, hub.FacetPlatform, hub.FacetLanguage, hub.FacetPackage,
-		hub.FacetTransport, hub.FacetLicense, hub.FacetPublisher, hub.FacetPermission, hub.FacetOrigin} // as a page of results
+	shownFacets := []core.Facet{core.FacetCategory, core.FacetTool, core.FacetHost, core.FacetPlatform, core.FacetLanguage, core.FacetPackage,
+		core.FacetTransport, core.FacetLicense, core.FacetPublisher, core.FacetPermission, core.FacetOrigin} // as a page of results
 	if _, _, _, err := ask(16, settling, find(shownFacets)); err != nil {
 		return err
 	}
@@ -206,7 +206,7 @@ func sentence(queries []query, i int) string {
 }
 
 // fill fills the engines, unless a previous run did.
-func fill(ctx context.Context, s *search.Service, index hub.Index, vectors hub.Vectors, n int) (string, error) {
+func fill(ctx context.Context, s *search.Service, index core.Index, vectors core.Vectors, n int) (string, error) {
 	texts, err := index.Count(ctx)
 	if err != nil {
 		return "", err
@@ -301,7 +301,7 @@ func made(corpus []entry, i int) entry {
 	e := pick()
 	about, tools, facts := pick(), pick(), pick()
 	_, base, _ := strings.Cut(string(e.Name), "/")
-	e.Name = hub.Name(fmt.Sprintf("io.github.user%d/%s", i, base))
+	e.Name = core.Name(fmt.Sprintf("io.github.user%d/%s", i, base))
 	first, _, _ := strings.Cut(about.Description, ". ")
 	e.Description = first + ". " + e.Description[:min(len(e.Description), 120)]
 	e.Description = strings.ToValidUTF8(e.Description, "")
@@ -358,4 +358,4 @@ func resident() string {
 }
 
 // newID returns an ID for a name that is the same in every run, since IDs decide ties.
-func newID(space uuid.UUID, name hub.Name) string { return uuid.NewSHA1(space, []byte(name)).String() }
+func newID(space uuid.UUID, name core.Name) string { return uuid.NewSHA1(space, []byte(name)).String() }

@@ -16,8 +16,8 @@ import (
 	"github.com/mcphub/mcphub/internal/backend/localvec"
 	"github.com/mcphub/mcphub/internal/backend/opensearch"
 	"github.com/mcphub/mcphub/internal/backend/weaviate"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/embed"
-	"github.com/mcphub/mcphub/internal/hub"
 )
 
 func main() {
@@ -113,9 +113,9 @@ func run(ctx context.Context, dir, split, index, vectors, found string, miss boo
 
 // engines are the measured engines.
 type engines struct {
-	index    hub.Index
-	vectors  hub.Vectors
-	embedder hub.Embedder
+	index    core.Index
+	vectors  core.Vectors
+	embedder core.Embedder
 	known    func(string) bool
 }
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/search"
 )
 
@@ -28,11 +28,11 @@ const shown, good = 10, 2
 
 // query is one graded query.
 type query struct {
-	ID       string           `json:"id"`
-	Query    string           `json:"query"`
-	Class    string           `json:"class"`
-	Split    string           `json:"split"`
-	Relevant map[hub.Name]int `json:"relevant"`
+	ID       string            `json:"id"`
+	Query    string            `json:"query"`
+	Class    string            `json:"class"`
+	Split    string            `json:"split"`
+	Relevant map[core.Name]int `json:"relevant"`
 }
 
 func readQueries(dir, split string) ([]query, error) {
@@ -56,7 +56,7 @@ func (f figures) mean() figures { return figures{f.n, f.ndcg / f.n, f.recall / f
 type answer struct {
 	query
 	figures
-	found []hub.Name
+	found []core.Name
 }
 
 // report has the figures of one mode by class, and every result.
@@ -90,7 +90,7 @@ func (b *bench) measure(ctx context.Context, mode string, queries []query) (*rep
 }
 
 // ask returns the names of the first results.
-func (b *bench) ask(ctx context.Context, mode, text string) ([]hub.Name, error) {
+func (b *bench) ask(ctx context.Context, mode, text string) ([]core.Name, error) {
 	service := b.service[hybrid]
 	if mode == words {
 		service = b.service[words]
@@ -103,7 +103,7 @@ func (b *bench) ask(ctx context.Context, mode, text string) ([]hub.Name, error) 
 		return nil, err
 	}
 
-	var out []hub.Name
+	var out []core.Name
 	for _, res := range page.Results {
 		out = append(out, res.Server.Name)
 	}
@@ -113,7 +113,7 @@ func (b *bench) ask(ctx context.Context, mode, text string) ([]hub.Name, error) 
 
 // grade returns nDCG with a gain of 2^grade-1, the recall of good results, and the reciprocal rank of the first good
 // one.
-func grade(found []hub.Name, relevant map[hub.Name]int) figures {
+func grade(found []core.Name, relevant map[core.Name]int) figures {
 	var (
 		f     figures
 		ideal []float64
@@ -178,9 +178,9 @@ func (r *report) print(out io.Writer, mode string) {
 
 // finding is the result of one query.
 type finding struct {
-	ID    string     `json:"id"`
-	Mode  string     `json:"mode"`
-	Found []hub.Name `json:"found"`
+	ID    string      `json:"id"`
+	Mode  string      `json:"mode"`
+	Found []core.Name `json:"found"`
 }
 
 func (r *report) findings(mode string) (out []finding) {

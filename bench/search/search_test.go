@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // recorded are the last accepted figures (nDCG@10 by class) of both engines together. Update them here if a change
@@ -57,14 +57,14 @@ func must(t *testing.T, err error) {
 
 // TestGrade checks the formulas with known results.
 func TestGrade(t *testing.T) {
-	relevant := map[hub.Name]int{"a/a": 3, "b/b": 2, "c/c": 1}
+	relevant := map[core.Name]int{"a/a": 3, "b/b": 2, "c/c": 1}
 	for _, c := range []struct {
-		found             []hub.Name
+		found             []core.Name
 		ndcg, recall, mrr float64
 	}{
-		{[]hub.Name{"a/a", "b/b", "c/c"}, 1, 1, 1},
-		{[]hub.Name{"x/x", "a/a"}, (7 / 1.5849625) / (7 + 3/1.5849625 + 0.5), 0.5, 0.5},
-		{[]hub.Name{"c/c"}, 1 / (7 + 3/1.5849625 + 0.5), 0, 0},
+		{[]core.Name{"a/a", "b/b", "c/c"}, 1, 1, 1},
+		{[]core.Name{"x/x", "a/a"}, (7 / 1.5849625) / (7 + 3/1.5849625 + 0.5), 0.5, 0.5},
+		{[]core.Name{"c/c"}, 1 / (7 + 3/1.5849625 + 0.5), 0, 0},
 		{nil, 0, 0, 0},
 	} {
 		g := grade(c.found, relevant)
@@ -81,7 +81,7 @@ func TestCorpus(t *testing.T) {
 	corpus, err := readLines[entry]("corpus.jsonl")
 	must(t, err)
 
-	known := map[hub.Name]bool{}
+	known := map[core.Name]bool{}
 	for _, e := range corpus {
 		known[e.Name] = true
 	}

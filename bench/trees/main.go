@@ -16,7 +16,7 @@ import (
 	"sync"
 
 	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/sandbox"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 	"golang.org/x/sync/errgroup"
@@ -131,7 +131,7 @@ func (s *sum) add(name string, c comparison, err error) {
 func explain(err error) string {
 	text := err.Error()
 
-	var e *hub.Error
+	var e *core.Error
 	if errors.As(err, &e) {
 		for _, issue := range e.Issues {
 			text += "\n    " + issue.Message

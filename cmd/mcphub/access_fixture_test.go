@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/auth"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
@@ -72,9 +72,9 @@ func readRoutes(t testing.TB) (routes []route) {
 // company is a whole hub with the organization acme, a member for each role, and the public server @acme/open.
 type company struct {
 	*watched
-	people   map[string]*hub.Account
+	people   map[string]*core.Account
 	key      string // of the owner, with the scope publish
-	owner    hub.Actor
+	owner    core.Actor
 	requests int
 	staged   int
 }
@@ -85,7 +85,7 @@ func newCompany(t testing.TB, args ...string) *company {
 	outside := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(outside.Close)
 
-	c := &company{people: map[string]*hub.Account{}, watched: newWatched(t, append([]string{"--rate-limit=0", "--key-rate-limit=0", "--signup=open",
+	c := &company{people: map[string]*core.Account{}, watched: newWatched(t, append([]string{"--rate-limit=0", "--key-rate-limit=0", "--signup=open",
 		"--publisher-github-api=" + outside.URL, "--secret-scanning-keys=" + outside.URL, "--publisher-dns-resolver=127.0.0.1:1"}, args...)...)}
 
 	ctx, stop := context.WithCancel(t.Context())
@@ -96,23 +96,23 @@ func newCompany(t testing.TB, args ...string) *company {
 	t.Cleanup(func() { stop(); work.Wait() })
 
 	for _, name := range []string{"outsider", "reader", "auditor", "publisher", "maintainer", "owner", "admin"} {
-		c.people[name] = &hub.Account{ID: hub.NewID(), Name: name, Email: name + "@example.com", Role: hub.RoleUser}
+		c.people[name] = &core.Account{ID: core.NewID(), Name: name, Email: name + "@example.com", Role: core.RoleUser}
 		if name == "admin" {
-			c.people[name].Role = hub.RoleAdmin
+			c.people[name].Role = core.RoleAdmin
 		}
 
-		must(t, c.store.CreateAccount(ctx, c.people[name], hub.Event{}))
+		must(t, c.store.CreateAccount(ctx, c.people[name], core.Event{}))
 	}
 
 	org, err := c.registry.CreateOrganization(ctx, c.actor("owner"), "acme")
 	must(t, err)
 
-	for _, role := range hub.MemberRoles {
-		must(t, c.store.SetMember(ctx, hub.Member{GroupID: org.ID, AccountID: c.people[string(role)].ID, Role: role}, hub.Event{}))
+	for _, role := range core.MemberRoles {
+		must(t, c.store.SetMember(ctx, core.Member{GroupID: org.ID, AccountID: c.people[string(role)].ID, Role: role}, core.Event{}))
 	}
 
 	c.owner = c.actor("owner")
-	_, c.key, err = c.auth.IssueKey(ctx, c.owner, c.owner.AccountID, "test", []hub.Scope{hub.ScopePublish}, 0)
+	_, c.key, err = c.auth.IssueKey(ctx, c.owner, c.owner.AccountID, "test", []core.Scope{core.ScopePublish}, 0)
 	must(t, err)
 
 	c.publish(registry.Publish{Manifest: manifestOf("@acme/open", "1.0.0", "Runs queries.", "query", "")})
@@ -126,10 +126,10 @@ func manifestOf(name, version, description, tool, more string) []byte {
 		"servers": {"default": {"url": "https://mcp.example.com/%s", "capabilities": {"tools": [%q]}}}}`, name, version, description, more, tool, tool)
 }
 
-func (c *company) publish(p registry.Publish) *hub.Version {
+func (c *company) publish(p registry.Publish) *core.Version {
 	c.t.Helper()
 
-	p.Format = hub.FormatMCP
+	p.Format = core.FormatMCP
 	v, err := c.registry.Publish(c.t.Context(), c.owner, p)
 	must(c.t, err)
 
@@ -160,13 +160,13 @@ func (c *company) credential(role string) string {
 		return map[string]string{"key": c.key}[role]
 	}
 
-	session, err := c.auth.StartSession(c.t.Context(), c.people[role], hub.Login{Method: "password"}, nil, "")
+	session, err := c.auth.StartSession(c.t.Context(), c.people[role], core.Login{Method: "password"}, nil, "")
 	must(c.t, err)
 
 	return session.Access
 }
 
-func (c *company) actor(role string) hub.Actor {
+func (c *company) actor(role string) core.Actor {
 	c.t.Helper()
 
 	a, err := c.auth.Actor(c.t.Context(), "Bearer "+c.credential(role), "")
@@ -246,7 +246,7 @@ func (c *company) callTool(credential, method, params string) *httptest.Response
 const noSuchID = "0198f000-0000-7000-8000-000000000001"
 
 // prepare returns a function that sends the request of a route for a server. What a request uses up is created before.
-func (c *company) prepare(r route, credential string, server hub.Name) func() *httptest.ResponseRecorder {
+func (c *company) prepare(r route, credential string, server core.Name) func() *httptest.ResponseRecorder {
 	c.t.Helper()
 
 	id, publisher := url.PathEscape(string(server)), ""
@@ -309,7 +309,7 @@ func (c *company) addPublisher() string {
 }
 
 // limitedKey returns a key of the owner.
-func (c *company) limitedKey(limit hub.Limit) string {
+func (c *company) limitedKey(limit core.Limit) string {
 	c.t.Helper()
 
 	_, key, err := c.auth.CreateKey(c.t.Context(), c.owner, auth.KeyRequest{Name: cmp.Or(strings.Join(limit.Targets, " "), "all"), Limit: limit})

@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/mcphub/mcphub/internal/api"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
@@ -114,7 +114,7 @@ func errorIn(w *httptest.ResponseRecorder) string {
 var changing = regexp.MustCompile(`<time.*?</time>|\d{4}-\d\d-\d\dT[\d:.]+Z|(data-options|name="state" value)="[^"]*"|"token":"[^"]*"|"access_token":"[^"]*"`)
 
 // answers returns all that a credential can learn about a server from the routes.
-func (c *company) answers(credential string, server hub.Name) map[string]string {
+func (c *company) answers(credential string, server core.Name) map[string]string {
 	all := map[string]string{}
 
 	for _, r := range readRoutes(c.t) {
@@ -133,10 +133,10 @@ func (c *company) answers(credential string, server hub.Name) map[string]string 
 // TestPrivateServersDoNotShow: for those who cannot see it, every response is the same as before a server existed. That includes
 // counts, suggestions, corrections, and errors.
 func TestPrivateServersDoNotShow(t *testing.T) {
-	for visibility, strangers := range map[hub.Visibility][]string{hub.Private: {"anonymous", "outsider", "limited key"}, hub.Internal: {"anonymous", "limited key"}} {
+	for visibility, strangers := range map[core.Visibility][]string{core.Private: {"anonymous", "outsider", "limited key"}, core.Internal: {"anonymous", "limited key"}} {
 		t.Run(string(visibility), func(t *testing.T) {
 			c := newCompany(t, "--vectors=local:")
-			credentials := map[string]string{"outsider": c.credential("outsider"), "limited key": c.limitedKey(hub.Limit{Targets: []string{"acme/open"}})}
+			credentials := map[string]string{"outsider": c.credential("outsider"), "limited key": c.limitedKey(core.Limit{Targets: []string{"acme/open"}})}
 			before := map[string]map[string]string{}
 
 			c.awaitVectors()
@@ -148,7 +148,7 @@ func TestPrivateServersDoNotShow(t *testing.T) {
 			c.addZebra(visibility)
 
 			// Those who can see it go first, so that whatever is cached for them would show.
-			insider := c.answers(c.credential(map[hub.Visibility]string{hub.Private: "reader", hub.Internal: "outsider"}[visibility]), "acme/zebra")
+			insider := c.answers(c.credential(map[core.Visibility]string{core.Private: "reader", core.Internal: "outsider"}[visibility]), "acme/zebra")
 			for _, route := range []string{"GET /api/v1/servers", "GET /api/v1/search?q=tool:feed_okapi", "GET /api/v1/suggest?q=zeb", "GET /v0.1/servers?search=zebra",
 				"GET /search?q=okapy", "GET /categories/{use}", "GET /feed.atom", "GET /security", "GET /publishers/{scope}", "MCP search_servers"} {
 				if !strings.Contains(insider[route], "acme/zebra") {
@@ -174,11 +174,11 @@ func TestPrivateServersDoNotShow(t *testing.T) {
 }
 
 // addZebra publishes a server with an image, a dependency, installs, and a yanked version.
-func (c *company) addZebra(visibility hub.Visibility) {
+func (c *company) addZebra(visibility core.Visibility) {
 	c.t.Helper()
 	c.pushImage("acme/zebra")
 
-	var v *hub.Version
+	var v *core.Version
 
 	for _, number := range []string{"0.9.0", "1.0.0"} {
 		v = c.publish(registry.Publish{Visibility: visibility, Manifest: []byte(`{"name": "@acme/zebra", "version": "` + number + `", "description": "Runs queries about okapi stripes.",
@@ -186,7 +186,7 @@ func (c *company) addZebra(visibility hub.Visibility) {
 			"package": {"registryType": "oci", "identifier": "localhost:8080/acme/zebra:v1", "transport": {"type": "stdio"}}}}}`)})
 	}
 
-	_, err := c.registry.ChangeState(c.t.Context(), c.owner, "acme/zebra", "0.9.0", registry.Change{To: hub.Yanked, Message: "Wrong okapi."})
+	_, err := c.registry.ChangeState(c.t.Context(), c.owner, "acme/zebra", "0.9.0", registry.Change{To: core.Yanked, Message: "Wrong okapi."})
 	must(c.t, err)
 	must(c.t, c.store.AddInstalls(c.t.Context(), map[string]int64{v.ServerID: 500}))
 	c.awaitVectors()
@@ -194,7 +194,7 @@ func (c *company) addZebra(visibility hub.Visibility) {
 
 func TestRegistryURL(t *testing.T) {
 	c := newCompany(t)
-	c.addZebra(hub.Private)
+	c.addZebra(core.Private)
 
 	set := func(listing, renew bool) string {
 		u, err := c.registry.SetRegistryURL(t.Context(), c.owner, "acme", listing, renew)

@@ -12,8 +12,8 @@ import (
 
 	"github.com/mcphub/mcphub/internal/api"
 	"github.com/mcphub/mcphub/internal/auth"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/email"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/safehttp"
 	"github.com/mcphub/mcphub/internal/web"
 	"github.com/spf13/cobra"
@@ -49,7 +49,7 @@ func configureAccounts(c *config, a *auth.Service, log *slog.Logger) (*email.Out
 	s := c.Accounts
 
 	if u, err := url.Parse(s.LeakedURL); s.LeakedURL != "" && (err != nil || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http")) {
-		return nil, hub.Errorf(hub.Invalid, "leaked-passwords-url %s is not an http or https URL", shown(s.LeakedURL)).
+		return nil, core.Errorf(core.Invalid, "leaked-passwords-url %s is not an http or https URL", shown(s.LeakedURL)).
 			WithHint("example: https://api.pwnedpasswords.com/range")
 	}
 

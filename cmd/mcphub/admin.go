@@ -12,7 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/auth"
 	"github.com/mcphub/mcphub/internal/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/backend/sqlstore"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/search"
@@ -38,7 +38,7 @@ func needsVerb(cmd *cobra.Command, args []string) error {
 		return cmd.Help()
 	}
 
-	return hub.Errorf(hub.Invalid, "%s has no command %q", cmd.CommandPath(), args[0]).WithHint("see %s --help", cmd.CommandPath())
+	return core.Errorf(core.Invalid, "%s has no command %q", cmd.CommandPath(), args[0]).WithHint("see %s --help", cmd.CommandPath())
 }
 
 // desk is what the admin commands work with.
@@ -48,7 +48,7 @@ type desk struct {
 	blobs    *blobstore.Store
 	auth     *auth.Service
 	registry *registry.Service
-	actor    hub.Actor
+	actor    core.Actor
 }
 
 // atDesk opens the store of a hub that is there for an admin command, and closes it after.
@@ -59,7 +59,7 @@ func atDesk(cmd *cobra.Command, fn func(context.Context, *desk) error) error {
 	}
 
 	if file := filepath.Join(c.Data, databaseFile); c.Database == "" && !isFile(file) {
-		return hub.Errorf(hub.NotFound, "no hub found in %s", c.Data).
+		return core.Errorf(core.NotFound, "no hub found in %s", c.Data).
 			WithHint("set the data directory with --data DIR or the database with --database URL; to create a new hub, run mcphub serve")
 	}
 
@@ -109,7 +109,7 @@ func atNewDesk(cmd *cobra.Command, fn func(context.Context, *desk) error) error 
 
 	s := registry.New(registry.Config{Store: store, Blobs: blobs, Log: log, Now: now, Worker: "command"})
 
-	return fn(ctx, &desk{config: c, store: store, blobs: blobs, auth: a, registry: s, actor: hub.System("mcphub admin")})
+	return fn(ctx, &desk{config: c, store: store, blobs: blobs, auth: a, registry: s, actor: core.System("mcphub admin")})
 }
 
 func newUserAdd() *cobra.Command {
@@ -128,9 +128,9 @@ func newUserAdd() *cobra.Command {
 				return err
 			}
 
-			role := hub.RoleUser
+			role := core.RoleUser
 			if admin {
-				role = hub.RoleAdmin
+				role = core.RoleAdmin
 			}
 
 			return atNewDesk(cmd, func(ctx context.Context, d *desk) error {
@@ -174,11 +174,11 @@ func readPassword(cmd *cobra.Command) (string, error) {
 		fmt.Fprintln(cmd.ErrOrStderr())
 
 		if err == nil && string(one) != string(two) {
-			return "", hub.Errorf(hub.Invalid, "the passwords do not match")
+			return "", core.Errorf(core.Invalid, "the passwords do not match")
 		}
 
 		if _, err := input.Text(one); err != nil {
-			return "", hub.Errorf(hub.Invalid, "the password %v", err).WithHint("set the terminal to UTF-8")
+			return "", core.Errorf(core.Invalid, "the password %v", err).WithHint("set the terminal to UTF-8")
 		}
 
 		return string(one), err
@@ -186,7 +186,7 @@ func readPassword(cmd *cobra.Command) (string, error) {
 
 	password, err := input.Line(cmd.InOrStdin(), 4096)
 	if err != nil {
-		return "", hub.Errorf(hub.Invalid, "the password on standard input %v", err).WithHint(input.SaveAsUTF8)
+		return "", core.Errorf(core.Invalid, "the password on standard input %v", err).WithHint(input.SaveAsUTF8)
 	}
 
 	return password, nil
@@ -282,18 +282,18 @@ func newAdminKey() *cobra.Command {
 		Use: "key ACCOUNT", Short: "Create an API key for an account; it is shown once", Args: cobra.ExactArgs(1),
 		Example: "  mcphub admin key acme --scope publish --name ci --days 90",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			var list []hub.Scope
+			var list []core.Scope
 
 			for _, scope := range scopes {
-				if scope != string(hub.ScopeRead) && scope != string(hub.ScopePublish) && scope != string(hub.ScopeAdmin) {
-					return hub.Errorf(hub.Invalid, "unknown scope %q: use read, publish or admin", scope)
+				if scope != string(core.ScopeRead) && scope != string(core.ScopePublish) && scope != string(core.ScopeAdmin) {
+					return core.Errorf(core.Invalid, "unknown scope %q: use read, publish or admin", scope)
 				}
 
-				list = append(list, hub.Scope(scope))
+				list = append(list, core.Scope(scope))
 			}
 
 			if days < 0 {
-				return hub.Errorf(hub.Invalid, "days must be 0 or more, not %d", days)
+				return core.Errorf(core.Invalid, "days must be 0 or more, not %d", days)
 			}
 
 			return atDesk(cmd, func(ctx context.Context, d *desk) error {

@@ -17,7 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/advisories"
 	"github.com/mcphub/mcphub/internal/advisory"
 	"github.com/mcphub/mcphub/internal/api"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/safehttp"
@@ -46,15 +46,15 @@ func addAdvisoryFlags(f *pflag.FlagSet) {
 func (c advisorySettings) check() error {
 	for _, text := range append([]string{c.OSVURL}, c.Upstreams...) {
 		if u, err := url.Parse(text); text != "" && (err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http") {
-			return hub.Errorf(hub.Invalid, "osv-url and advisories-from take http or https URLs, not %s", shown(text))
+			return core.Errorf(core.Invalid, "osv-url and advisories-from take http or https URLs, not %s", shown(text))
 		}
 	}
 
 	switch {
 	case c.OSVInterval < time.Minute:
-		return hub.Errorf(hub.Invalid, "osv-interval: %s is too short", c.OSVInterval).WithHint("use at least 1m")
+		return core.Errorf(core.Invalid, "osv-interval: %s is too short", c.OSVInterval).WithHint("use at least 1m")
 	case c.RecallInterval < 0 || c.RecallInterval > 24*time.Hour:
-		return hub.Errorf(hub.Invalid, "recall-interval: %s is not between 0 and 24h", c.RecallInterval)
+		return core.Errorf(core.Invalid, "recall-interval: %s is not between 0 and 24h", c.RecallInterval)
 	}
 
 	return nil
@@ -88,7 +88,7 @@ func addAdvisoryCommands(_, admin *cobra.Command) {
 }
 
 // withAdvisories returns the function of a command that works on the hub's advisories. The hub can be running.
-func withAdvisories(fn func(cmd *cobra.Command, args []string, s *advisories.Service, actor hub.Actor) error) func(*cobra.Command, []string) error {
+func withAdvisories(fn func(cmd *cobra.Command, args []string, s *advisories.Service, actor core.Actor) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		return atDesk(cmd, func(_ context.Context, d *desk) error {
 			log, err := newLog(d.config)
@@ -112,7 +112,7 @@ func newAdvisoryImport() *cobra.Command {
 		Long: "Add the advisories in .zip files as OSV exports them, in .json files, and in directories with both. " +
 			"Newer entries replace older ones, and withdrawn ones remove them. The database is as current as its newest entry.",
 		Example: "  mcphub admin advisories import npm/all.zip PyPI/all.zip\n  mcphub admin advisories import /media/osv",
-		RunE: withAdvisories(func(cmd *cobra.Command, args []string, s *advisories.Service, actor hub.Actor) error {
+		RunE: withAdvisories(func(cmd *cobra.Command, args []string, s *advisories.Service, actor core.Actor) error {
 			r, err := s.Import(cmd.Context(), actor, args...)
 			if err != nil {
 				return err
@@ -127,7 +127,7 @@ func newAdvisoryUpdate() *cobra.Command {
 	return &cobra.Command{
 		Use: "update", Short: "Download advisories from --osv-url now", Args: cobra.NoArgs,
 		Example: "  mcphub admin advisories update --osv-url https://osv.example.com",
-		RunE: withAdvisories(func(cmd *cobra.Command, _ []string, s *advisories.Service, actor hub.Actor) error {
+		RunE: withAdvisories(func(cmd *cobra.Command, _ []string, s *advisories.Service, actor core.Actor) error {
 			r, err := s.Download(cmd.Context(), actor)
 			if err != nil {
 				return err
@@ -147,7 +147,7 @@ func printAdvisoryImport(cmd *cobra.Command, r *advisories.ImportReport) error {
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: skipped %d more; import fewer files at a time to see them\n", more)
 	}
 
-	fmt.Fprintf(cmd.OutOrStdout(), "Advisories: %d read, %d skipped. The database has %s.\n", r.Read, r.Invalid, hub.Plural(r.Records, "record"))
+	fmt.Fprintf(cmd.OutOrStdout(), "Advisories: %d read, %d skipped. The database has %s.\n", r.Read, r.Invalid, core.Plural(r.Records, "record"))
 	_, err := printDates(cmd.OutOrStdout(), r.Meta)
 
 	return err
@@ -175,13 +175,13 @@ func newAdvisoryStatus() *cobra.Command {
 		Use: "status", Short: "Show how current the advisory database is", Args: cobra.NoArgs,
 		Long:    "Show the date of each ecosystem. The exit code is 1 if there is no database, or if one is more than 7 days old.",
 		Example: "  mcphub admin advisories status",
-		RunE: withAdvisories(func(cmd *cobra.Command, _ []string, s *advisories.Service, _ hub.Actor) error {
+		RunE: withAdvisories(func(cmd *cobra.Command, _ []string, s *advisories.Service, _ core.Actor) error {
 			db, err := s.Database(cmd.Context())
 			if err != nil {
 				return err
 			}
 
-			fmt.Fprintf(cmd.OutOrStdout(), "%s in %s\n", hub.Plural(db.Records, "record"), db.Path)
+			fmt.Fprintf(cmd.OutOrStdout(), "%s in %s\n", core.Plural(db.Records, "record"), db.Path)
 
 			outdated, err := printDates(cmd.OutOrStdout(), db.Meta)
 			if err == nil && outdated {
@@ -202,7 +202,7 @@ func newAdvisorySync() *cobra.Command {
 			"Without a network, pass that hub's /api/v1/advisories/export as FILE, and its /api/v1/trust with --trust. " +
 			"To repeat it every hour, start the hub with --advisories-from URL.",
 		Example: "  mcphub admin advisories sync https://hub.example.com\n  mcphub admin advisories sync export.json --trust trust.json",
-		RunE: withAdvisories(func(cmd *cobra.Command, args []string, s *advisories.Service, actor hub.Actor) (err error) {
+		RunE: withAdvisories(func(cmd *cobra.Command, args []string, s *advisories.Service, actor core.Actor) (err error) {
 			var r *advisories.SyncReport
 
 			if strings.Contains(args[0], "://") {
@@ -215,7 +215,7 @@ func newAdvisorySync() *cobra.Command {
 			}
 
 			if err == nil {
-				fmt.Fprintf(cmd.OutOrStdout(), "Verified the advisories of %s: %d changed, %d skipped, %s.\n", r.Origin, r.Changed, r.Skipped, hub.Plural(r.Quarantines, "quarantined version"))
+				fmt.Fprintf(cmd.OutOrStdout(), "Verified the advisories of %s: %d changed, %d skipped, %s.\n", r.Origin, r.Changed, r.Skipped, core.Plural(r.Quarantines, "quarantined version"))
 			}
 
 			return err
@@ -229,21 +229,21 @@ func newAdvisorySync() *cobra.Command {
 
 func readTakeover(t *advisories.Takeover, file, rootsFile string) (err error) {
 	if rootsFile == "" {
-		return hub.Errorf(hub.Invalid, "cannot verify %s without the trust roots of its hub", file).WithHint("save /api/v1/trust of that hub, and pass it with --trust FILE")
+		return core.Errorf(core.Invalid, "cannot verify %s without the trust roots of its hub", file).WithHint("save /api/v1/trust of that hub, and pass it with --trust FILE")
 	}
 
 	if t.Envelope, err = input.File(file, 128<<20); err != nil {
-		return hub.Errorf(hub.Invalid, "%s %v", file, err)
+		return core.Errorf(core.Invalid, "%s %v", file, err)
 	}
 
 	text, err := input.File(rootsFile, 128<<20)
 	if err != nil {
-		return hub.Errorf(hub.Invalid, "%s %v", rootsFile, err)
+		return core.Errorf(core.Invalid, "%s %v", rootsFile, err)
 	}
 
 	var roots wire.TrustRoots
 	if json.Unmarshal(text, &roots) != nil || len(roots.Roots) == 0 {
-		return hub.Errorf(hub.Invalid, "%s has no trust roots", rootsFile).WithHint("save /api/v1/trust of the other hub")
+		return core.Errorf(core.Invalid, "%s has no trust roots", rootsFile).WithHint("save /api/v1/trust of the other hub")
 	}
 
 	t.Roots = roots.Roots

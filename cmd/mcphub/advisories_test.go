@@ -14,15 +14,15 @@ import (
 	"github.com/mcphub/mcphub/internal/advisory"
 	"github.com/mcphub/mcphub/internal/advisory/advisorytest"
 	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/trust"
 )
 
 type advisoryMail []string
 
-func (m *advisoryMail) Notify(_ context.Context, _ string, n hub.Notice) { *m = append(*m, n.Subject) }
-func (m *advisoryMail) Mail(context.Context, string, hub.Notice)         {}
+func (m *advisoryMail) Notify(_ context.Context, _ string, n core.Notice) { *m = append(*m, n.Subject) }
+func (m *advisoryMail) Mail(context.Context, string, core.Notice)         {}
 
 func (c *company) advisoryService() *advisories.Service {
 	s, err := newAdvisories(c.config, advisories.Config{Store: c.store, Blobs: c.blobs, Registry: c.registry, Signer: c.signer, Log: c.log})
@@ -41,7 +41,7 @@ func (c *company) recallList() (list advisory.RecallList, text string) {
 
 func TestAdvisoryReachesPagesDependentsAndMirrors(t *testing.T) {
 	c, mail := newCompany(t), &advisoryMail{}
-	c.addZebra(hub.Public)
+	c.addZebra(core.Public)
 	c.registry.SetNotifier(mail)
 
 	s, path := c.advisoryService(), "/api/v1/servers/acme%2Fopen/advisories"
@@ -70,9 +70,9 @@ func TestAdvisoryReachesPagesDependentsAndMirrors(t *testing.T) {
 	upstream, mirror := httptest.NewServer(c.handler), &company{watched: newWatched(t)}
 	defer upstream.Close()
 
-	_, err := mirror.registry.Sync(t.Context(), hub.System(""), &catalogs.Mirror{HTTP: upstream.Client()}, upstream.URL, false)
+	_, err := mirror.registry.Sync(t.Context(), core.System(""), &catalogs.Mirror{HTTP: upstream.Client()}, upstream.URL, false)
 	must(t, err)
-	_, err = mirror.advisoryService().Sync(t.Context(), hub.System(""), upstream.URL, "")
+	_, err = mirror.advisoryService().Sync(t.Context(), core.System(""), upstream.URL, "")
 	must(t, err)
 
 	if _, text := mirror.recallList(); !strings.Contains(text, a.ID) {
@@ -88,9 +88,9 @@ func TestAdvisoryReachesPagesDependentsAndMirrors(t *testing.T) {
 
 func TestRecallOfPrivateServerIsSealed(t *testing.T) {
 	c := newCompany(t)
-	c.addZebra(hub.Private)
+	c.addZebra(core.Private)
 
-	v, err := c.registry.ChangeState(t.Context(), hub.System(""), "acme/zebra", "1.0.0", registry.Change{To: hub.Quarantined, Message: "Bites."})
+	v, err := c.registry.ChangeState(t.Context(), core.System(""), "acme/zebra", "1.0.0", registry.Change{To: core.Quarantined, Message: "Bites."})
 	must(t, err)
 
 	list, text := c.recallList()
@@ -102,7 +102,7 @@ func TestRecallOfPrivateServerIsSealed(t *testing.T) {
 		t.Error(r)
 	}
 
-	_, err = c.registry.ChangeState(t.Context(), hub.System(""), "acme/zebra", "1.0.0", registry.Change{To: hub.Published})
+	_, err = c.registry.ChangeState(t.Context(), core.System(""), "acme/zebra", "1.0.0", registry.Change{To: core.Published})
 	must(t, err)
 
 	if next, text := c.recallList(); len(next.Records) != 1 || next.Records[0].Ecosystem != advisory.Lifted || next.Serial <= list.Serial {
@@ -119,7 +119,7 @@ func TestOSVDownload(t *testing.T) {
 
 		for _, e := range entries {
 			f, _ := z.Create(e.ID + ".json")
-			_, _ = f.Write(hub.JSON(e))
+			_, _ = f.Write(core.JSON(e))
 		}
 	}))
 	defer osv.Close()
@@ -127,7 +127,7 @@ func TestOSVDownload(t *testing.T) {
 	s := (&company{watched: newWatched(t, "--osv-url", osv.URL, "--osv-ecosystems=npm")}).advisoryService()
 
 	for _, want := range []int{100, 99} {
-		_, err := s.Download(t.Context(), hub.System(""))
+		_, err := s.Download(t.Context(), core.System(""))
 		must(t, err)
 
 		if db, err := s.Database(t.Context()); err != nil || db.Records != want || db.DateOf("npm").IsZero() {

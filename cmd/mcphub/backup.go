@@ -13,9 +13,9 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/backend/blobstore"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/spf13/cobra"
 )
@@ -57,8 +57,8 @@ func newBackup() *cobra.Command {
 // contents counts what a backup holds besides the records.
 type contents struct {
 	bundles int
-	images  int             // files of the registry of container images
-	missing []hub.BundleUse // bundles that the records name and the storage does not have whole
+	images  int              // files of the registry of container images
+	missing []core.BundleUse // bundles that the records name and the storage does not have whole
 }
 
 // String says it for people.
@@ -80,7 +80,7 @@ func (n contents) String() string {
 func writeBackup(ctx context.Context, d *desk, path string, partial bool) (n contents, err error) {
 	f, err := os.CreateTemp(filepath.Dir(path), ".backup-*")
 	if err != nil {
-		return n, hub.Errorf(hub.Unavailable, "cannot write to the directory of %s: %v", path, err)
+		return n, core.Errorf(core.Unavailable, "cannot write to the directory of %s: %v", path, err)
 	}
 	defer atomicfile.Discard(f)
 
@@ -121,7 +121,7 @@ func writeBackup(ctx context.Context, d *desk, path string, partial bool) (n con
 func incomplete(d *desk, check registry.BundleCheck) error {
 	_, target, _, _ := d.config.targets()
 
-	err := hub.Errorf(hub.NotFound, "no backup was written: %s in %s", missing(check.Missing), strings.Trim(shown(target), `"`))
+	err := core.Errorf(core.NotFound, "no backup was written: %s in %s", missing(check.Missing), strings.Trim(shown(target), `"`))
 	if len(check.Missing) == check.Looked {
 		return err.WithHint("use the same --blobs as mcphub serve; there, mcphub config prints it")
 	}
@@ -131,12 +131,12 @@ func incomplete(d *desk, check registry.BundleCheck) error {
 
 // addBundles writes every blob whose bytes are those of its digest. Of the others, partial leaves out what it noted as
 // missing.
-func addBundles(ctx context.Context, blobs hub.Blobs, out *tar.Writer, n *contents, partial bool) error {
+func addBundles(ctx context.Context, blobs core.Blobs, out *tar.Writer, n *contents, partial bool) error {
 	return blobs.List(ctx, func(digest string) error {
 		bytes, err := readBlob(ctx, blobs, digest)
-		if hub.KindOf(err) == hub.Integrity && partial {
-			if !slices.ContainsFunc(n.missing, func(u hub.BundleUse) bool { return u.Digest == digest }) {
-				n.missing = append(n.missing, hub.BundleUse{Version: digest, Digest: digest}) // of the right size, so it was not missed
+		if core.KindOf(err) == core.Integrity && partial {
+			if !slices.ContainsFunc(n.missing, func(u core.BundleUse) bool { return u.Digest == digest }) {
+				n.missing = append(n.missing, core.BundleUse{Version: digest, Digest: digest}) // of the right size, so it was not missed
 			}
 
 			return nil
@@ -159,7 +159,7 @@ func addBundles(ctx context.Context, blobs hub.Blobs, out *tar.Writer, n *conten
 }
 
 // readBlob reads a bundle, which is never larger than registry.DefaultMaxBundle, and compares it with its digest.
-func readBlob(ctx context.Context, blobs hub.Blobs, want string) ([]byte, error) {
+func readBlob(ctx context.Context, blobs core.Blobs, want string) ([]byte, error) {
 	r, err := blobs.Open(ctx, want, 0, -1)
 	if err != nil {
 		return nil, err
@@ -172,7 +172,7 @@ func readBlob(ctx context.Context, blobs hub.Blobs, want string) ([]byte, error)
 	}
 
 	if got := digest.SHA256(bytes); got != want {
-		return nil, hub.Errorf(hub.Integrity, "no backup was written: the bundle %s is damaged", want).
+		return nil, core.Errorf(core.Integrity, "no backup was written: the bundle %s is damaged", want).
 			WithHint("restore the file, or write the backup without it: --partial")
 	}
 
@@ -270,7 +270,7 @@ func newRestore() *cobra.Command {
 func openBackup(path string) (*os.File, error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return nil, hub.Errorf(hub.NotFound, "cannot read %s: %v", path, err)
+		return nil, core.Errorf(core.NotFound, "cannot read %s: %v", path, err)
 	}
 
 	zip, err := gzip.NewReader(f)
@@ -293,7 +293,7 @@ func openBackup(path string) (*os.File, error) {
 	return f, nil
 }
 
-var notBackup = hub.Errorf(hub.Invalid, "this is not a backup made by mcphub admin backup")
+var notBackup = core.Errorf(core.Invalid, "this is not a backup made by mcphub admin backup")
 
 // sameStore repeats the flags that say which hub a command was about, passwords masked.
 func sameStore(cmd *cobra.Command) string {
@@ -334,7 +334,7 @@ func readBackup(ctx context.Context, r io.Reader, load func(context.Context, io.
 		}
 
 		if err != nil {
-			return n, hub.Errorf(hub.Integrity, "the backup is incomplete or damaged after %s", n).WithHint("use another backup").WithCause(err)
+			return n, core.Errorf(core.Integrity, "the backup is incomplete or damaged after %s", n).WithHint("use another backup").WithCause(err)
 		}
 
 		if name, ok := strings.CutPrefix(head.Name, imagesPrefix); ok {
@@ -355,7 +355,7 @@ func readBackup(ctx context.Context, r io.Reader, load func(context.Context, io.
 		}
 
 		if got != want {
-			return n, hub.Errorf(hub.Integrity, "bundle %s has the wrong digest %s", want, got).WithHint("use another backup")
+			return n, core.Errorf(core.Integrity, "bundle %s has the wrong digest %s", want, got).WithHint("use another backup")
 		}
 
 		n.bundles++

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/distribution/distribution/v3/registry/storage/driver"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/oci/layout"
 	"github.com/opencontainers/go-digest"
 )
@@ -82,7 +82,7 @@ func checkManifests(ctx context.Context, storage driver.StorageDriver, files []s
 
 		repository, _, _ := strings.Cut(strings.TrimPrefix(file, layout.Repositories+"/"), "/_manifests/")
 
-		return hub.Errorf(hub.NotFound, "no backup was written: the image %s@%s is missing from the storage", repository, dgst).
+		return core.Errorf(core.NotFound, "no backup was written: the image %s@%s is missing from the storage", repository, dgst).
 			WithHint("push the image again, or delete its manifest")
 	}
 
@@ -116,7 +116,7 @@ func restoreImage(ctx context.Context, storage driver.StorageDriver, file string
 
 	w, err := storage.Writer(ctx, file, false)
 	if err != nil {
-		return hub.Errorf(hub.Integrity, "the backup contains an invalid image file %q", file).WithHint("use another backup").WithCause(err)
+		return core.Errorf(core.Integrity, "the backup contains an invalid image file %q", file).WithHint("use another backup").WithCause(err)
 	}
 
 	if _, err := io.Copy(io.MultiWriter(w, verify.Hash()), r); err != nil {
@@ -124,7 +124,7 @@ func restoreImage(ctx context.Context, storage driver.StorageDriver, file string
 	}
 
 	if want, ok := layout.DigestOf(path.Base(path.Dir(file))); ok && path.Base(file) == "data" && want != verify.Digest() {
-		return errors.Join(hub.Errorf(hub.Integrity, "blob %s has the wrong digest %s", want, verify.Digest()).WithHint("use another backup"), w.Cancel(ctx))
+		return errors.Join(core.Errorf(core.Integrity, "blob %s has the wrong digest %s", want, verify.Digest()).WithHint("use another backup"), w.Cancel(ctx))
 	}
 
 	return errors.Join(w.Commit(ctx), w.Close())

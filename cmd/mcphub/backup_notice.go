@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // tellAfterRestore says what a restore has lost, and what users will see because of it.
-func tellAfterRestore(ctx context.Context, out io.Writer, store hub.Events) error {
+func tellAfterRestore(ctx context.Context, out io.Writer, store core.Events) error {
 	last, err := store.LastEvent(ctx)
 	if err != nil {
 		return err

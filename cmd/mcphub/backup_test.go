@@ -9,8 +9,8 @@ import (
 
 	"github.com/mcphub/mcphub/internal/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/oci/layout"
 	ocidigest "github.com/opencontainers/go-digest"
 )
@@ -52,10 +52,10 @@ func hubWithBundle(t *testing.T) (data, file string) {
 
 	defer store.Close()
 
-	srv := &hub.Server{ID: "s", Name: "acme/notes", Origin: "registry.example"}
-	v := &hub.Version{ID: "v", ServerID: "s", Name: srv.Name, Version: "1.0.0", State: hub.Published, Format: hub.FormatMCP, Manifest: []byte("{}"), ServerJSON: []byte("{}"),
-		Mirrored: true, Bundle: &hub.Bundle{Digest: sum, Integrity: digest.SRI512(bundle), Size: int64(len(bundle))}}
-	_, err = store.Import(t.Context(), srv, v, hub.Event{})
+	srv := &core.Server{ID: "s", Name: "acme/notes", Origin: "registry.example"}
+	v := &core.Version{ID: "v", ServerID: "s", Name: srv.Name, Version: "1.0.0", State: core.Published, Format: core.FormatMCP, Manifest: []byte("{}"), ServerJSON: []byte("{}"),
+		Mirrored: true, Bundle: &core.Bundle{Digest: sum, Integrity: digest.SRI512(bundle), Size: int64(len(bundle))}}
+	_, err = store.Import(t.Context(), srv, v, core.Event{})
 	must(t, err)
 
 	return data, file

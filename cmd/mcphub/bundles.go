@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // bundleSample is how many bundles a running hub looks for.
@@ -26,13 +26,13 @@ func (h *health) checkBundles(ctx context.Context) error {
 
 	_, target, _, _ := h.p.config.targets()
 
-	return problem("%d of the last %s missing or damaged", len(check.Missing), hub.Plural(check.Looked, "bundle")).
+	return problem("%d of the last %s missing or damaged", len(check.Missing), core.Plural(check.Looked, "bundle")).
 		WithCause(errors.New(missing(check.Missing) + " in " + strings.Trim(shown(target), `"`))).
 		WithHint("their versions can't be installed; hubs that share a database need the same --blobs")
 }
 
 // missing says which bundles are missing, the first few by name.
-func missing(list []hub.BundleUse) string {
+func missing(list []core.BundleUse) string {
 	const most = 3
 
 	var names []string
@@ -49,5 +49,5 @@ func missing(list []hub.BundleUse) string {
 		are = "is"
 	}
 
-	return fmt.Sprintf("%s %s missing or damaged (%s)", hub.Plural(len(list), "bundle"), are, strings.Join(names, ", "))
+	return fmt.Sprintf("%s %s missing or damaged (%s)", core.Plural(len(list), "bundle"), are, strings.Join(names, ", "))
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/knadh/koanf/providers/env/v2"
 	"github.com/knadh/koanf/providers/posflag"
 	"github.com/knadh/koanf/v2"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/input/yamldepth"
 	"github.com/mcphub/mcphub/internal/registry"
@@ -141,11 +141,11 @@ func loadConfig(cmd *cobra.Command) (*config, error) {
 		return name, value
 	}}), nil)
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "settings from the environment: %v", err)
+		return nil, core.Errorf(core.Invalid, "settings from the environment: %v", err)
 	}
 
 	if err := k.Load(posflag.Provider(flags, "\x00", k), nil); err != nil {
-		return nil, hub.Errorf(hub.Invalid, "settings from flags: %v", err)
+		return nil, core.Errorf(core.Invalid, "settings from flags: %v", err)
 	}
 
 	if err := k.Unmarshal("", c); err != nil {
@@ -210,15 +210,15 @@ func loadFile(k *koanf.Koanf, flags *pflag.FlagSet) (string, error) {
 	}
 
 	if err != nil {
-		return "", hub.Errorf(hub.Invalid, "the settings file %s %v", path, err).WithHint(input.SaveAsUTF8)
+		return "", core.Errorf(core.Invalid, "the settings file %s %v", path, err).WithHint(input.SaveAsUTF8)
 	}
 
 	if err := yamldepth.Check(string(text)); err != nil {
-		return "", hub.Errorf(hub.TooLarge, "the settings file %s %v", path, err)
+		return "", core.Errorf(core.TooLarge, "the settings file %s %v", path, err)
 	}
 
 	if err := k.Load(settingsText(text), yaml.Parser()); err != nil {
-		return "", hub.Errorf(hub.Invalid, "settings in %s: %v", path, err).WithHint("use one NAME: VALUE per line, with the names of the flags")
+		return "", core.Errorf(core.Invalid, "settings in %s: %v", path, err).WithHint("use one NAME: VALUE per line, with the names of the flags")
 	}
 
 	for _, key := range k.Keys() {
@@ -233,12 +233,12 @@ func loadFile(k *koanf.Koanf, flags *pflag.FlagSet) (string, error) {
 // complete checks the settings and fills in what follows from others.
 func (c *config) complete() error {
 	if !slices.Contains([]string{"all", "web", "worker"}, c.Role) {
-		return hub.Errorf(hub.Invalid, "unknown role %q: use all, web or worker", c.Role)
+		return core.Errorf(core.Invalid, "unknown role %q: use all, web or worker", c.Role)
 	}
 
 	host, port, err := net.SplitHostPort(c.Addr)
 	if err != nil {
-		return hub.Errorf(hub.Invalid, "addr %q is not HOST:PORT", c.Addr).WithHint("for example 127.0.0.1:8080, or :8080 for every address of this machine")
+		return core.Errorf(core.Invalid, "addr %q is not HOST:PORT", c.Addr).WithHint("for example 127.0.0.1:8080, or :8080 for every address of this machine")
 	}
 
 	if c.BaseURL == "" {
@@ -251,26 +251,26 @@ func (c *config) complete() error {
 
 	u, err := url.Parse(c.BaseURL)
 	if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") || u.RawQuery != "" || u.Fragment != "" || u.User != nil {
-		return hub.Errorf(hub.Invalid, "base-url %q is not an http or https URL", c.BaseURL).WithHint("for example https://hub.example.com or https://example.com/mcp")
+		return core.Errorf(core.Invalid, "base-url %q is not an http or https URL", c.BaseURL).WithHint("for example https://hub.example.com or https://example.com/mcp")
 	}
 
 	if c.CheckCert && u.Scheme != "https" {
-		return hub.Errorf(hub.Invalid, "check-certificate requires an https base-url, not %q", c.BaseURL).WithHint("set --base-url to the public address")
+		return core.Errorf(core.Invalid, "check-certificate requires an https base-url, not %q", c.BaseURL).WithHint("set --base-url to the public address")
 	}
 
 	c.BaseURL = strings.TrimRight(c.BaseURL, "/")
 
 	c.prefix = strings.TrimRight(u.EscapedPath(), "/")
 	if c.MaxBundle <= 0 || c.MaxBundle > registry.DefaultMaxBundle {
-		return hub.Errorf(hub.Invalid, "max-bundle must be between 1 and %[2]d, not %[1]d", c.MaxBundle, registry.DefaultMaxBundle).
+		return core.Errorf(core.Invalid, "max-bundle must be between 1 and %[2]d, not %[1]d", c.MaxBundle, registry.DefaultMaxBundle).
 			WithHint("mcpm does not support larger bundles")
 	}
 
 	if !slices.Contains([]string{"off", "accounts", "everyone"}, c.Playground) {
-		return hub.Errorf(hub.Invalid, "unknown playground setting %q: use off, accounts, or everyone", c.Playground)
+		return core.Errorf(core.Invalid, "unknown playground setting %q: use off, accounts, or everyone", c.Playground)
 	}
 
-	if _, err := hub.ParseVisibility(c.Visibility); err != nil {
+	if _, err := core.ParseVisibility(c.Visibility); err != nil {
 		return err
 	}
 
@@ -279,7 +279,7 @@ func (c *config) complete() error {
 	}
 
 	if c.McpmVersion != "" && c.McpmVersion != noMcpm && releaseOf(c.McpmVersion) == "" {
-		return hub.Errorf(hub.Invalid, "mcpm-version %q is not a release version", c.McpmVersion).WithHint("example: 1.4.2, or none")
+		return core.Errorf(core.Invalid, "mcpm-version %q is not a release version", c.McpmVersion).WithHint("example: 1.4.2, or none")
 	}
 
 	return nil
@@ -302,7 +302,7 @@ func (c *config) mcpm(program string) string {
 
 // releaseOf returns the number of a release, without a v; "" for what is none.
 func releaseOf(s string) string {
-	v, err := hub.ParseVersion(strings.TrimPrefix(s, "v"))
+	v, err := core.ParseVersion(strings.TrimPrefix(s, "v"))
 	if err != nil || v.Prerelease() != "" {
 		return ""
 	}

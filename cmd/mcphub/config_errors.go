@@ -8,7 +8,7 @@ import (
 	"github.com/knadh/koanf/v2"
 	"github.com/spf13/pflag"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 )
@@ -34,10 +34,10 @@ func unknownSetting(flags *pflag.FlagSet, path, key string) error {
 	flags.VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
 
 	name, _, _ := strings.Cut(key, "\x00")
-	e := hub.Errorf(hub.Invalid, "settings in %s: unknown setting %q", placeIn(path, key), name)
+	e := core.Errorf(core.Invalid, "settings in %s: unknown setting %q", placeIn(path, key), name)
 
 	if flags.Lookup(name) != nil {
-		return hub.Errorf(hub.Invalid, "settings in %s: %s has settings below it", placeIn(path, key), name).WithHint("write its value on the same line; see mcphub serve --help")
+		return core.Errorf(core.Invalid, "settings in %s: %s has settings below it", placeIn(path, key), name).WithHint("write its value on the same line; see mcphub serve --help")
 	}
 
 	if near := jsonc.Nearest(strings.ReplaceAll(strings.ToLower(name), "_", "-"), names); near != "" {
@@ -67,8 +67,8 @@ func wrongValue(k *koanf.Koanf, flags *pflag.FlagSet, from map[string]string, pa
 			place = placeIn(path, key)
 		}
 
-		return hub.Errorf(hub.Invalid, "settings in %s: %s must be %s", place, key, valueKinds[f.Value.Type()]).WithHint("see mcphub serve --help")
+		return core.Errorf(core.Invalid, "settings in %s: %s must be %s", place, key, valueKinds[f.Value.Type()]).WithHint("see mcphub serve --help")
 	}
 
-	return hub.Errorf(hub.Invalid, "settings: %v", err).WithHint("see mcphub serve --help")
+	return core.Errorf(core.Invalid, "settings: %v", err).WithHint("see mcphub serve --help")
 }

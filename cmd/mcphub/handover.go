@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // review logs access that may have outlived its reason, and names that pass for others, each with its repair.
@@ -33,7 +33,7 @@ func newAdminNamespace() *cobra.Command {
 				case move:
 					renamed, err = d.registry.HandOver(ctx, d.actor, args[0], args[1])
 				case share:
-					err = d.registry.Share(ctx, d.actor, args[0], args[1], hub.Maintainer)
+					err = d.registry.Share(ctx, d.actor, args[0], args[1], core.Maintainer)
 				default:
 					err = d.registry.ClaimNamespace(ctx, d.actor, args[0], args[1])
 				}
@@ -72,7 +72,7 @@ func newAdminMember() *cobra.Command {
 				if remove {
 					result, err = "is no longer a member of", d.registry.RemoveMember(ctx, d.actor, args[0], args[1])
 				} else {
-					err = d.registry.AddMember(ctx, d.actor, args[0], args[1], hub.MemberRole(role))
+					err = d.registry.AddMember(ctx, d.actor, args[0], args[1], core.MemberRole(role))
 				}
 
 				if err == nil {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/api"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
@@ -60,8 +60,8 @@ func newHealth(p *hubProgram, reg *prometheus.Registry) *health {
 }
 
 // problem returns the result of a failed check. Its message is public; its cause and hint are only logged.
-func problem(format string, args ...any) *hub.Error {
-	return hub.Errorf(hub.Unavailable, format, args...)
+func problem(format string, args ...any) *core.Error {
+	return core.Errorf(core.Unavailable, format, args...)
 }
 
 // run checks until ctx ends. Each check has its own loop, since it may hang on the part that it checks.
@@ -93,7 +93,7 @@ func (h *health) repeat(ctx context.Context, c check) {
 			pause = c.again
 		}
 
-		if hub.Sleep(ctx, pause) != nil {
+		if core.Sleep(ctx, pause) != nil {
 			return
 		}
 	}
@@ -128,7 +128,7 @@ func (h *health) note(part string, err error) {
 	reason, quiet := api.PublicReason(err), time.Since(h.logged[part])
 	if !known || quiet > remindEvery || reason != d.Error && quiet > time.Minute {
 		attrs := []any{"part", part, "error", err}
-		if e := (*hub.Error)(nil); errors.As(err, &e) && e.Hint != "" {
+		if e := (*core.Error)(nil); errors.As(err, &e) && e.Hint != "" {
 			attrs = append(attrs, "hint", e.Hint)
 		}
 

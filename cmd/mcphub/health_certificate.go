@@ -10,7 +10,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub/neterr"
+	"github.com/mcphub/mcphub/internal/lib/neterr"
 )
 
 // renewBefore is how long before its end a certificate is reported. Short-lived ones are reported in their last quarter.

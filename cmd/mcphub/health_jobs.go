@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const (
@@ -116,13 +116,13 @@ func (h *health) checkJobs(ctx context.Context) error {
 
 	const startWorker = "start a hub with --role worker or --role all"
 
-	switch queued := hub.Count(waiting+running, "publish is", "publishes are"); {
+	switch queued := core.Count(waiting+running, "publish is", "publishes are"); {
 	case workers == 0 && waiting+running > 0:
 		return problem("no worker is running; %s waiting, the oldest for %s", queued, age).WithHint(startWorker)
 	case workers == 0:
 		return problem("no worker is running, so bundles cannot be published").WithHint(startWorker)
 	case failed > 0:
-		return problem("%s failed too often", hub.Plural(failed, "job")).WithHint("see mcphub admin jobs list, then run mcphub admin jobs retry")
+		return problem("%s failed too often", core.Plural(failed, "job")).WithHint("see mcphub admin jobs list, then run mcphub admin jobs retry")
 	case age > longestQueue:
 		return problem("%s waiting, the oldest for %s", queued, age).WithHint("see mcphub admin jobs list")
 	}
@@ -132,7 +132,7 @@ func (h *health) checkJobs(ctx context.Context) error {
 
 func (h *health) countWorkers(ctx context.Context) (int, error) {
 	stored, err := h.p.store.Setting(ctx, heartbeatsKey)
-	if err != nil && hub.KindOf(err) != hub.NotFound {
+	if err != nil && core.KindOf(err) != core.NotFound {
 		return 0, err
 	}
 

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
@@ -67,8 +67,8 @@ func TestHealthOfJobs(t *testing.T) {
 	ctx, w := t.Context(), newWatched(t, "--role", "web")
 	w.reports(`"status":"ready"`, `"error":"no worker is running, so bundles cannot be published"`, "mcphub_workers 0", `mcphub_degraded{part="jobs"} 1`, "--role worker")
 
-	actor := hub.Actor{AccountID: "acme", Scopes: []hub.Scope{hub.ScopePublish}, Namespaces: []string{"acme"}}
-	_, err := w.registry.Publish(ctx, actor, registry.Publish{Format: hub.FormatMCP, Bundle: strings.NewReader("unchecked"),
+	actor := core.Actor{AccountID: "acme", Scopes: []core.Scope{core.ScopePublish}, Namespaces: []string{"acme"}}
+	_, err := w.registry.Publish(ctx, actor, registry.Publish{Format: core.FormatMCP, Bundle: strings.NewReader("unchecked"),
 		Manifest: []byte(`{"name": "@acme/db", "version": "1.0.0", "description": "Queries a database.", "license": "MIT", "servers": {"db": {"command": "bin/db"}}}`)})
 	must(t, err)
 	w.reports("no worker is running; 1 publish is waiting, the oldest for ", `mcphub_jobs{state="waiting"} 1`)
@@ -77,7 +77,7 @@ func TestHealthOfJobs(t *testing.T) {
 	worker.reports()
 	w.reports("mcphub_workers 1", `mcphub_degraded{part="jobs"} 0`, "msg=recovered part=jobs")
 
-	job, err := w.store.ClaimJob(ctx, "test", []string{hub.JobPublish}, now(), now().Add(time.Minute))
+	job, err := w.store.ClaimJob(ctx, "test", []string{core.JobPublish}, now(), now().Add(time.Minute))
 	must(t, err)
 	must(t, w.store.ParkJob(ctx, job.ID, "test", "blobs cannot be read"))
 	w.reports(`"error":"1 job failed too often"`, `mcphub_jobs{state="failed"} 1`)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/backend/blobstore"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/oci"
 	"github.com/mcphub/mcphub/internal/oci/gc"
 	"github.com/mcphub/mcphub/internal/wire"
@@ -22,7 +22,7 @@ func openImages(c *config, blobs *blobstore.Store, o oci.Config) (*oci.Service, 
 }
 
 // imageUsage answers the API.
-func (p *hubProgram) imageUsage(ctx context.Context, actor hub.Actor, namespace string) (*wire.ImageUsage, error) {
+func (p *hubProgram) imageUsage(ctx context.Context, actor core.Actor, namespace string) (*wire.ImageUsage, error) {
 	u, err := p.images.UsageOf(ctx, actor, namespace)
 	if err != nil {
 		return nil, err
@@ -94,7 +94,7 @@ func newImagesGC() *cobra.Command {
 			"The hub can keep running, and images can be pushed at the same time. A running hub does this automatically once a day.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if o.Grace < time.Hour {
-				return hub.Errorf(hub.Invalid, "older-than %s is too short: uploads can take up to an hour", o.Grace).WithHint("use 1h or more")
+				return core.Errorf(core.Invalid, "older-than %s is too short: uploads can take up to an hour", o.Grace).WithHint("use 1h or more")
 			}
 
 			return atImages(cmd, func(ctx context.Context, _ *desk, s *oci.Service) error {

@@ -11,7 +11,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/spf13/cobra"
@@ -62,7 +62,7 @@ listed with the reason; the exit code is 1 if a PATH has no valid entry. Importi
 			}
 			defer done()
 
-			result, err := s.Import(cmd.Context(), hub.System("import"), entries)
+			result, err := s.Import(cmd.Context(), core.System("import"), entries)
 			if err != nil {
 				return err
 			}
@@ -123,7 +123,7 @@ func allRefused(paths []string, ends []int, r *registry.ImportReport) []string {
 
 // storeOnly opens what changes the catalog without serving it: no index, no jobs. A hub that runs
 // next to it follows the events.
-func storeOnly(cmd *cobra.Command, c *config, log *slog.Logger, blobs hub.Blobs) (*registry.Service, func(), error) {
+func storeOnly(cmd *cobra.Command, c *config, log *slog.Logger, blobs core.Blobs) (*registry.Service, func(), error) {
 	store, err := openStore(cmd.Context(), c, log, true)
 	if err != nil {
 		return nil, nil, err
@@ -149,7 +149,7 @@ func printReport(out io.Writer, r *registry.ImportReport) error {
 			fmt.Fprintf(w, "%s\t%s\t%s\n", e.Status, report.Clean(cmp.Or(e.Name, "no name")), report.Clean(e.Reason+" (in "+e.Source+")"))
 		case e.Reason != "":
 			fmt.Fprintf(w, "%s\t%s\t%s\n", e.Status, report.Clean(e.Name), report.Clean(e.Reason))
-		case len(e.Warnings) > 0 && e.Status != string(hub.Unchanged):
+		case len(e.Warnings) > 0 && e.Status != string(core.Unchanged):
 			fmt.Fprintf(w, "%s\t%s\t%s\n", e.Status, report.Clean(e.Name), report.Clean(first(e.Warnings)))
 		}
 	}

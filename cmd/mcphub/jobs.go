@@ -6,7 +6,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/spf13/cobra"
 )
@@ -23,7 +23,7 @@ func newAdminJobs() *cobra.Command {
 
 func listJobs(cmd *cobra.Command, _ []string) error {
 	return atDesk(cmd, func(ctx context.Context, d *desk) error {
-		jobs, err := d.store.Queue(ctx, hub.NoLimit)
+		jobs, err := d.store.Queue(ctx, core.NoLimit)
 		if err != nil {
 			return err
 		}
@@ -53,7 +53,7 @@ func retryJobs(cmd *cobra.Command, _ []string) error {
 			return err
 		}
 
-		_, err = fmt.Fprintf(cmd.OutOrStdout(), "Queued %s again.\n", hub.Plural(n, "failed job"))
+		_, err = fmt.Fprintf(cmd.OutOrStdout(), "Queued %s again.\n", core.Plural(n, "failed job"))
 
 		return err
 	})

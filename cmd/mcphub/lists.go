@@ -7,7 +7,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/spf13/cobra"
@@ -75,12 +75,12 @@ func newListChange(list string, change registry.ListChange) *cobra.Command {
 	return cmd
 }
 
-func printNames(out io.Writer, what string, names []hub.Name) {
+func printNames(out io.Writer, what string, names []core.Name) {
 	if len(names) == 0 {
 		return
 	}
 
-	fmt.Fprintf(out, "%s %s:\n", what, hub.Plural(len(names), "server"))
+	fmt.Fprintf(out, "%s %s:\n", what, core.Plural(len(names), "server"))
 
 	for _, name := range names[:min(len(names), mostNamed)] {
 		fmt.Fprintf(out, "  %s\n", name)

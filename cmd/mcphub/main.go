@@ -14,7 +14,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/sandbox"
 	"github.com/spf13/cobra"
@@ -49,7 +49,7 @@ func run(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) 
 
 	fmt.Fprintf(errs, "error: %s\n", printable(err.Error()))
 
-	var e *hub.Error
+	var e *core.Error
 	if errors.As(err, &e) {
 		for i, issue := range e.Issues {
 			if i == 3 {
@@ -67,7 +67,7 @@ func run(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) 
 			fmt.Fprintf(errs, "hint: %s\n", printable(e.Hint))
 		}
 
-		if e.Kind == hub.Invalid || e.Kind == hub.Malformed {
+		if e.Kind == core.Invalid || e.Kind == core.Malformed {
 			return 2
 		}
 
@@ -83,8 +83,8 @@ func run(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) 
 // causeOf returns the details of a failing dependency, such as its address. Visitors never see them, but operators need
 // them.
 func causeOf(err error) string {
-	var e *hub.Error
-	if !errors.As(err, &e) || e.Kind != hub.Unavailable || e.Err == nil || strings.Contains(err.Error(), e.Err.Error()) {
+	var e *core.Error
+	if !errors.As(err, &e) || e.Kind != core.Unavailable || e.Err == nil || strings.Contains(err.Error(), e.Err.Error()) {
 		return ""
 	}
 

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
@@ -68,7 +68,7 @@ func registerParts(h *health, reg *prometheus.Registry) {
 }
 
 // isUp returns a check that asks a part at most once a second, because /metrics has no rate limit.
-func isUp(part hub.Pinger) func() bool {
+func isUp(part core.Pinger) func() bool {
 	var (
 		mu    sync.Mutex
 		asked time.Time

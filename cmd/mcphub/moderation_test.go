@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/security/moderation"
 )
@@ -27,10 +27,10 @@ func TestActions(t *testing.T) {
 
 	for i, tt := range []struct {
 		action          string
-		held, published hub.State
+		held, published core.State
 	}{
-		{"approve", hub.Published, hub.Published}, {"request_changes", hub.Rejected, hub.Published},
-		{"reject", hub.Rejected, hub.Yanked}, {"quarantine", hub.Rejected, hub.Quarantined},
+		{"approve", core.Published, core.Published}, {"request_changes", core.Rejected, core.Published},
+		{"reject", core.Rejected, core.Yanked}, {"quarantine", core.Rejected, core.Quarantined},
 	} {
 		number := string(rune('1' + i))
 		other := theft
@@ -53,7 +53,7 @@ func TestActions(t *testing.T) {
 		g.ask("publisher", "GET /account/moderation/"+published.ID, "", http.StatusOK, "Because of "+tt.action, "!I saw", "!outsider")
 		g.ask("reader", "GET /account/moderation/"+published.ID, "", http.StatusNotFound)
 
-		if _, err := g.registry.ChangeState(t.Context(), g.owner, "@acme/tool", published.Version, registry.Change{To: hub.Published}); err == nil {
+		if _, err := g.registry.ChangeState(t.Context(), g.owner, "@acme/tool", published.Version, registry.Change{To: core.Published}); err == nil {
 			t.Errorf("the publisher undid %s", tt.action)
 		}
 	}
@@ -68,21 +68,21 @@ func TestAutomaticQuarantine(t *testing.T) {
 	g.upload("1.0.0")
 	v := g.upload("1.1.0", "new.js", "// new\n")
 
-	_, err := g.registry.ChangeState(t.Context(), g.owner, "@acme/tool", "1.1.0", registry.Change{To: hub.Deprecated, Message: "old"})
+	_, err := g.registry.ChangeState(t.Context(), g.owner, "@acme/tool", "1.1.0", registry.Change{To: core.Deprecated, Message: "old"})
 	must(t, err)
 
 	g.report("reader", "malware")
 	g.report("outsider", "spam")
-	g.wantState(v, hub.Deprecated)
+	g.wantState(v, core.Deprecated)
 	g.report("outsider", "malware")
-	g.wantState(v, hub.Quarantined)
+	g.wantState(v, core.Quarantined)
 	g.ask("outsider", "GET /api/v1/moderation/cases", "", http.StatusForbidden)
 	g.ask("admin", "GET /account/moderation/"+v.ID, "", http.StatusOK, "I saw &lt;i&gt;", "trusted", "Changes since 1.0.0", "new.js", "the hub")
 
 	g.decide("admin", v, "approve", http.StatusOK)
-	g.wantState(v, hub.Deprecated)
+	g.wantState(v, core.Deprecated)
 	g.report("outsider", "malware")
-	g.wantState(v, hub.Deprecated)
+	g.wantState(v, core.Deprecated)
 
 	rescan := func() {
 		g.ask("owner", "POST /api/v1/security/scan", `{"server":"@acme/tool"}`, http.StatusAccepted)
@@ -91,13 +91,13 @@ func TestAutomaticQuarantine(t *testing.T) {
 
 	g.finds(theft)
 	rescan()
-	g.wantState(v, hub.Quarantined)
+	g.wantState(v, core.Quarantined)
 	g.ask("admin", "GET /account/moderation/"+v.ID, "", http.StatusOK, "It revealed &lt;b&gt;the key")
 	g.ask("admin", "POST /account/moderation/"+v.ID+"/decide", "action=approve&reason=+", http.StatusUnprocessableEntity, "reason is empty")
 	g.ask("admin", "POST /account/moderation/"+v.ID+"/decide", "action=approve&reason=Harmless.", http.StatusSeeOther)
 	rescan()
-	g.wantState(v, hub.Deprecated)
-	g.wantState(g.upload("1.2.0"), hub.Published)
+	g.wantState(v, core.Deprecated)
+	g.wantState(g.upload("1.2.0"), core.Published)
 }
 
 func TestBanAndAppeal(t *testing.T) {
@@ -113,16 +113,16 @@ func TestBanAndAppeal(t *testing.T) {
 	g.ask("anonymous", "POST /servers/@acme/tool/abuse", "category=dull&message=Look.", http.StatusUnprocessableEntity, "Unknown category")
 	g.decide("maintainer", v, "approve", http.StatusNotFound) // it is their own server
 	g.decide("outsider", v, "ban", http.StatusOK)
-	g.wantState(old, hub.Quarantined)
-	g.wantState(v, hub.Quarantined)
+	g.wantState(old, core.Quarantined)
+	g.wantState(v, core.Quarantined)
 
 	publishes := func(role, name string) error {
-		_, err := g.registry.Publish(t.Context(), g.actor(role), registry.Publish{Format: hub.FormatMCP, Manifest: manifestOf(name, "2.0.0", "Runs queries.", "query", "")})
+		_, err := g.registry.Publish(t.Context(), g.actor(role), registry.Publish{Format: core.FormatMCP, Manifest: manifestOf(name, "2.0.0", "Runs queries.", "query", "")})
 		return err
 	}
 
 	for _, err := range []error{publishes("owner", "@acme/other"), publishes("publisher", "@acme/tool")} {
-		if hub.KindOf(err) != hub.Forbidden {
+		if core.KindOf(err) != core.Forbidden {
 			t.Errorf("published despite the ban: %v", err)
 		}
 	}
@@ -139,7 +139,7 @@ func TestBanAndAppeal(t *testing.T) {
 	must(t, publishes("owner", "@acme/third"))
 
 	g.decide("admin", v, "approve", http.StatusOK)
-	g.wantState(old, hub.Published)
-	g.wantState(v, hub.Published)
+	g.wantState(old, core.Published)
+	g.wantState(v, core.Published)
 	g.ask("owner", "GET /api/v1/servers/acme%2Ftool/cases", "", http.StatusOK, `"action":"appeal"`, `"reports":[]`)
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/mcphub/mcphub/internal/backend/opensearch"
 	"github.com/mcphub/mcphub/internal/backend/sqlstore"
 	"github.com/mcphub/mcphub/internal/backend/weaviate"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/embed"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/safehttp"
 )
 
@@ -93,12 +93,12 @@ func openBlobs(ctx context.Context, c *config) (*blobstore.Store, error) {
 
 // textEngine and vectorEngine are what search stands on.
 type textEngine interface {
-	hub.Index
+	core.Index
 	io.Closer
 }
 
 type vectorEngine interface {
-	hub.Vectors
+	core.Vectors
 	io.Closer
 }
 
@@ -152,14 +152,14 @@ func openVectors(c *config) (engine vectorEngine, name string, err error) {
 }
 
 // openEmbedder opens the model that turns texts into vectors: the built-in one unless a setting names another.
-func openEmbedder(c *config, builtIn *embed.Static) (hub.Embedder, error) {
+func openEmbedder(c *config, builtIn *embed.Static) (core.Embedder, error) {
 	if c.Embedding == "" {
 		return builtIn, nil
 	}
 
 	base, model, ok := strings.Cut(c.Embedding, "#")
 	if !ok || model == "" {
-		return nil, hub.Errorf(hub.Invalid, "no model specified in embedding %q", c.Embedding).WithHint("use https://HOST/v1#MODEL")
+		return nil, core.Errorf(core.Invalid, "no model specified in embedding %q", c.Embedding).WithHint("use https://HOST/v1#MODEL")
 	}
 	// The operator named this address, which is often on this machine or its network.
 	client := safehttp.NewClient(safehttp.Options{AllowPrivate: true})
@@ -168,7 +168,7 @@ func openEmbedder(c *config, builtIn *embed.Static) (hub.Embedder, error) {
 }
 
 // openCache makes the cache of pages and answers, the one of searches, and the limiter.
-func openCache(c *config) (all, searches hub.Cache, limiter hub.Limiter, err error) {
+func openCache(c *config) (all, searches core.Cache, limiter core.Limiter, err error) {
 	scheme, size, _ := strings.Cut(c.Cache, ":")
 	if scheme != "memory" {
 		return nil, nil, nil, noBackend("cache", c.Cache, "memory:SIZE, such as memory:32MiB")
@@ -186,7 +186,7 @@ func openCache(c *config) (all, searches hub.Cache, limiter hub.Limiter, err err
 
 func noBackend(setting, value, works string) error {
 	scheme, _, _ := strings.Cut(value, ":")
-	return hub.Errorf(hub.Invalid, "%s: %q is not supported", setting, scheme).WithHint("use %s", works)
+	return core.Errorf(core.Invalid, "%s: %q is not supported", setting, scheme).WithHint("use %s", works)
 }
 
 // parseSize reads "32MiB", "1GiB" or a number of bytes.
@@ -196,7 +196,7 @@ func parseSize(s string) (int64, error) {
 
 	shift, ok := map[string]int{"": 0, "B": 0, "KiB": 10, "MiB": 20, "GiB": 30}[s[len(digits):]]
 	if err != nil || !ok || n <= 0 || n > 1<<40 {
-		return 0, hub.Errorf(hub.Invalid, "%q is not a size", s).WithHint("example: 32MiB")
+		return 0, core.Errorf(core.Invalid, "%q is not a size", s).WithHint("example: 32MiB")
 	}
 
 	return n << shift, nil
@@ -210,7 +210,7 @@ func parseQuota(s string) (int64, error) {
 
 	n, err := parseSize(s)
 	if err != nil {
-		return 0, hub.Errorf(hub.Invalid, "image-quota %q is not a size", s).WithHint("example: 10GiB, or 0 for no limit")
+		return 0, core.Errorf(core.Invalid, "image-quota %q is not a size", s).WithHint("example: 10GiB, or 0 for no limit")
 	}
 
 	return n, nil
@@ -218,7 +218,7 @@ func parseQuota(s string) (int64, error) {
 
 func makeData(dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return hub.Errorf(hub.Unavailable, "cannot create the data directory %s: %v", dir, err).WithHint("choose another with --data DIR")
+		return core.Errorf(core.Unavailable, "cannot create the data directory %s: %v", dir, err).WithHint("choose another with --data DIR")
 	}
 
 	return nil
@@ -228,7 +228,7 @@ func makeData(dir string) error {
 func newLog(c *config) (*slog.Logger, error) {
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(c.LogLevel)); err != nil {
-		return nil, hub.Errorf(hub.Invalid, "unknown log-level %q: use debug, info, warn or error", c.LogLevel)
+		return nil, core.Errorf(core.Invalid, "unknown log-level %q: use debug, info, warn or error", c.LogLevel)
 	}
 
 	opts := &slog.HandlerOptions{Level: level, ReplaceAttr: withCause}
@@ -240,7 +240,7 @@ func newLog(c *config) (*slog.Logger, error) {
 		return slog.New(slog.NewJSONHandler(os.Stderr, opts)), nil
 	}
 
-	return nil, hub.Errorf(hub.Invalid, "unknown log-format %q: use text or json", c.LogFormat)
+	return nil, core.Errorf(core.Invalid, "unknown log-format %q: use text or json", c.LogFormat)
 }
 
 // withCause adds the cause to the errors in the log.

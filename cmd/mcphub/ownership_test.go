@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/wire"
 )
@@ -52,7 +52,7 @@ func (c *company) offerTo(role string) string {
 
 func TestInvitationsAndTeams(t *testing.T) {
 	c := newCompany(t)
-	c.publish(registry.Publish{Visibility: hub.Private, Manifest: manifestOf("@acme/vault", "1.0.0", "Keeps things.", "keep", "")})
+	c.publish(registry.Publish{Visibility: core.Private, Manifest: manifestOf("@acme/vault", "1.0.0", "Keeps things.", "keep", "")})
 
 	c.does("owner", "POST /orgs/acme/invite", "who=Outsider@example.com&role=reader", saved)
 	c.does("owner", "POST /orgs/acme/invite", "who=new@example.com&role=reader", saved)
@@ -87,12 +87,12 @@ func TestDefaultVisibility(t *testing.T) {
 
 	for _, try := range []struct {
 		name  string
-		asked hub.Visibility
-		want  hub.Kind
-	}{{"@acme/new", hub.Public, hub.Forbidden}, {"@acme/new", hub.Internal, hub.Forbidden}, {"@acme/open", hub.Private, hub.Conflict}, {"@acme/new", "", ""}} {
-		_, err := c.registry.Publish(t.Context(), c.actor("publisher"), registry.Publish{Format: hub.FormatMCP, Visibility: try.asked,
+		asked core.Visibility
+		want  core.Kind
+	}{{"@acme/new", core.Public, core.Forbidden}, {"@acme/new", core.Internal, core.Forbidden}, {"@acme/open", core.Private, core.Conflict}, {"@acme/new", "", ""}} {
+		_, err := c.registry.Publish(t.Context(), c.actor("publisher"), registry.Publish{Format: core.FormatMCP, Visibility: try.asked,
 			Manifest: manifestOf(try.name, "3.0.0", "Is new.", "new", "")})
-		if hub.KindOf(err) != try.want {
+		if core.KindOf(err) != try.want {
 			t.Errorf("%s as %q: %v, want %q", try.name, try.asked, err, try.want)
 		}
 	}
@@ -104,7 +104,7 @@ func TestDefaultVisibility(t *testing.T) {
 
 func TestTransfers(t *testing.T) {
 	c := newCompany(t)
-	c.addZebra(hub.Public)
+	c.addZebra(core.Public)
 
 	c.does("admin", "POST /admin/namespaces/assign", "namespace=com.Acme&owner=acme", saved)
 	c.does("owner", "POST /manage/com.acme/transfer", "to=outsider", saved)
@@ -152,12 +152,12 @@ func TestDeletionKeepsVersions(t *testing.T) {
 
 func TestGroupsOfAProvider(t *testing.T) {
 	c := newCompany(t)
-	affiliate := func(name string, want ...hub.Affiliation) {
+	affiliate := func(name string, want ...core.Affiliation) {
 		must(t, c.registry.Affiliate(t.Context(), c.people[name].ID, "corp", want))
 	}
 
-	affiliate("outsider", hub.Affiliation{Organization: "acme", Team: "data"}, hub.Affiliation{Organization: "acme", Role: hub.Publisher}, hub.Affiliation{Organization: "missing"})
-	affiliate("maintainer", hub.Affiliation{Organization: "acme", Role: hub.Reader})
+	affiliate("outsider", core.Affiliation{Organization: "acme", Team: "data"}, core.Affiliation{Organization: "acme", Role: core.Publisher}, core.Affiliation{Organization: "missing"})
+	affiliate("maintainer", core.Affiliation{Organization: "acme", Role: core.Reader})
 	c.does("outsider", "GET /api/v1/me", "", 200, `"namespaces":["@outsider","@acme"]`)
 	c.does("reader", "GET /api/v1/orgs/acme", "", 200, `{"name":"outsider","role":"publisher"}`, `{"name":"data","members":["outsider"]}`, `{"name":"maintainer","role":"maintainer"}`)
 
@@ -198,7 +198,7 @@ func TestAuditLog(t *testing.T) {
 // TestImagesOfAStagedVersion: a key that can only stage one server pushes its image, but cannot swap it during the review.
 func TestImagesOfAStagedVersion(t *testing.T) {
 	c := newCompany(t)
-	c.key = c.limitedKey(hub.Limit{Targets: []string{"acme/zebra"}, Actions: []hub.Permission{hub.MayStage}})
+	c.key = c.limitedKey(core.Limit{Targets: []string{"acme/zebra"}, Actions: []core.Permission{core.MayStage}})
 	c.pushImage("acme/zebra")
 	c.publish(registry.Publish{Stage: true, Manifest: []byte(`{"name": "@acme/zebra", "version": "1.0.0", "description": "Runs in a container.",
 		"servers": {"default": {"package": {"registryType": "oci", "identifier": "localhost:8080/acme/zebra:v1", "transport": {"type": "stdio"}}}}}`)})

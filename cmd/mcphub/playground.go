@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"runtime"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/playground"
 	"github.com/mcphub/mcphub/internal/safehttp"
 	"github.com/mcphub/mcphub/internal/web/pictures"
@@ -23,7 +23,7 @@ func (p *hubProgram) openPictures() *pictures.Store {
 
 // openPlayground makes what visitors try tools with; nil when it is off. A machine that cannot confine servers has remote ones
 // only, and the log says so.
-func (p *hubProgram) openPlayground(ctx context.Context, blobs hub.Blobs) (*playground.Service, error) {
+func (p *hubProgram) openPlayground(ctx context.Context, blobs core.Blobs) (*playground.Service, error) {
 	c := p.config
 	if c.Playground == "off" || c.Role == "worker" {
 		return nil, nil

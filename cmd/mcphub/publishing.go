@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/api"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/safehttp"
 	"github.com/mcphub/mcphub/internal/trusted"
 	"github.com/mcphub/mcphub/internal/web"
@@ -73,7 +73,7 @@ func (c publishingSettings) issuers() ([]trusted.Issuer, error) {
 
 		issuer := trusted.Issuer{Kind: trusted.Kind(kind), URL: url}
 		if err := issuer.Validate(); err != nil {
-			return nil, hub.Errorf(hub.Invalid, "trusted-issuers: %v", err).WithHint("use KIND=URL, such as gitlab=https://gitlab.example.com")
+			return nil, core.Errorf(core.Invalid, "trusted-issuers: %v", err).WithHint("use KIND=URL, such as gitlab=https://gitlab.example.com")
 		}
 
 		if !slices.Contains(all, issuer) {
@@ -90,7 +90,7 @@ func (c publishingSettings) resolver() (*net.Resolver, error) {
 	}
 
 	if _, _, err := net.SplitHostPort(c.Resolver); err != nil {
-		return nil, hub.Errorf(hub.Invalid, "publisher-dns-resolver: %q is not HOST:PORT", c.Resolver).WithHint("for example 192.0.2.53:53")
+		return nil, core.Errorf(core.Invalid, "publisher-dns-resolver: %q is not HOST:PORT", c.Resolver).WithHint("for example 192.0.2.53:53")
 	}
 
 	return &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {

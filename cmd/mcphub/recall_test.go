@@ -12,7 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/advisories"
 	"github.com/mcphub/mcphub/internal/advisory"
 	"github.com/mcphub/mcphub/internal/advisory/advisorytest"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/wire"
@@ -37,14 +37,14 @@ func TestAdvisoryAboutMalwareStopsTheHub(t *testing.T) {
 	g.ask("anonymous", "GET /v0.1/servers", "", http.StatusOK, "!acme/tool")
 	g.ask("anonymous", "GET /servers/@acme/tool/badge/security.svg", "", http.StatusOK, "security: 0/100")
 
-	if _, err := g.registry.ChangeState(t.Context(), g.owner, "@acme/tool", "1.0.0", registry.Change{To: hub.Published}); hub.KindOf(err) != hub.Forbidden {
+	if _, err := g.registry.ChangeState(t.Context(), g.owner, "@acme/tool", "1.0.0", registry.Change{To: core.Published}); core.KindOf(err) != core.Forbidden {
 		t.Errorf("the owner restores a recalled version: %v", err)
 	}
 
-	g.wantState(g.upload("1.0.1", "other.js", ""), hub.Published)
+	g.wantState(g.upload("1.0.1", "other.js", ""), core.Published)
 	g.ask("maintainer", "POST /manage/@acme/tool/advisories/"+a.ID+"/withdraw", "reason=It+was+wrong", http.StatusSeeOther)
 	must(t, s.Enforce(t.Context()))
-	g.wantState(v, hub.Published)
+	g.wantState(v, core.Published)
 
 	if _, text := g.recallList(); !strings.Contains(text, advisory.SealedName(a.ID)) {
 		t.Errorf("the list does not lift %s: %s", a.ID, text)
@@ -54,7 +54,7 @@ func TestAdvisoryAboutMalwareStopsTheHub(t *testing.T) {
 // TestRecalledCodeIsNotPublishedAgain: a new number does not lift a quarantine, and a release is named in the list.
 func TestRecalledCodeIsNotPublishedAgain(t *testing.T) {
 	g := newGuarded(t)
-	publish := func(version, release string) *hub.Version {
+	publish := func(version, release string) *core.Version {
 		v := g.publish(registry.Publish{Manifest: fmt.Appendf(nil, `{"name": "@acme/tool", "version": %q, "description": "Runs queries.",
 			"servers": {"default": {"command": "npx", "args": ["-y", "tool@%s"]}}}`, version, release)})
 		g.settle()
@@ -63,16 +63,16 @@ func TestRecalledCodeIsNotPublishedAgain(t *testing.T) {
 	}
 
 	first := publish("1.0.0", "1.0.0")
-	_, err := g.registry.ChangeState(t.Context(), g.actor("admin"), "@acme/tool", "1.0.0", registry.Change{To: hub.Quarantined})
+	_, err := g.registry.ChangeState(t.Context(), g.actor("admin"), "@acme/tool", "1.0.0", registry.Change{To: core.Quarantined})
 	must(t, err)
 
 	again := publish("1.0.1", "1.0.0")
-	g.wantState(again, hub.InReview)
-	g.wantState(publish("1.0.2", "1.0.1"), hub.Published)
+	g.wantState(again, core.InReview)
+	g.wantState(publish("1.0.2", "1.0.1"), core.Published)
 	g.decide("admin", again, "approve", http.StatusOK)
-	g.wantState(again, hub.Published)
+	g.wantState(again, core.Published)
 
-	_, err = g.registry.ChangeState(t.Context(), g.actor("admin"), "@acme/tool", "1.0.0", registry.Change{To: hub.Published})
+	_, err = g.registry.ChangeState(t.Context(), g.actor("admin"), "@acme/tool", "1.0.0", registry.Change{To: core.Published})
 	must(t, err)
 
 	if list, text := g.recallList(); !list.Lifts || !strings.Contains(text, advisory.SealedName(first.ManifestDigest)) {
@@ -90,7 +90,7 @@ func TestUnscannedHasNoScore(t *testing.T) {
 	})
 
 	v := g.upload("1.0.0")
-	must(t, g.store.SetSecurity(t.Context(), v.ServerID, v.ID, hub.Rating{Known: true, Points: 100}, hub.Event{}))
+	must(t, g.store.SetSecurity(t.Context(), v.ServerID, v.ID, core.Rating{Known: true, Points: 100}, core.Event{}))
 
 	_, err := g.security.CorrectScores(t.Context())
 	must(t, err)
@@ -115,9 +115,9 @@ func TestImportNamesWhatItLeavesOut(t *testing.T) {
 
 	load := func(entries ...*advisory.Entry) *advisories.ImportReport {
 		file := filepath.Join(t.TempDir(), "all.json")
-		must(t, os.WriteFile(file, hub.JSON(entries), 0o600))
+		must(t, os.WriteFile(file, core.JSON(entries), 0o600))
 
-		r, err := g.advisoryService().Import(t.Context(), hub.System(""), file)
+		r, err := g.advisoryService().Import(t.Context(), core.System(""), file)
 		must(t, err)
 		g.settle()
 
@@ -131,7 +131,7 @@ func TestImportNamesWhatItLeavesOut(t *testing.T) {
 		g.has(fmt.Sprint(r.Problems), "X-2", "Maven", "X-3", "soon")
 	}
 
-	g.wantState(v, hub.Quarantined)
+	g.wantState(v, core.Quarantined)
 
 	malware.Withdrawn = now()
 	load(malware)

@@ -16,7 +16,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
@@ -56,18 +56,18 @@ func TestEveryRouteFollowsARename(t *testing.T) {
 
 func TestReferencesFollowARename(t *testing.T) {
 	c := newCompany(t)
-	forServer, forNamespace := c.limitedKey(hub.Limit{Targets: []string{"@acme/open"}, Actions: []hub.Permission{hub.MayPublish}}), c.limitedKey(hub.Limit{Targets: []string{"@acme"}, Actions: []hub.Permission{hub.MayPublish}})
+	forServer, forNamespace := c.limitedKey(core.Limit{Targets: []string{"@acme/open"}, Actions: []core.Permission{core.MayPublish}}), c.limitedKey(core.Limit{Targets: []string{"@acme"}, Actions: []core.Permission{core.MayPublish}})
 
 	c.does("owner", "POST /api/v1/orgs/acme/invitations", `{"who":"outsider","role":"reader"}`, 200)
 	c.does("owner", "POST /manage/@acme/open/move", "name=@acme/ajar", saved)
 	c.does("owner", "POST /orgs/acme/settings/rename", "name=globex", saved)
 	c.does("reader", "POST /account/rename/save", "name=viewer", saved)
 
-	publish := func(key, name, version string) (*hub.Version, error) {
+	publish := func(key, name, version string) (*core.Version, error) {
 		actor, err := c.auth.Actor(t.Context(), "Bearer "+key, "")
 		must(t, err)
 
-		return c.registry.Publish(t.Context(), actor, registry.Publish{Format: hub.FormatMCP, Manifest: manifestOf(name, version, "Runs queries.", "query", "")})
+		return c.registry.Publish(t.Context(), actor, registry.Publish{Format: core.FormatMCP, Manifest: manifestOf(name, version, "Runs queries.", "query", "")})
 	}
 
 	for i, key := range []string{forServer, forNamespace} {
@@ -87,7 +87,7 @@ func TestReferencesFollowARename(t *testing.T) {
 	c.does("owner", "PUT /api/v1/orgs/acme/members/reader", `{"role":"auditor"}`, 204)
 	c.does("owner", "PUT /api/v1/shares?target=@acme&holder=reader", `{"role":"publisher"}`, 204)
 
-	must(t, c.registry.Affiliate(t.Context(), c.people["admin"].ID, "corp", []hub.Affiliation{{Organization: "acme", Role: hub.Publisher}}))
+	must(t, c.registry.Affiliate(t.Context(), c.people["admin"].ID, "corp", []core.Affiliation{{Organization: "acme", Role: core.Publisher}}))
 	c.does("owner", "GET /api/v1/orgs/acme", "", 200, `{"name":"admin","role":"publisher"}`, `{"name":"viewer","role":"auditor"}`)
 
 	c.indexed()
@@ -144,14 +144,14 @@ func TestStrangersCannotPassForMakers(t *testing.T) {
 		t.Errorf("a provider's user becomes %v, %v", acc, err)
 	}
 
-	state := func(role, name string) hub.State {
-		v, err := c.registry.Publish(t.Context(), c.actor(role), registry.Publish{Format: hub.FormatMCP, Manifest: manifestOf(name, "1.0.0", "Does things.", "query", "")})
+	state := func(role, name string) core.State {
+		v, err := c.registry.Publish(t.Context(), c.actor(role), registry.Publish{Format: core.FormatMCP, Manifest: manifestOf(name, "1.0.0", "Does things.", "query", "")})
 		must(t, err)
 
 		return v.State
 	}
 
-	for org, want := range map[string]hub.State{"micosoft": hub.InReview, "stripe-payments": hub.InReview, "brave-heart": hub.Published, "strips": hub.Published} {
+	for org, want := range map[string]core.State{"micosoft": core.InReview, "stripe-payments": core.InReview, "brave-heart": core.Published, "strips": core.Published} {
 		c.does("outsider", "POST /api/v1/orgs", `{"name":"`+org+`"}`, 204)
 
 		if got := state("outsider", "@"+org+"/tools"); got != want {
@@ -166,7 +166,7 @@ func TestStrangersCannotPassForMakers(t *testing.T) {
 	c.does("owner", "POST /api/v1/orgs", `{"name":"initech"}`, 204)
 	c.does("admin", "POST /admin/namespaces/assign", "namespace=microsoft&owner=reader", saved)
 
-	if own, given := state("owner", "@initech/tools"), state("reader", "@microsoft/playwright"); own != hub.Published || given != hub.Published {
+	if own, given := state("owner", "@initech/tools"), state("reader", "@microsoft/playwright"); own != core.Published || given != core.Published {
 		t.Errorf("the maker's server is %s, and that in an assigned namespace %s", own, given)
 	}
 }
@@ -270,7 +270,7 @@ func TestAlertsFollowARenameAndEndWithAccess(t *testing.T) {
 
 	srv, err := c.store.Server(t.Context(), "globex/vault")
 	must(t, err)
-	must(t, c.security.Alerts.Note(t.Context(), hub.Event{Seq: 1, Action: "advisory.published", Subject: srv.ID}))
+	must(t, c.security.Alerts.Note(t.Context(), core.Event{Seq: 1, Action: "advisory.published", Subject: srv.ID}))
 	endings["removed"](c)
 	must(t, c.security.Alerts.Deliver(t.Context()))
 

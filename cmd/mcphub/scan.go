@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/scan/checks"
@@ -54,7 +54,7 @@ advisories in the data directory. The exit code is 1 for a severe finding, if a 
 }
 
 func (o *scanOptions) run(cmd *cobra.Command, arg string) error {
-	level, err := hub.ParseRisk(o.level)
+	level, err := core.ParseRisk(o.level)
 	if err = cmp.Or(err, checks.Known(o.Only)); err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (o *scanOptions) run(cmd *cobra.Command, arg string) error {
 
 	dir, err := os.MkdirTemp("", "mcphub-scan-")
 	if err != nil {
-		return hub.Errorf(hub.Unavailable, "cannot create a temporary directory: %v", err)
+		return core.Errorf(core.Unavailable, "cannot create a temporary directory: %v", err)
 	}
 	defer os.RemoveAll(dir)
 
@@ -108,13 +108,13 @@ func subjectOf(ctx context.Context, p *prepare.Preparer, arg string) (*prepare.S
 	}
 
 	name, version := arg, ""
-	if i := strings.LastIndexByte(arg, '@'); i > strings.IndexByte(arg, ':')+1 && !strings.HasPrefix(arg, hub.OCIPackage+":") {
+	if i := strings.LastIndexByte(arg, '@'); i > strings.IndexByte(arg, ':')+1 && !strings.HasPrefix(arg, core.OCIPackage+":") {
 		name, version = arg[:i], arg[i+1:]
 	}
 
-	target, err := hub.ParseTarget(name)
-	if kind, _ := target.Package(); err != nil || !target.Unlisted() || version == "" && (kind == hub.NPMPackage || kind == hub.PyPIPackage) {
-		return nil, hub.Errorf(hub.Invalid, "%.200q is not a directory, or a package with its version", arg).
+	target, err := core.ParseTarget(name)
+	if kind, _ := target.Package(); err != nil || !target.Unlisted() || version == "" && (kind == core.NPMPackage || kind == core.PyPIPackage) {
+		return nil, core.Errorf(core.Invalid, "%.200q is not a directory, or a package with its version", arg).
 			WithHint("use npm:NAME@VERSION, pypi:NAME@VERSION, or oci:IMAGE:TAG; for servers on a hub, use mcpm scan")
 	}
 

@@ -12,7 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/advisories"
 	"github.com/mcphub/mcphub/internal/advisory"
 	"github.com/mcphub/mcphub/internal/api"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/safehttp"
 	"github.com/mcphub/mcphub/internal/scan/checks"
 	"github.com/mcphub/mcphub/internal/security"
@@ -50,23 +50,23 @@ func (c securitySettings) policy() (p security.Policy, err error) {
 	p = security.Policy{Require: c.Require, AllowFailures: c.AllowFailures, Everything: c.Scan == "first"}
 
 	if !slices.Contains([]string{"quick", "full", "first"}, c.Scan) {
-		return p, hub.Errorf(hub.Invalid, "scan: %q is not quick, full, or first", c.Scan)
+		return p, core.Errorf(core.Invalid, "scan: %q is not quick, full, or first", c.Scan)
 	}
 
 	if _, err := time.Parse("15:04", c.Nightly); err != nil && c.Nightly != "off" {
-		return p, hub.Errorf(hub.Invalid, "scan-nightly: %q is not a time such as 03:00, or off", c.Nightly)
+		return p, core.Errorf(core.Invalid, "scan-nightly: %q is not a time such as 03:00, or off", c.Nightly)
 	}
 
 	if c.Workers < 1 || c.Workers > 256 {
-		return p, hub.Errorf(hub.Invalid, "scan-workers: %d is not between 1 and 256", c.Workers)
+		return p, core.Errorf(core.Invalid, "scan-workers: %d is not between 1 and 256", c.Workers)
 	}
 
 	if u, err := url.Parse(c.Contact); c.Contact != "" && (err != nil || u.Scheme != "mailto" && u.Scheme != "https") {
-		return p, hub.Errorf(hub.Invalid, "security-contact: %q is not a mailto: or https URL", c.Contact)
+		return p, core.Errorf(core.Invalid, "security-contact: %q is not a mailto: or https URL", c.Contact)
 	}
 
 	if c.Hold != "" {
-		if p.Hold, err = hub.ParseRisk(c.Hold); err != nil {
+		if p.Hold, err = core.ParseRisk(c.Hold); err != nil {
 			return p, err
 		}
 	}
@@ -137,7 +137,7 @@ func (c securitySettings) checkOptions(ctx context.Context, from *advisories.Ser
 	o = checks.Options{YARARules: c.YARARules, Clamd: c.Clamd}
 
 	db, err := from.Database(ctx)
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return o, false, nil
 	}
 

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/sandbox"
 	"github.com/mcphub/mcphub/internal/scan"
@@ -41,12 +41,12 @@ type guarded struct {
 }
 
 type mailbox struct {
-	hub.Notifier
+	core.Notifier
 	mu   sync.Mutex
-	sent map[string][]hub.Notice // by account
+	sent map[string][]core.Notice // by account
 }
 
-func (m *mailbox) Notify(_ context.Context, account string, n hub.Notice) {
+func (m *mailbox) Notify(_ context.Context, account string, n core.Notice) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
@@ -56,7 +56,7 @@ func (m *mailbox) Notify(_ context.Context, account string, n hub.Notice) {
 func newGuarded(t *testing.T, args ...string) *guarded {
 	t.Helper()
 
-	g := &guarded{company: newCompany(t, args...), mail: &mailbox{sent: map[string][]hub.Notice{}}}
+	g := &guarded{company: newCompany(t, args...), mail: &mailbox{sent: map[string][]core.Notice{}}}
 	clock := func() time.Time { return now().Add(g.ahead) }
 
 	g.registry.SetNotifier(g.mail)
@@ -77,8 +77,8 @@ func (g *guarded) mailTo(role string) string {
 }
 
 var (
-	theft = scan.Finding{Rule: "behavior/decoy-leak", Severity: hub.Critical, Confidence: scan.Certain, Malicious: true, Message: "It revealed <b>the key</b>.", Tool: "query"}
-	flaw  = scan.Finding{Rule: "vulnerabilities/known", Severity: hub.High, Confidence: scan.Likely, Message: "lib is vulnerable.", Advisory: "GHSA-1", Package: "npm:lib@1.0.0"}
+	theft = scan.Finding{Rule: "behavior/decoy-leak", Severity: core.Critical, Confidence: scan.Certain, Malicious: true, Message: "It revealed <b>the key</b>.", Tool: "query"}
+	flaw  = scan.Finding{Rule: "vulnerabilities/known", Severity: core.High, Confidence: scan.Likely, Message: "lib is vulnerable.", Advisory: "GHSA-1", Package: "npm:lib@1.0.0"}
 )
 
 // finds makes all checks complete with these findings.
@@ -106,7 +106,7 @@ func (g *guarded) reports(change func(*scan.Result), findings ...scan.Finding) {
 		r.Results = append(r.Results, result)
 	}
 
-	g.security.Command = []string{"/bin/sh", "-c", `printf %s "$0"`, string(hub.JSON(r))}
+	g.security.Command = []string{"/bin/sh", "-c", `printf %s "$0"`, string(core.JSON(r))}
 }
 
 // settle does the background work that is due.
@@ -150,7 +150,7 @@ func (g *guarded) night() (scans int) {
 }
 
 // upload publishes a version of @acme/tool with a bundle, and returns it after its checks.
-func (g *guarded) upload(version string, more ...string) *hub.Version {
+func (g *guarded) upload(version string, more ...string) *core.Version {
 	g.t.Helper()
 
 	text := fmt.Sprintf(`{"name": "@acme/tool", "version": %q, "description": "Runs queries.", "servers": {"default": {"command": "node", "args": ["${bundle}/index.js"]}}}`, version)
@@ -193,7 +193,7 @@ func (g *guarded) pack(files ...string) *bytes.Buffer {
 	return &archive
 }
 
-func (g *guarded) stateOf(v *hub.Version) hub.State {
+func (g *guarded) stateOf(v *core.Version) core.State {
 	g.t.Helper()
 
 	now, err := g.store.VersionByID(g.t.Context(), v.ID)
@@ -202,7 +202,7 @@ func (g *guarded) stateOf(v *hub.Version) hub.State {
 	return now.State
 }
 
-func (g *guarded) wantState(v *hub.Version, want hub.State) {
+func (g *guarded) wantState(v *core.Version, want core.State) {
 	g.t.Helper()
 
 	if got := g.stateOf(v); got != want {
@@ -243,7 +243,7 @@ func (g *guarded) securityOf(server string) (s wire.Security) {
 	return s
 }
 
-func (g *guarded) decide(role string, v *hub.Version, action string, status int, texts ...string) {
+func (g *guarded) decide(role string, v *core.Version, action string, status int, texts ...string) {
 	g.t.Helper()
 	g.ask(role, "POST /api/v1/moderation/cases/"+v.ID+"/decisions", `{"action":"`+action+`","reason":"Because of `+action+`."}`, status, texts...)
 	g.settle()

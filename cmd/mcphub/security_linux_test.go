@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"golang.org/x/sys/unix"
 )
 
@@ -31,7 +31,7 @@ func TestScanOnFullDisk(t *testing.T) {
 		must(t, unix.Mount("", g.security.Dir, "", unix.MS_REMOUNT, limit))
 
 		v := g.upload(fmt.Sprint("1.0.", i), "data.txt", numbers.String())
-		g.wantState(v, hub.InReview)
+		g.wantState(v, core.InReview)
 		g.ask("owner", "GET /api/v1/servers/acme%2Ftool/versions/"+v.Version+"/publication", "", http.StatusOK, "in_review", "!"+g.security.Dir)
 
 		if left, _ := os.ReadDir(g.security.Dir); len(left) > 0 {

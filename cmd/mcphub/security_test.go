@@ -20,8 +20,8 @@ import (
 
 	"github.com/mcphub/mcphub/internal/advisory"
 	"github.com/mcphub/mcphub/internal/advisory/advisorytest"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/scan/checks"
@@ -61,28 +61,28 @@ func TestBrokenScans(t *testing.T) {
 		tt.breaks()
 
 		v := g.upload("1.0." + strconv.Itoa(i))
-		g.wantState(v, hub.InReview)
+		g.wantState(v, core.InReview)
 		g.ask("owner", "GET /api/v1/servers/acme%2Ftool/versions/"+v.Version+"/publication", "", http.StatusOK, tt.want)
 		g.ask("admin", "GET /api/v1/moderation/cases", "", http.StatusOK, tt.want, `"total":1`)
 
-		if _, err := g.registry.Approve(t.Context(), g.actor("admin"), v.ID); hub.KindOf(err) != hub.Forbidden {
+		if _, err := g.registry.Approve(t.Context(), g.actor("admin"), v.ID); core.KindOf(err) != core.Forbidden {
 			t.Errorf("%s: the approval for staging lifts the hold: %v", tt.name, err)
 		}
 
 		g.finds()
 		g.security.Dir, g.security.Options, g.ahead = dir, options, g.ahead+2*time.Minute
 		g.settle()
-		g.wantState(v, hub.Published)
+		g.wantState(v, core.Published)
 		g.ask("admin", "GET /api/v1/moderation/cases", "", http.StatusOK, `"total":0`)
 	}
 
 	only("yara", scan.NotRun)()
-	g.wantState(g.upload("2.0.0"), hub.Published)
+	g.wantState(g.upload("2.0.0"), core.Published)
 
 	only("yara", scan.Failed)()
 
 	g.security.Policy.AllowFailures = true
-	g.wantState(g.upload("2.0.1"), hub.Published)
+	g.wantState(g.upload("2.0.1"), core.Published)
 }
 
 // TestScanPolicies: what is held before publishing.
@@ -90,29 +90,29 @@ func TestScanPolicies(t *testing.T) {
 	g := newGuarded(t)
 
 	g.finds(flaw)
-	g.wantState(g.upload("1.0.0"), hub.Published)
+	g.wantState(g.upload("1.0.0"), core.Published)
 
-	g.security.Policy.Hold = hub.High
-	g.wantState(g.upload("1.0.1"), hub.InReview)
+	g.security.Policy.Hold = core.High
+	g.wantState(g.upload("1.0.1"), core.InReview)
 
 	g.security.Policy.Hold = ""
 
 	g.finds(theft)
-	g.wantState(g.upload("1.0.2"), hub.InReview)
+	g.wantState(g.upload("1.0.2"), core.InReview)
 
 	// Without a bundle, the full scan follows the request.
 	late := g.publish(registry.Publish{Manifest: manifestOf("@acme/late", "1.0.0", "Runs queries.", "query", "")})
-	g.wantState(late, hub.Published)
+	g.wantState(late, core.Published)
 	g.settle()
-	g.wantState(late, hub.Quarantined)
+	g.wantState(late, core.Quarantined)
 
 	g.finds()
 
 	g.security.Policy.Everything = true
 	first := g.publish(registry.Publish{Manifest: manifestOf("@acme/first", "1.0.0", "Runs queries.", "query", "")})
-	g.wantState(first, hub.InReview)
+	g.wantState(first, core.InReview)
 	g.settle()
-	g.wantState(first, hub.Published)
+	g.wantState(first, core.Published)
 }
 
 // TestNightlyScans: a new finding lowers the score everywhere, reaches the publisher once, and stays in the history.
@@ -156,7 +156,7 @@ func TestNightlyScans(t *testing.T) {
 	}
 
 	// The score is that of the latest version.
-	_, err := g.registry.ChangeState(t.Context(), g.owner, "@acme/tool", "1.0.1", registry.Change{To: hub.Yanked})
+	_, err := g.registry.ChangeState(t.Context(), g.owner, "@acme/tool", "1.0.1", registry.Change{To: core.Yanked})
 	must(t, err)
 	g.settle()
 	g.ask("anonymous", "GET /servers/@acme/tool/badge/security.svg", "", http.StatusOK, "security: not scanned, severe findings") // its last scan broke
@@ -211,7 +211,7 @@ func TestQuickChecks(t *testing.T) {
 		return checks.Options{Database: database}, false, nil
 	}
 
-	for name, want := range map[string]hub.State{"evil": hub.InReview, "fine": hub.Published} {
+	for name, want := range map[string]core.State{"evil": core.InReview, "fine": core.Published} {
 		v := g.publish(registry.Publish{Manifest: fmt.Appendf(nil, `{"name": "@acme/%s", "version": "1.0.0", "description": "Runs queries.",
 			"servers": {"default": {"command": "npx", "args": ["-y", "%[1]s@1.0.0"]}}}`, name)})
 		g.settle()
@@ -311,7 +311,7 @@ func TestAlerts(t *testing.T) {
 	g.ask("reader", "POST /account/alerts/add", "target=@acme&webhook="+receiver.URL, http.StatusSeeOther)
 
 	g.finds(theft)
-	g.publish(registry.Publish{Manifest: manifestOf("@acme/secret", "1.0.0", "Runs queries.", "query", ""), Visibility: hub.Private})
+	g.publish(registry.Publish{Manifest: manifestOf("@acme/secret", "1.0.0", "Runs queries.", "query", ""), Visibility: core.Private})
 	g.settle()
 	g.has(g.mailTo("outsider"), "!secret")
 	g.ask("anonymous", "GET /security", "", http.StatusOK, "!@acme/secret")
@@ -355,7 +355,7 @@ func TestAlerts(t *testing.T) {
 // TestOlderVersionsTakeTurns: a few nights cover every version that a lockfile can name.
 func TestOlderVersionsTakeTurns(t *testing.T) {
 	g := newGuarded(t)
-	versions := []*hub.Version{g.upload("1.0.0"), g.upload("1.0.1"), g.upload("1.0.2")}
+	versions := []*core.Version{g.upload("1.0.0"), g.upload("1.0.1"), g.upload("1.0.2")}
 
 	g.finds(flaw)
 

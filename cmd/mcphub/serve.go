@@ -21,10 +21,10 @@ import (
 	"github.com/mcphub/mcphub/internal/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/backend/sqlstore"
 	"github.com/mcphub/mcphub/internal/catalogs"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/download"
 	"github.com/mcphub/mcphub/internal/embed"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/limiter"
 	"github.com/mcphub/mcphub/internal/oci"
 	"github.com/mcphub/mcphub/internal/registry"
@@ -66,14 +66,14 @@ type hubProgram struct {
 	config    *config
 	log       *slog.Logger
 	store     *sqlstore.Store
-	checks    map[string]hub.Pinger // the parts without which the hub does not work
+	checks    map[string]core.Pinger // the parts without which the hub does not work
 	registry  *registry.Service
 	search    *search.Service
 	rendering *limiter.Limiter
 	auth      *auth.Service
 	blobs     *blobstore.Store
 	images    *oci.Service
-	signer    hub.Signer
+	signer    core.Signer
 	security  *security.Service
 	instance  string
 	health    *health
@@ -102,7 +102,7 @@ func serve(ctx context.Context, c *config, out io.Writer) error {
 
 	listener, err := net.Listen("tcp", c.Addr)
 	if err != nil {
-		return hub.Errorf(hub.Unavailable, "cannot listen on %s: %v", c.Addr, err).WithHint("choose another address with --addr HOST:PORT")
+		return core.Errorf(core.Unavailable, "cannot listen on %s: %v", c.Addr, err).WithHint("choose another address with --addr HOST:PORT")
 	}
 
 	handler, err := p.handler(ctx)
@@ -212,11 +212,11 @@ func (p *hubProgram) openParts(ctx context.Context) error {
 		return err
 	}
 
-	p.checks = map[string]hub.Pinger{"database": p.store, "blobs": p.blobs}
+	p.checks = map[string]core.Pinger{"database": p.store, "blobs": p.blobs}
 	p.instance = instance
 
 	p.registry = registry.New(registry.Config{Store: p.store, Blobs: p.blobs, Log: p.log, Now: now, Worker: instance, MaxBytes: c.MaxBundle,
-		BaseURL: c.BaseURL, Visibility: hub.Visibility(c.Visibility)})
+		BaseURL: c.BaseURL, Visibility: core.Visibility(c.Visibility)})
 	if err := p.openSearch(instance); err != nil {
 		return err
 	}
@@ -295,7 +295,7 @@ func (p *hubProgram) fill(ctx context.Context) error {
 
 	for seq := int64(0); ; { // none is shown, but some may have been taken back
 		events, err := p.store.EventsAfter(ctx, seq, 500)
-		if err != nil || slices.ContainsFunc(events, func(e hub.Event) bool { return e.Action == hub.ActionServerCreated }) {
+		if err != nil || slices.ContainsFunc(events, func(e core.Event) bool { return e.Action == core.ActionServerCreated }) {
 			return err
 		}
 
@@ -311,7 +311,7 @@ func (p *hubProgram) fill(ctx context.Context) error {
 		return err
 	}
 
-	_, err = p.registry.Import(ctx, hub.System("starter"), entries)
+	_, err = p.registry.Import(ctx, core.System("starter"), entries)
 
 	return err
 }
@@ -339,7 +339,7 @@ func (p *hubProgram) handler(ctx context.Context) (http.Handler, error) {
 		return nil, err
 	}
 
-	p.registry.AddStage(registry.Stage{Name: "images", State: hub.Scanning, Check: p.images.CheckVersion})
+	p.registry.AddStage(registry.Stage{Name: "images", State: core.Scanning, Check: p.images.CheckVersion})
 
 	play, err := p.openPlayground(ctx, p.blobs)
 	if err != nil {
@@ -393,7 +393,7 @@ func (p *hubProgram) greet(ctx context.Context, out io.Writer, addr net.Addr) er
 	fmt.Fprintf(&b, "mcphub %s is running at %s\n", programVersion(), base)
 
 	plain := func(count string) string { return strings.ReplaceAll(count, ",", "") } // scripts read these numbers
-	fmt.Fprintf(&b, "  catalog     %s, %s, in %s\n", plain(hub.Plural(servers, "server")), plain(hub.Plural(versions, "version")), where(p.config))
+	fmt.Fprintf(&b, "  catalog     %s, %s, in %s\n", plain(core.Plural(servers, "server")), plain(core.Plural(versions, "version")), where(p.config))
 	fmt.Fprintf(&b, "  API         %s/docs/api\n", base)
 
 	secret, err := p.auth.SetupToken(ctx)
@@ -438,12 +438,12 @@ func instanceID(dir string) (string, error) {
 	}
 
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return "", hub.Errorf(hub.Unavailable, "cannot read %s: %v", path, err)
+		return "", core.Errorf(core.Unavailable, "cannot read %s: %v", path, err)
 	}
 
 	id := uuid.NewString()
 	if err := os.WriteFile(path, []byte(id+"\n"), 0o600); err != nil {
-		return "", hub.Errorf(hub.Unavailable, "cannot write %s: %v", path, err).WithHint("choose another directory with --data DIR")
+		return "", core.Errorf(core.Unavailable, "cannot write %s: %v", path, err).WithHint("choose another directory with --data DIR")
 	}
 
 	return id, nil

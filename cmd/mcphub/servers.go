@@ -7,7 +7,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/spf13/cobra"
@@ -111,7 +111,7 @@ func splitVersion(s string) (name, version string) {
 
 // returned are the removed servers that an import of an older mcphub brought back, with the command that removes them again.
 func returned(ctx context.Context, s *registry.Service) (servers []string, command string, err error) {
-	list, err := s.Removals(ctx, hub.System("removals"))
+	list, err := s.Removals(ctx, core.System("removals"))
 	if err != nil {
 		return nil, "", err
 	}
@@ -144,7 +144,7 @@ func printReturned(ctx context.Context, out io.Writer, s *registry.Service, wher
 	}
 
 	_, err = fmt.Fprintf(out, "warning: %s that an administrator removed can be installed again, since an earlier import brought them back.\nhint: to remove them again: %s%s\n"+
-		"hint: to keep them: mcphub admin server allow NAME\n", hub.Plural(int64(len(servers)), "server"), command, where)
+		"hint: to keep them: mcphub admin server allow NAME\n", core.Plural(int64(len(servers)), "server"), command, where)
 
 	return err
 }

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/wire"
 )
@@ -23,23 +23,25 @@ func newLeaver(t *testing.T, args ...string) *company {
 	t.Helper()
 
 	c := newCompany(t, args...)
-	c.publish(registry.Publish{Visibility: hub.Private, Manifest: manifestOf("@acme/vault", "1.0.0", "Keeps things.", "keep", "")})
+	c.publish(registry.Publish{Visibility: core.Private, Manifest: manifestOf("@acme/vault", "1.0.0", "Keeps things.", "keep", "")})
 
-	c.people["leaver"] = &hub.Account{ID: hub.NewID(), Name: "leaver", Email: "leaver@example.com", Role: hub.RoleUser}
-	must(t, c.store.CreateAccount(t.Context(), c.people["leaver"], hub.Event{}))
-	must(t, c.registry.AddMember(t.Context(), hub.System(""), "acme", "leaver", hub.Owner))
+	c.people["leaver"] = &core.Account{ID: core.NewID(), Name: "leaver", Email: "leaver@example.com", Role: core.RoleUser}
+	must(t, c.store.CreateAccount(t.Context(), c.people["leaver"], core.Event{}))
+	must(t, c.registry.AddMember(t.Context(), core.System(""), "acme", "leaver", core.Owner))
 
 	return c
 }
 
 // endings are the ways in which an owner stops being one.
 var endings = map[string]func(*company){
-	"removed":   func(c *company) { c.does("owner", "DELETE /api/v1/orgs/acme/members/leaver", "", 204) },
-	"left":      func(c *company) { c.does("leaver", "DELETE /api/v1/orgs/acme/members/leaver", "", 204) },
-	"demoted":   func(c *company) { c.does("owner", "PUT /api/v1/orgs/acme/members/leaver", `{"role":"reader"}`, 204) },
-	"disabled":  func(c *company) { c.does("admin", "POST /admin/standing", "name=leaver&standing=disabled", saved) },
-	"deleted":   func(c *company) { c.does("leaver", "POST /account/delete/now", "again=leaver", saved) },
-	"suspended": func(c *company) { must(c.t, c.store.SuspendAccount(c.t.Context(), c.people["leaver"].ID, hub.Event{})) },
+	"removed":  func(c *company) { c.does("owner", "DELETE /api/v1/orgs/acme/members/leaver", "", 204) },
+	"left":     func(c *company) { c.does("leaver", "DELETE /api/v1/orgs/acme/members/leaver", "", 204) },
+	"demoted":  func(c *company) { c.does("owner", "PUT /api/v1/orgs/acme/members/leaver", `{"role":"reader"}`, 204) },
+	"disabled": func(c *company) { c.does("admin", "POST /admin/standing", "name=leaver&standing=disabled", saved) },
+	"deleted":  func(c *company) { c.does("leaver", "POST /account/delete/now", "again=leaver", saved) },
+	"suspended": func(c *company) {
+		must(c.t, c.store.SuspendAccount(c.t.Context(), c.people["leaver"].ID, core.Event{}))
+	},
 }
 
 // legacies are what an owner can leave behind, by the kind of its record or table. Each starts something as "leaver", and returns
@@ -64,31 +66,31 @@ var legacies = map[string]func(*company) (works func() bool){
 		return func() bool { return c.auth.MaySignUp(c.t.Context(), "new@example.com") == nil }
 	},
 	"shares": func(c *company) func() bool {
-		c.people["friend"] = &hub.Account{ID: hub.NewID(), Name: "friend", Role: hub.RoleUser}
-		must(c.t, c.store.CreateAccount(c.t.Context(), c.people["friend"], hub.Event{}))
+		c.people["friend"] = &core.Account{ID: core.NewID(), Name: "friend", Role: core.RoleUser}
+		must(c.t, c.store.CreateAccount(c.t.Context(), c.people["friend"], core.Event{}))
 		c.does("leaver", "PUT /api/v1/shares?target=@acme/vault&holder=friend", `{"role":"reader"}`, 204)
 
 		return func() bool { return c.status("friend", "GET /api/v1/servers/acme%2Fvault") == 200 }
 	},
 	"review": func(c *company) func() bool {
-		v, err := c.registry.Publish(c.t.Context(), c.actor("leaver"), registry.Publish{Format: hub.FormatMCP, Stage: true, Manifest: manifestOf("@acme/open", "2.0.0", "Is staged.", "query", "")})
+		v, err := c.registry.Publish(c.t.Context(), c.actor("leaver"), registry.Publish{Format: core.FormatMCP, Stage: true, Manifest: manifestOf("@acme/open", "2.0.0", "Is staged.", "query", "")})
 		must(c.t, err)
 
 		return func() bool {
 			approver := c.actor("owner")
-			approver.Login.Factor = hub.PasskeyFactor
+			approver.Login.Factor = core.PasskeyFactor
 			_, err := c.registry.Approve(c.t.Context(), approver, v.ID)
 
 			return err == nil
 		}
 	},
-	hub.KindPublisher: func(c *company) func() bool {
+	core.KindPublisher: func(c *company) func() bool {
 		var added struct{ ID string }
 
 		must(c.t, json.Unmarshal([]byte(c.does("leaver", "POST /api/v1/publishers",
 			`{"server":"@acme/open","issuer":"github","repository":"leaver/open","repositoryId":"1","ownerId":"1","workflow":"release.yml"}`, 201)), &added))
 
-		_, token, err := c.auth.IssueGuestToken(c.t.Context(), "job", hub.Guest{ID: hub.GuestPrefix + "job:" + added.ID, Publisher: added.ID}, nil, nil, 0, "")
+		_, token, err := c.auth.IssueGuestToken(c.t.Context(), "job", core.Guest{ID: core.GuestPrefix + "job:" + added.ID, Publisher: added.ID}, nil, nil, 0, "")
 		must(c.t, err)
 
 		return func() bool {
@@ -97,7 +99,7 @@ var legacies = map[string]func(*company) (works func() bool){
 		}
 	},
 	"tokens": func(c *company) func() bool {
-		_, key, err := c.auth.CreateKey(c.t.Context(), c.actor("leaver"), auth.KeyRequest{Name: "ci", Scopes: []hub.Scope{hub.ScopePublish}})
+		_, key, err := c.auth.CreateKey(c.t.Context(), c.actor("leaver"), auth.KeyRequest{Name: "ci", Scopes: []core.Scope{core.ScopePublish}})
 		must(c.t, err)
 
 		image := c.imageToken(c.credential("leaver"), "acme/open")
@@ -203,7 +205,7 @@ func TestEveryRecordEndsWithItsRight(t *testing.T) {
 			}
 
 			kind := types.ExprString(table.Elts[len(table.Elts)-1].(*ast.KeyValueExpr).Value)
-			if kind = strings.Trim(strings.Replace(kind, "hub.KindPublisher", hub.KindPublisher, 1), `"`); legacies[kind] == nil && readers[kind] == nil && otherKinds[kind] == "" {
+			if kind = strings.Trim(strings.Replace(kind, "hub.KindPublisher", core.KindPublisher, 1), `"`); legacies[kind] == nil && readers[kind] == nil && otherKinds[kind] == "" {
 				t.Errorf("%s stores %q: if it can give access later, ask registry.Entitled then and add it to legacies; otherwise add it to otherKinds", where, kind)
 			}
 
@@ -214,9 +216,9 @@ func TestEveryRecordEndsWithItsRight(t *testing.T) {
 
 func TestBanEndsOffersAndUploads(t *testing.T) {
 	c := newLeaver(t)
-	started := map[string]func() bool{"offer": legacies["offer"](c), "review": legacies["review"](c), "publisher": legacies[hub.KindPublisher](c)}
+	started := map[string]func() bool{"offer": legacies["offer"](c), "review": legacies["review"](c), "publisher": legacies[core.KindPublisher](c)}
 
-	must(t, c.store.WriteRecords(t.Context(), hub.Event{}, hub.RecordChange{Record: hub.Record{Kind: "ban", Key: "case", Owner: "bans of " + c.people["leaver"].ID, Data: []byte("{}")}}))
+	must(t, c.store.WriteRecords(t.Context(), core.Event{}, core.RecordChange{Record: core.Record{Kind: "ban", Key: "case", Owner: "bans of " + c.people["leaver"].ID, Data: []byte("{}")}}))
 
 	for kind, works := range started {
 		if works() {
@@ -233,19 +235,19 @@ func TestInvitationOfAFormerAdministrator(t *testing.T) {
 	_, secret, _ := strings.Cut(link, "token=")
 	_, err = c.auth.CheckSignUp(t.Context(), secret)
 	must(t, err)
-	must(t, c.registry.SetStanding(t.Context(), hub.System(""), "admin", hub.RoleUser, false))
+	must(t, c.registry.SetStanding(t.Context(), core.System(""), "admin", core.RoleUser, false))
 
-	if _, err := c.auth.CheckSignUp(t.Context(), secret); hub.KindOf(err) != hub.Gone {
+	if _, err := c.auth.CheckSignUp(t.Context(), secret); core.KindOf(err) != core.Gone {
 		t.Errorf("the link still claims the address: %v", err)
 	}
 }
 
 func TestRemovedMemberStaysOut(t *testing.T) {
 	c := newCompany(t)
-	affiliate := func(want ...hub.Affiliation) {
+	affiliate := func(want ...core.Affiliation) {
 		must(t, c.registry.Affiliate(t.Context(), c.people["outsider"].ID, "corp", want))
 	}
-	group := hub.Affiliation{Organization: "acme", Team: "data", Role: hub.Reader}
+	group := core.Affiliation{Organization: "acme", Team: "data", Role: core.Reader}
 
 	c.does("owner", "POST /api/v1/orgs/acme/invitations", `{"who":"outsider@example.com","role":"owner"}`, 200)
 	id := c.offerTo("outsider")
@@ -264,7 +266,7 @@ func TestRemovedMemberStaysOut(t *testing.T) {
 func TestLogNamesWhatWasLeftOpen(t *testing.T) {
 	c := newLeaver(t)
 	shared := legacies["shares"](c)
-	legacies[hub.KindPublisher](c)
+	legacies[core.KindPublisher](c)
 	legacies["offer"](c)
 	endings["removed"](c)
 
@@ -274,8 +276,8 @@ func TestLogNamesWhatWasLeftOpen(t *testing.T) {
 
 	joined := c.actor("outsider").Event("member.added", org.ID, "acme: outsider")
 	joined.After = []byte(`{"role":"owner"}`)
-	must(t, c.store.SetMember(t.Context(), hub.Member{GroupID: org.ID, AccountID: joined.Actor, Role: hub.Owner}, joined))
-	must(t, c.store.CreateAccount(t.Context(), &hub.Account{ID: hub.NewID(), Name: "microsoft", Role: hub.RoleUser}, hub.Event{}))
+	must(t, c.store.SetMember(t.Context(), core.Member{GroupID: org.ID, AccountID: joined.Actor, Role: core.Owner}, joined))
+	must(t, c.store.CreateAccount(t.Context(), &core.Account{ID: core.NewID(), Name: "microsoft", Role: core.RoleUser}, core.Event{}))
 
 	c.review(t.Context())
 	c.reports("mcphub admin member acme outsider --remove", "holder=friend given_by=leaver", "that leaver added no longer works", "mcphub admin namespace microsoft ACCOUNT --move")
@@ -290,9 +292,9 @@ func TestLogNamesWhatWasLeftOpen(t *testing.T) {
 
 func TestHandOver(t *testing.T) {
 	c := newCompany(t)
-	c.publish(registry.Publish{Visibility: hub.Private, Manifest: manifestOf("@owner/own", "1.0.0", "Stays.", "stay", "")})
+	c.publish(registry.Publish{Visibility: core.Private, Manifest: manifestOf("@owner/own", "1.0.0", "Stays.", "stay", "")})
 
-	if _, err := c.registry.HandOver(t.Context(), c.actor("outsider"), "owner", "outsider"); hub.KindOf(err) != hub.Forbidden {
+	if _, err := c.registry.HandOver(t.Context(), c.actor("outsider"), "owner", "outsider"); core.KindOf(err) != core.Forbidden {
 		t.Errorf("a user takes a namespace: %v", err)
 	}
 
@@ -301,13 +303,13 @@ func TestHandOver(t *testing.T) {
 	c.does("admin", "POST /manage/owner/transfer", "to=outsider", saved)
 	c.does("outsider", "POST /manage/@owner/own/tag", "tag=beta&version=1.0.0", saved)
 
-	if err := c.registry.DeleteAccount(t.Context(), c.actor("outsider"), "owner"); hub.KindOf(err) != hub.NotFound {
+	if err := c.registry.DeleteAccount(t.Context(), c.actor("outsider"), "owner"); core.KindOf(err) != core.NotFound {
 		t.Errorf("the heir reaches the former account: %v", err)
 	}
 
 	c.review(t.Context())
 	c.reports("mcphub admin member acme ACCOUNT --role owner")
-	must(t, c.registry.AddMember(t.Context(), hub.System(""), "acme", "outsider", hub.Owner))
+	must(t, c.registry.AddMember(t.Context(), core.System(""), "acme", "outsider", core.Owner))
 	c.does("outsider", "POST /orgs/acme/remove", "member=reader", saved)
 }
 
@@ -316,7 +318,7 @@ func TestRegistryURLStaysEnded(t *testing.T) {
 	old := c.registryURL("reader")
 
 	c.does("owner", "DELETE /api/v1/orgs/acme/members/reader", "", 204)
-	must(t, c.registry.AddMember(t.Context(), c.actor("admin"), "acme", "reader", hub.Reader))
+	must(t, c.registry.AddMember(t.Context(), c.actor("admin"), "acme", "reader", core.Reader))
 
 	c.does("anonymous", "GET "+old+"/v0.1/servers", "", 404)
 	c.does("anonymous", "GET "+c.registryURL("reader")+"/v0.1/servers", "", 200)

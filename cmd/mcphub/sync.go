@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/safehttp"
@@ -39,7 +39,7 @@ stay removed. The hub can be running or stopped. Private and loopback addresses 
   mcphub sync https://registry.example.com --full`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if every != 0 && every < time.Minute {
-				return hub.Errorf(hub.Invalid, "the interval %s is too short", every).WithHint("use at least 1m; most registries recommend an hour")
+				return core.Errorf(core.Invalid, "the interval %s is too short", every).WithHint("use at least 1m; most registries recommend an hour")
 			}
 
 			c, err := loadConfig(cmd)
@@ -62,8 +62,8 @@ stay removed. The hub can be running or stopped. Private and loopback addresses 
 
 			base := strings.TrimRight(args[0], "/")
 			for {
-				report, err := s.Sync(cmd.Context(), hub.System("sync"), m, base, full)
-				if e := new(hub.Error); hub.KindOf(err) == hub.Forbidden && errors.As(err, &e) && !c.AllowPrivate {
+				report, err := s.Sync(cmd.Context(), core.System("sync"), m, base, full)
+				if e := new(core.Error); core.KindOf(err) == core.Forbidden && errors.As(err, &e) && !c.AllowPrivate {
 					e.Hint = "if this is your own registry, use --allow-private-networks"
 				}
 
@@ -94,7 +94,7 @@ stay removed. The hub can be running or stopped. Private and loopback addresses 
 					return nil
 				}
 
-				if hub.Sleep(cmd.Context(), every) != nil {
+				if core.Sleep(cmd.Context(), every) != nil {
 					return nil
 				}
 			}
@@ -128,7 +128,7 @@ func openMirror(cmd *cobra.Command, c *config, log *slog.Logger) (*registry.Serv
 
 // printSync says what a run did.
 func printSync(out io.Writer, base string, r *registry.SyncReport) {
-	named, more := hub.First(r.Entries, mostNamed)
+	named, more := core.First(r.Entries, mostNamed)
 	for _, e := range named {
 		fmt.Fprintf(out, "refused  %s  %s\n", report.Clean(e.Name), report.Clean(e.Reason))
 	}
@@ -140,15 +140,15 @@ func printSync(out io.Writer, base string, r *registry.SyncReport) {
 	fmt.Fprintf(out, "%s: %d pages, %d imported, %d updated, %d unchanged, %d refused.\n", base, r.Pages, r.Imported, r.Updated, r.Unchanged, r.Refused)
 
 	if r.Bundles > 0 {
-		fmt.Fprintf(out, "Copied %s.\n", hub.Plural(r.Bundles, "bundle"))
+		fmt.Fprintf(out, "Copied %s.\n", core.Plural(r.Bundles, "bundle"))
 	}
 
 	if r.Vanished > 0 {
-		fmt.Fprintf(out, "%s removed because the registry no longer lists them.\n", hub.Plural(r.Vanished, "version"))
+		fmt.Fprintf(out, "%s removed because the registry no longer lists them.\n", core.Plural(r.Vanished, "version"))
 	}
 
 	if r.Doubtful > 0 {
-		fmt.Fprintf(out, "The registry no longer lists %s, which is most of them, so they were kept. To remove them, run: mcphub sync %s --full\n", hub.Plural(r.Doubtful, "version"), base)
+		fmt.Fprintf(out, "The registry no longer lists %s, which is most of them, so they were kept. To remove them, run: mcphub sync %s --full\n", core.Plural(r.Doubtful, "version"), base)
 	}
 
 	printKept(out, &r.ImportReport)

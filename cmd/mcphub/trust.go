@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/api"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/notary"
 	"github.com/mcphub/mcphub/internal/notary/attest"
@@ -86,7 +86,7 @@ func (p *hubProgram) openTrust(ctx context.Context, pages *web.Config, apis *api
 }
 
 // addProvenance adds what looks for attestations and rebuilds bundles in dir, if the settings ask for them.
-func (c *config) addProvenance(to *notary.Config, blobs hub.Blobs, dir string) error {
+func (c *config) addProvenance(to *notary.Config, blobs core.Blobs, dir string) error {
 	t := c.Trust
 
 	if t.SigstoreRoot != "" {
@@ -98,7 +98,7 @@ func (c *config) addProvenance(to *notary.Config, blobs hub.Blobs, dir string) e
 		}
 
 		if err != nil {
-			return hub.Errorf(hub.Invalid, "sigstore-root %s: %v", t.SigstoreRoot, err).WithHint("write the file with: gh attestation trusted-root")
+			return core.Errorf(core.Invalid, "sigstore-root %s: %v", t.SigstoreRoot, err).WithHint("write the file with: gh attestation trusted-root")
 		}
 
 		to.Attester = (&attest.Finder{

@@ -8,7 +8,7 @@ import (
 	"log/slog"
 	"os"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/notary"
 	"github.com/mcphub/mcphub/internal/trust"
@@ -69,7 +69,7 @@ func newTrustRotate() *cobra.Command {
 				}
 
 				if err != nil {
-					return hub.Errorf(hub.Invalid, "--root-key %s: %v", old, err)
+					return core.Errorf(core.Invalid, "--root-key %s: %v", old, err)
 				}
 			}
 
@@ -77,12 +77,12 @@ func newTrustRotate() *cobra.Command {
 				if saveKey != "" { // first, since a root whose key is lost can never be replaced
 					r.NextKey = notary.NewKey()
 					if err := createFile(saveKey, notary.EncodeKey(r.NextKey)); err != nil {
-						return hub.Errorf(hub.Invalid, "cannot save the new root key: %v", err).WithHint("choose a file that does not exist yet")
+						return core.Errorf(core.Invalid, "cannot save the new root key: %v", err).WithHint("choose a file that does not exist yet")
 					}
 				}
 
 				root, err := s.Rotate(ctx, d.actor, r)
-				if hub.KindOf(err) == hub.Invalid && saveKey != "" { // nothing was stored
+				if core.KindOf(err) == core.Invalid && saveKey != "" { // nothing was stored
 					_ = os.Remove(saveKey) // an unused key does no harm
 				}
 
@@ -218,7 +218,7 @@ func newAdminPolicy() *cobra.Command {
 
 				text, err := input.File(args[0], trust.MaxPolicy)
 				if err != nil {
-					return hub.Errorf(hub.Invalid, "%s %v", args[0], err)
+					return core.Errorf(core.Invalid, "%s %v", args[0], err)
 				}
 
 				if _, err = s.SetPolicy(ctx, d.actor, "", text); err == nil {

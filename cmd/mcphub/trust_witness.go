@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/notary/witness"
 	"github.com/mcphub/mcphub/internal/trust"
 	"github.com/spf13/cobra"
@@ -52,7 +52,7 @@ func newWitness() *cobra.Command {
 
 func (o *witnessOptions) run(ctx context.Context, out io.Writer) error {
 	if o.Name == "" || len(o.Hubs)+len(o.logs) == 0 {
-		return hub.Errorf(hub.Invalid, "a witness needs a name and a log").WithHint("mcphub witness --name witness.example.com --hub https://hub.example.com")
+		return core.Errorf(core.Invalid, "a witness needs a name and a log").WithHint("mcphub witness --name witness.example.com --hub https://hub.example.com")
 	}
 
 	for _, text := range o.logs {
@@ -65,12 +65,12 @@ func (o *witnessOptions) run(ctx context.Context, out io.Writer) error {
 	}
 
 	if err := makeData(o.Dir); err != nil {
-		return hub.Errorf(hub.Unavailable, "%v", err).WithHint("choose another with --dir DIR")
+		return core.Errorf(core.Unavailable, "%v", err).WithHint("choose another with --dir DIR")
 	}
 
 	unlock, err := lockData(o.Dir) // two processes could cosign two histories
 	if err != nil {
-		return hub.Errorf(hub.KindOf(err), "cannot lock the directory %s", o.Dir).WithHint("stop the witness that uses it, or choose another with --dir DIR").WithCause(err)
+		return core.Errorf(core.KindOf(err), "cannot lock the directory %s", o.Dir).WithHint("stop the witness that uses it, or choose another with --dir DIR").WithCause(err)
 	}
 	defer unlock.Close()
 
@@ -83,7 +83,7 @@ func (o *witnessOptions) run(ctx context.Context, out io.Writer) error {
 
 	listener, err := net.Listen("tcp", o.listen)
 	if err != nil {
-		return hub.Errorf(hub.Unavailable, "cannot listen on %s: %v", o.listen, err).WithHint("choose another address with --listen HOST:PORT")
+		return core.Errorf(core.Unavailable, "cannot listen on %s: %v", o.listen, err).WithHint("choose another address with --listen HOST:PORT")
 	}
 
 	fmt.Fprintf(out, "The witness %s is running at http://%s\n  for policies  %s\n  for the hub   --witnesses 'http://%[2]s#%[3]s'\n", o.Name, listener.Addr(), w.Key())

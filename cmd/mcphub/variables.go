@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/spf13/pflag"
 )
 
@@ -33,7 +33,7 @@ func checkVariables(environ []string, settings *pflag.FlagSet) error {
 		nearest, distance := "", 3
 
 		settings.VisitAll(func(f *pflag.Flag) {
-			if d := hub.EditDistance(strings.ToUpper(name), variableOf(f.Name)); d < distance {
+			if d := core.EditDistance(strings.ToUpper(name), variableOf(f.Name)); d < distance {
 				nearest, distance = variableOf(f.Name), d
 			}
 		})
@@ -42,7 +42,7 @@ func checkVariables(environ []string, settings *pflag.FlagSet) error {
 			continue
 		}
 
-		err := hub.Errorf(hub.Invalid, "unknown environment variable %s", name)
+		err := core.Errorf(core.Invalid, "unknown environment variable %s", name)
 		if nearest != "" {
 			return err.WithHint("did you mean %s?", nearest)
 		}

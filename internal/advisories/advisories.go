@@ -9,25 +9,25 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
 // Store is what the service reads and writes.
 type Store interface {
-	hub.Servers
-	hub.Versions
-	hub.Events
-	hub.Settings
-	hub.Records
+	core.Servers
+	core.Versions
+	core.Events
+	core.Settings
+	core.Records
 }
 
 // Config configures a Service.
 type Config struct {
 	Store    Store
-	Blobs    hub.Blobs
+	Blobs    core.Blobs
 	Registry *registry.Service
-	Signer   hub.Signer // nil if the service signs nothing
+	Signer   core.Signer // nil if the service signs nothing
 	Log      *slog.Logger
 	Now      func() time.Time
 	BaseURL  string
@@ -71,7 +71,7 @@ func (s *Service) Run(ctx context.Context, jobs bool) {
 
 	repeat := func(what string, every time.Duration, fn func(context.Context) error) {
 		wg.Go(func() {
-			for pause := time.Duration(0); hub.Sleep(ctx, pause) == nil; {
+			for pause := time.Duration(0); core.Sleep(ctx, pause) == nil; {
 				pause = every
 
 				if err := fn(ctx); err != nil && ctx.Err() == nil {
@@ -95,14 +95,14 @@ func (s *Service) Run(ctx context.Context, jobs bool) {
 
 	if s.OSVURL != "" {
 		repeat("download OSV advisories", lookEvery, s.whenDue("osv", s.OSVInterval, func(ctx context.Context) error {
-			_, err := s.Download(ctx, hub.System("osv"))
+			_, err := s.Download(ctx, core.System("osv"))
 			return err
 		}))
 	}
 
 	for _, url := range s.Upstreams {
 		repeat("take over the advisories of another hub", lookEvery, s.whenDue(url, upstreamEvery, func(ctx context.Context) error {
-			_, err := s.Sync(ctx, hub.System("advisories"), url, "")
+			_, err := s.Sync(ctx, core.System("advisories"), url, "")
 			return err
 		}))
 	}
@@ -135,7 +135,7 @@ func (s *Service) whenDue(name string, every time.Duration, job func(context.Con
 // setting returns a setting, and writes only if it is missing.
 func (s *Service) setting(ctx context.Context, key string, first []byte) ([]byte, error) {
 	value, err := s.Store.Setting(ctx, key)
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return s.Store.SetSettingOnce(ctx, key, first)
 	}
 
@@ -143,10 +143,10 @@ func (s *Service) setting(ctx context.Context, key string, first []byte) ([]byte
 }
 
 // rowOrNew returns a row, or one that is not stored yet.
-func rowOrNew[T any](ctx context.Context, t hub.Table[T], key string) (*hub.Row[T], error) {
+func rowOrNew[T any](ctx context.Context, t core.Table[T], key string) (*core.Row[T], error) {
 	row, err := t.Get(ctx, key)
-	if hub.KindOf(err) == hub.NotFound {
-		return &hub.Row[T]{Key: key}, nil
+	if core.KindOf(err) == core.NotFound {
+		return &core.Row[T]{Key: key}, nil
 	}
 
 	return row, err
@@ -154,5 +154,5 @@ func rowOrNew[T any](ctx context.Context, t hub.Table[T], key string) (*hub.Row[
 
 // lostRace reports whether a row could not be saved because another hub was faster.
 func lostRace(err error) bool {
-	return hub.KindOf(err) == hub.Conflict || hub.KindOf(err) == hub.Exists
+	return core.KindOf(err) == core.Conflict || core.KindOf(err) == core.Exists
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/advisory"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/report"
 )
@@ -25,24 +25,24 @@ const (
 
 // Content is what people write in an advisory.
 type Content struct {
-	Summary    string   `json:"summary"`
-	Details    string   `json:"details,omitempty"` // Markdown
-	Severity   hub.Risk `json:"severity"`
-	CVSS       string   `json:"cvss,omitempty"`
-	Affected   []string `json:"affected"` // ranges such as ">=1.0.0 <1.2.3", and versions
-	Aliases    []string `json:"aliases,omitempty"`
-	References []string `json:"references,omitempty"`
-	Malicious  bool     `json:"malicious,omitempty"` // the affected versions are recalled
+	Summary    string    `json:"summary"`
+	Details    string    `json:"details,omitempty"` // Markdown
+	Severity   core.Risk `json:"severity"`
+	CVSS       string    `json:"cvss,omitempty"`
+	Affected   []string  `json:"affected"` // ranges such as ">=1.0.0 <1.2.3", and versions
+	Aliases    []string  `json:"aliases,omitempty"`
+	References []string  `json:"references,omitempty"`
+	Malicious  bool      `json:"malicious,omitempty"` // the affected versions are recalled
 }
 
 // Advisory is an advisory about a server on this hub.
 type Advisory struct {
 	Content
-	ID       string   `json:"id"`
-	ServerID string   `json:"serverId"`
-	Server   hub.Name `json:"-"` // its current name
-	State    State    `json:"state"`
-	Reason   string   `json:"reason,omitempty"` // why it was withdrawn
+	ID       string    `json:"id"`
+	ServerID string    `json:"serverId"`
+	Server   core.Name `json:"-"` // its current name
+	State    State     `json:"state"`
+	Reason   string    `json:"reason,omitempty"` // why it was withdrawn
 
 	Author string `json:"author,omitempty"` // ID of the account
 	Locked bool   `json:"locked,omitempty"` // an administrator from outside wrote it, so maintainers cannot change it
@@ -128,9 +128,9 @@ func (c *Content) tidy() error {
 
 	switch n := len([]rune(c.Summary)); {
 	case n == 0 || n > MaxSummary || report.Clean(c.Summary) != c.Summary:
-		return hub.Errorf(hub.Invalid, "the summary must have 1 to %d visible characters, and has %d", MaxSummary, n)
+		return core.Errorf(core.Invalid, "the summary must have 1 to %d visible characters, and has %d", MaxSummary, n)
 	case len(c.Details) > MaxDetails || strings.ContainsRune(c.Details, 0):
-		return hub.Errorf(hub.Invalid, "the details must be text of at most %d bytes, and have %d", MaxDetails, len(c.Details))
+		return core.Errorf(core.Invalid, "the details must be text of at most %d bytes, and have %d", MaxDetails, len(c.Details))
 	}
 
 	for _, list := range []*[]string{&c.Affected, &c.Aliases, &c.References} {
@@ -142,7 +142,7 @@ func (c *Content) tidy() error {
 			}
 
 			if len(kept) > MaxList {
-				return hub.Errorf(hub.Invalid, "an advisory can have at most %d ranges, aliases, and references each", MaxList)
+				return core.Errorf(core.Invalid, "an advisory can have at most %d ranges, aliases, and references each", MaxList)
 			}
 		}
 
@@ -158,15 +158,15 @@ func (c *Content) rate() (err error) {
 
 	switch {
 	case c.CVSS != "" && (!valid || len(c.CVSS) > 200 || report.Clean(c.CVSS) != c.CVSS):
-		return hub.Errorf(hub.Invalid, "%.80q is not a CVSS vector of version 3 or 4", c.CVSS).WithHint("for example CVSS:3.1/AV:N/AC:L/PR:N/UI:N/S:U/C:H/I:H/A:H")
+		return core.Errorf(core.Invalid, "%.80q is not a CVSS vector of version 3 or 4", c.CVSS).WithHint("for example CVSS:3.1/AV:N/AC:L/PR:N/UI:N/S:U/C:H/I:H/A:H")
 	case c.Malicious:
-		c.Severity = hub.Critical
+		c.Severity = core.Critical
 	case c.Severity != "":
-		c.Severity, err = hub.ParseRisk(string(c.Severity))
+		c.Severity, err = core.ParseRisk(string(c.Severity))
 	case valid:
 		c.Severity = advisory.RiskOf(score)
 	default:
-		err = hub.Errorf(hub.Invalid, "the advisory has no severity").WithHint("choose low, medium, high, or critical, or give a CVSS vector")
+		err = core.Errorf(core.Invalid, "the advisory has no severity").WithHint("choose low, medium, high, or critical, or give a CVSS vector")
 	}
 
 	return err
@@ -176,7 +176,7 @@ const rangeHint = `use a version, a range such as ">=1.0.0 <1.2.3" or "<=2.0.0",
 
 func (c *Content) tidyAffected() error {
 	if len(c.Affected) == 0 {
-		return hub.Errorf(hub.Invalid, "the advisory has no affected versions").WithHint(rangeHint)
+		return core.Errorf(core.Invalid, "the advisory has no affected versions").WithHint(rangeHint)
 	}
 
 	for i, text := range c.Affected {
@@ -184,8 +184,8 @@ func (c *Content) tidyAffected() error {
 		version := strings.TrimSpace(strings.TrimPrefix(text, "="))
 
 		switch {
-		case len(text) > hub.MaxVersion || !isRange && (version == "" || strings.ContainsAny(version, "<>=^~*|, ") || report.Clean(version) != version):
-			return hub.Errorf(hub.Invalid, "%.80q is not a version or a range of versions", text).WithHint(rangeHint)
+		case len(text) > core.MaxVersion || !isRange && (version == "" || strings.ContainsAny(version, "<>=^~*|, ") || report.Clean(version) != version):
+			return core.Errorf(core.Invalid, "%.80q is not a version or a range of versions", text).WithHint(rangeHint)
 		case isRange:
 			c.Affected[i] = in.String()
 		default:
@@ -199,13 +199,13 @@ func (c *Content) tidyAffected() error {
 func (c *Content) checkLinks() error {
 	for _, id := range c.Aliases {
 		if !advisory.IsID(id) || strings.HasPrefix(id, "MAL-") && !c.Malicious {
-			return hub.Errorf(hub.Invalid, "%.80q cannot be an alias of this advisory", id).WithHint("use an ID such as CVE-2026-12345; IDs with MAL- are for malware")
+			return core.Errorf(core.Invalid, "%.80q cannot be an alias of this advisory", id).WithHint("use an ID such as CVE-2026-12345; IDs with MAL- are for malware")
 		}
 	}
 
 	for _, link := range c.References {
 		if u, err := url.Parse(link); err != nil || len(link) > maxURL || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
-			return hub.Errorf(hub.Invalid, "the reference %.80q is not an http or https URL of at most %d characters", link, maxURL)
+			return core.Errorf(core.Invalid, "the reference %.80q is not an http or https URL of at most %d characters", link, maxURL)
 		}
 	}
 
@@ -243,7 +243,7 @@ func (s *Service) OSV(a *Advisory) *advisory.Entry {
 
 // contentOf is the opposite of OSV.
 func contentOf(e *advisory.Entry) (Content, error) {
-	c := Content{Summary: e.Summary, Details: e.Details, Severity: hub.Risk(e.Specific.Severity), Aliases: e.Aliases, Malicious: e.Specific.Malicious}
+	c := Content{Summary: e.Summary, Details: e.Details, Severity: core.Risk(e.Specific.Severity), Aliases: e.Aliases, Malicious: e.Specific.Malicious}
 
 	live := *e
 	live.Withdrawn = time.Time{}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/report"
 )
@@ -30,11 +30,11 @@ const (
 const (
 	maxPerServer = 100
 	maxPerAuthor = 200
-	maxOfUsers   = hub.MaxRecords / 2
+	maxOfUsers   = core.MaxRecords / 2
 )
 
-func (s *Service) advisories() hub.Table[Advisory] {
-	return hub.Table[Advisory]{Store: s.Store, Kind: "advisory"}
+func (s *Service) advisories() core.Table[Advisory] {
+	return core.Table[Advisory]{Store: s.Store, Kind: "advisory"}
 }
 
 // ownerOf returns the owner of a server's advisories. It is not the server, so that they outlast a transfer.
@@ -43,23 +43,23 @@ func ownerOf(serverID string) string { return "advisories of " + serverID }
 func (s *Service) now() time.Time { return s.Now().UTC().Truncate(time.Second) }
 
 // Maintained returns a server for which the actor may write advisories.
-func (s *Service) Maintained(ctx context.Context, actor hub.Actor, server string) (*hub.Server, error) {
+func (s *Service) Maintained(ctx context.Context, actor core.Actor, server string) (*core.Server, error) {
 	srv, err := s.Registry.Server(ctx, server)
 	if err != nil {
 		return nil, err
 	}
 
-	return srv, s.Registry.Authorize(ctx, actor, hub.MayMaintain, string(srv.Name))
+	return srv, s.Registry.Authorize(ctx, actor, core.MayMaintain, string(srv.Name))
 }
 
 // outsider reports whether the actor has no role for a server, and so acts as an administrator.
-func outsider(actor hub.Actor, srv *hub.Server) bool {
-	actor.Role = hub.RoleUser
-	return !actor.RolesAllow(hub.MayMaintain, string(srv.Name))
+func outsider(actor core.Actor, srv *core.Server) bool {
+	actor.Role = core.RoleUser
+	return !actor.RolesAllow(core.MayMaintain, string(srv.Name))
 }
 
 // Create saves a draft. It fails with Invalid, or with Conflict if there are too many.
-func (s *Service) Create(ctx context.Context, actor hub.Actor, server string, c Content) (*Advisory, error) {
+func (s *Service) Create(ctx context.Context, actor core.Actor, server string, c Content) (*Advisory, error) {
 	srv, err := s.Maintained(ctx, actor, server)
 	if err != nil {
 		return nil, err
@@ -75,7 +75,7 @@ func (s *Service) Create(ctx context.Context, actor hub.Actor, server string, c 
 
 	random := strings.ToLower(rand.Text())
 	id := fmt.Sprintf("MCPH-%d-%s-%s", s.now().Year(), random[:4], random[4:8])
-	row := &hub.Row[Advisory]{Key: id, Owner: ownerOf(srv.ID), Value: Advisory{
+	row := &core.Row[Advisory]{Key: id, Owner: ownerOf(srv.ID), Value: Advisory{
 		Content: c, ID: id, ServerID: srv.ID, Server: srv.Name, State: Draft, Author: actor.AccountID, Locked: outsider(actor, srv),
 	}}
 
@@ -83,7 +83,7 @@ func (s *Service) Create(ctx context.Context, actor hub.Actor, server string, c 
 }
 
 // check validates content. It must affect a version that exists: otherwise a typo would warn no one.
-func (s *Service) check(ctx context.Context, srv *hub.Server, c *Content) error {
+func (s *Service) check(ctx context.Context, srv *core.Server, c *Content) error {
 	if err := c.tidy(); err != nil {
 		return err
 	}
@@ -96,19 +96,19 @@ func (s *Service) check(ctx context.Context, srv *hub.Server, c *Content) error 
 	r := c.record()
 
 	for _, listed := range r.Versions {
-		if !slices.ContainsFunc(versions, func(v *hub.Version) bool { return v.Version == listed }) {
-			return hub.Errorf(hub.Invalid, "%s has no version %.80q", srv.Name, listed).WithHint(rangeHint)
+		if !slices.ContainsFunc(versions, func(v *core.Version) bool { return v.Version == listed }) {
+			return core.Errorf(core.Invalid, "%s has no version %.80q", srv.Name, listed).WithHint(rangeHint)
 		}
 	}
 
-	if !slices.ContainsFunc(versions, func(v *hub.Version) bool { return r.Affects(v.Version) }) {
-		return hub.Errorf(hub.Invalid, "no version of %s is in %.200q", srv.Name, strings.Join(c.Affected, ", ")).WithHint("its latest version is %s", srv.Latest.Version)
+	if !slices.ContainsFunc(versions, func(v *core.Version) bool { return r.Affects(v.Version) }) {
+		return core.Errorf(core.Invalid, "no version of %s is in %.200q", srv.Name, strings.Join(c.Affected, ", ")).WithHint("its latest version is %s", srv.Latest.Version)
 	}
 
 	return nil
 }
 
-func (s *Service) hasRoom(ctx context.Context, actor hub.Actor, srv *hub.Server) error {
+func (s *Service) hasRoom(ctx context.Context, actor core.Actor, srv *core.Server) error {
 	rows, err := s.advisories().List(ctx, "")
 	if err != nil {
 		return err
@@ -126,8 +126,8 @@ func (s *Service) hasRoom(ctx context.Context, actor hub.Actor, srv *hub.Server)
 		}
 	}
 
-	if len(rows) >= hub.MaxRecords || !actor.Admin() && (ofServer >= maxPerServer || ofAuthor >= maxPerAuthor || len(rows) >= maxOfUsers) {
-		return hub.Errorf(hub.Conflict, "there are too many advisories: %d for %s, %d by you, and %d on this hub", ofServer, srv.Name, ofAuthor, len(rows)).
+	if len(rows) >= core.MaxRecords || !actor.Admin() && (ofServer >= maxPerServer || ofAuthor >= maxPerAuthor || len(rows) >= maxOfUsers) {
+		return core.Errorf(core.Conflict, "there are too many advisories: %d for %s, %d by you, and %d on this hub", ofServer, srv.Name, ofAuthor, len(rows)).
 			WithHint("delete drafts, extend an existing advisory, or ask an administrator")
 	}
 
@@ -135,17 +135,17 @@ func (s *Service) hasRoom(ctx context.Context, actor hub.Actor, srv *hub.Server)
 }
 
 // save stores an advisory with the event for its change. before is nil for a new one.
-func (s *Service) save(ctx context.Context, actor hub.Actor, row *hub.Row[Advisory], before *Advisory) (*Advisory, error) {
+func (s *Service) save(ctx context.Context, actor core.Actor, row *core.Row[Advisory], before *Advisory) (*Advisory, error) {
 	a := &row.Value
 	if a.Origin == "" {
 		a.ModifiedAt = s.now()
 	}
 
 	ev := actor.Event(ActionChanged, a.ServerID, a.Server.String()+" "+a.ID)
-	ev.After, ev.Reason = hub.JSON(a), a.Reason
+	ev.After, ev.Reason = core.JSON(a), a.Reason
 
 	if before != nil && before.State != Draft {
-		ev.Before = hub.JSON(before)
+		ev.Before = core.JSON(before)
 	}
 
 	switch {
@@ -167,7 +167,7 @@ func (s *Service) save(ctx context.Context, actor hub.Actor, row *hub.Row[Adviso
 }
 
 // editable returns an advisory that the actor may change and that is in one of some states.
-func (s *Service) editable(ctx context.Context, actor hub.Actor, server, id string, states ...State) (*hub.Server, *hub.Row[Advisory], error) {
+func (s *Service) editable(ctx context.Context, actor core.Actor, server, id string, states ...State) (*core.Server, *core.Row[Advisory], error) {
 	srv, err := s.Maintained(ctx, actor, server)
 	if err != nil {
 		return nil, nil, err
@@ -180,11 +180,11 @@ func (s *Service) editable(ctx context.Context, actor hub.Actor, server, id stri
 
 	switch a := &row.Value; {
 	case a.Origin != "":
-		err = hub.Errorf(hub.Conflict, "%s is mirrored from %s, so it can't be changed on this hub", id, a.Source)
+		err = core.Errorf(core.Conflict, "%s is mirrored from %s, so it can't be changed on this hub", id, a.Source)
 	case a.Locked && !actor.Admin():
-		err = hub.Errorf(hub.Forbidden, "an administrator wrote %s, so only administrators can change it", id).WithHint("ask an administrator of this hub")
+		err = core.Errorf(core.Forbidden, "an administrator wrote %s, so only administrators can change it", id).WithHint("ask an administrator of this hub")
 	case !slices.Contains(states, a.State):
-		err = hub.Errorf(hub.Conflict, "this is not possible for %s in the state %s", id, a.State).
+		err = core.Errorf(core.Conflict, "this is not possible for %s in the state %s", id, a.State).
 			WithHint("a draft can be published or deleted; a published advisory can be changed or withdrawn")
 	}
 
@@ -192,7 +192,7 @@ func (s *Service) editable(ctx context.Context, actor hub.Actor, server, id stri
 }
 
 // change applies fn to an advisory and saves it.
-func (s *Service) change(ctx context.Context, actor hub.Actor, server, id string, from []State, fn func(*hub.Server, *Advisory) error) (*Advisory, error) {
+func (s *Service) change(ctx context.Context, actor core.Actor, server, id string, from []State, fn func(*core.Server, *Advisory) error) (*Advisory, error) {
 	srv, row, err := s.editable(ctx, actor, server, id, from...)
 	if err != nil {
 		return nil, err
@@ -209,24 +209,24 @@ func (s *Service) change(ctx context.Context, actor hub.Actor, server, id string
 }
 
 // Update replaces the content of a draft or a published advisory.
-func (s *Service) Update(ctx context.Context, actor hub.Actor, server, id string, c Content) (*Advisory, error) {
-	return s.change(ctx, actor, server, id, []State{Draft, Published}, func(srv *hub.Server, a *Advisory) error {
+func (s *Service) Update(ctx context.Context, actor core.Actor, server, id string, c Content) (*Advisory, error) {
+	return s.change(ctx, actor, server, id, []State{Draft, Published}, func(srv *core.Server, a *Advisory) error {
 		a.Content = c
 		return s.check(ctx, srv, &a.Content)
 	})
 }
 
 // Publish shows a draft to all who can see its server. If it is about malware, it recalls the affected versions.
-func (s *Service) Publish(ctx context.Context, actor hub.Actor, server, id string) (*Advisory, error) {
-	return s.change(ctx, actor, server, id, []State{Draft}, func(_ *hub.Server, a *Advisory) error {
+func (s *Service) Publish(ctx context.Context, actor core.Actor, server, id string) (*Advisory, error) {
+	return s.change(ctx, actor, server, id, []State{Draft}, func(_ *core.Server, a *Advisory) error {
 		a.State, a.PublishedAt = Published, s.now()
 		return nil
 	})
 }
 
 // Withdraw ends the warnings and recalls of an advisory that was wrong. It stays visible with the reason.
-func (s *Service) Withdraw(ctx context.Context, actor hub.Actor, server, id, reason string) (*Advisory, error) {
-	return s.change(ctx, actor, server, id, []State{Published}, func(_ *hub.Server, a *Advisory) error {
+func (s *Service) Withdraw(ctx context.Context, actor core.Actor, server, id, reason string) (*Advisory, error) {
+	return s.change(ctx, actor, server, id, []State{Published}, func(_ *core.Server, a *Advisory) error {
 		a.State, a.WithdrawnAt, a.Reason = Withdrawn, s.now(), strings.Join(strings.Fields(reason), " ")
 		return checkReason(a.Reason)
 	})
@@ -234,14 +234,14 @@ func (s *Service) Withdraw(ctx context.Context, actor hub.Actor, server, id, rea
 
 func checkReason(reason string) error {
 	if n := len([]rune(reason)); n == 0 || n > registry.MaxMessage || report.Clean(reason) != reason {
-		return hub.Errorf(hub.Invalid, "the reason must have 1 to %d visible characters, and has %d", registry.MaxMessage, n)
+		return core.Errorf(core.Invalid, "the reason must have 1 to %d visible characters, and has %d", registry.MaxMessage, n)
 	}
 
 	return nil
 }
 
 // Delete deletes a draft.
-func (s *Service) Delete(ctx context.Context, actor hub.Actor, server, id string) error {
+func (s *Service) Delete(ctx context.Context, actor core.Actor, server, id string) error {
 	_, row, err := s.editable(ctx, actor, server, id, Draft)
 	if err != nil {
 		return err

@@ -8,34 +8,34 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/advisory"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
 // former is the state of a version before a recall yanked it.
 type former struct {
-	ServerID    string    `json:"serverId"`
-	Version     string    `json:"version"`
-	State       hub.State `json:"state"`
-	Message     string    `json:"message,omitempty"`
-	Replacement string    `json:"replacement,omitempty"`
+	ServerID    string     `json:"serverId"`
+	Version     string     `json:"version"`
+	State       core.State `json:"state"`
+	Message     string     `json:"message,omitempty"`
+	Replacement string     `json:"replacement,omitempty"`
 }
 
 // yanked has the ID of the version as key.
-func (s *Service) yanked() hub.Table[former] {
-	return hub.Table[former]{Store: s.Store, Kind: "recalled version"}
+func (s *Service) yanked() core.Table[former] {
+	return core.Table[former]{Store: s.Store, Kind: "recalled version"}
 }
 
 // recalled is a version that an advisory about malware or a mirrored hub recalls.
 type recalled struct {
-	*hub.Version
+	*core.Version
 	why string
 }
 
 // Enforce yanks the versions that an advisory about malware or a mirrored hub recalls, with a message that also ends their
 // downloads (see registry.Recalled), and restores those whose recall has ended. Without it, only mcpm would refuse them.
 func (s *Service) Enforce(ctx context.Context) error {
-	ctx = hub.SeeingAll(ctx)
+	ctx = core.SeeingAll(ctx)
 
 	wanted, err := s.recalledVersions(ctx)
 	if err != nil {
@@ -78,7 +78,7 @@ func (s *Service) enforceChanges() func(context.Context) error {
 				return err
 			}
 
-			if !slices.ContainsFunc(events, func(ev hub.Event) bool {
+			if !slices.ContainsFunc(events, func(ev core.Event) bool {
 				return strings.HasPrefix(ev.Action, "advisory") || strings.HasPrefix(ev.Action, "version.")
 			}) {
 				seen = last
@@ -124,7 +124,7 @@ func (s *Service) recalledVersions(ctx context.Context) (map[string]recalled, er
 
 	for id, records := range reasons {
 		versions, err := s.Store.Versions(ctx, id)
-		if err != nil && hub.KindOf(err) != hub.NotFound {
+		if err != nil && core.KindOf(err) != core.NotFound {
 			return nil, err
 		}
 
@@ -146,8 +146,8 @@ func (s *Service) yank(ctx context.Context, v recalled) error {
 	}
 
 	row.Value = former{v.ServerID, v.Version.Version, v.State, v.Message, v.Replacement}
-	if err = s.yanked().Save(ctx, row, hub.Event{}); err == nil {
-		_, err = s.Registry.ChangeState(ctx, hub.System("advisories"), v.ServerID, v.Version.Version, registry.Change{To: hub.Yanked, Message: v.why})
+	if err = s.yanked().Save(ctx, row, core.Event{}); err == nil {
+		_, err = s.Registry.ChangeState(ctx, core.System("advisories"), v.ServerID, v.Version.Version, registry.Change{To: core.Yanked, Message: v.why})
 	}
 
 	if lostRace(err) {
@@ -158,24 +158,24 @@ func (s *Service) yank(ctx context.Context, v recalled) error {
 }
 
 // unyank leaves a version alone that was changed in the meantime. A quarantine may end in the yank again, so its record stays.
-func (s *Service) unyank(ctx context.Context, row *hub.Row[former]) error {
+func (s *Service) unyank(ctx context.Context, row *core.Row[former]) error {
 	was := row.Value
 
 	v, err := s.Store.VersionByID(ctx, row.Key)
 	switch {
 	case err != nil:
-	case v.State == hub.Quarantined:
+	case v.State == core.Quarantined:
 		return nil
-	case v.State == hub.Yanked && registry.Recalled(v):
+	case v.State == core.Yanked && registry.Recalled(v):
 		change := registry.Change{To: was.State, Message: was.Message, Replacement: was.Replacement}
-		if _, err = s.Registry.ChangeState(ctx, hub.System("advisories"), was.ServerID, was.Version, change); hub.KindOf(err) == hub.Invalid {
+		if _, err = s.Registry.ChangeState(ctx, core.System("advisories"), was.ServerID, was.Version, change); core.KindOf(err) == core.Invalid {
 			change.Replacement = "" // it is no longer on this hub
-			_, err = s.Registry.ChangeState(ctx, hub.System("advisories"), was.ServerID, was.Version, change)
+			_, err = s.Registry.ChangeState(ctx, core.System("advisories"), was.ServerID, was.Version, change)
 		}
 	}
 
-	if err == nil || hub.KindOf(err) == hub.NotFound {
-		err = s.yanked().Delete(ctx, row, hub.Event{})
+	if err == nil || core.KindOf(err) == core.NotFound {
+		err = s.yanked().Delete(ctx, row, core.Event{})
 	}
 
 	if lostRace(err) {

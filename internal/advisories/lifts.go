@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/advisory"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // maxLifted is how many withdrawn entries about malware the list names. mcpm remembers those that it has seen.
@@ -59,7 +59,7 @@ func (s *Service) eachRelease(ctx context.Context, known subjects, fn func(*subj
 	for _, q := range all {
 		if sub, err := s.subject(ctx, known, q.ServerID); err == nil {
 			fn(sub, q)
-		} else if hub.KindOf(err) != hub.NotFound {
+		} else if core.KindOf(err) != core.NotFound {
 			return err
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // announcedKey is the setting with the last event for which notices were sent.
@@ -18,7 +18,7 @@ const announcedKey = "advisories.announced"
 // news is a recall or an advisory that people should learn of.
 type news struct {
 	serverID string
-	state    hub.State // of a quarantine or a release
+	state    core.State // of a quarantine or a release
 	versions []string
 	reason   string
 	advisory *Advisory
@@ -70,7 +70,7 @@ func (s *Service) Announce(ctx context.Context) error {
 }
 
 // newsIn returns the news in events. Versions of a server that change together make one.
-func (s *Service) newsIn(ctx context.Context, events []hub.Event) (all []*news, err error) {
+func (s *Service) newsIn(ctx context.Context, events []core.Event) (all []*news, err error) {
 	for _, ev := range events {
 		if a := advisoryIn(ev); a != nil {
 			all = append(all, &news{serverID: a.ServerID, advisory: a})
@@ -82,7 +82,7 @@ func (s *Service) newsIn(ctx context.Context, events []hub.Event) (all []*news, 
 		}
 
 		v, err := s.Store.VersionByID(ctx, after.VersionID)
-		if hub.KindOf(err) == hub.NotFound {
+		if core.KindOf(err) == core.NotFound {
 			continue
 		}
 
@@ -101,7 +101,7 @@ func (s *Service) newsIn(ctx context.Context, events []hub.Event) (all []*news, 
 }
 
 // advisoryIn returns the advisory that an event publishes, withdraws, or turns into a recall.
-func advisoryIn(ev hub.Event) *Advisory {
+func advisoryIn(ev core.Event) *Advisory {
 	var before, after Advisory
 
 	if !strings.HasPrefix(ev.Action, "advisory.") || json.Unmarshal(ev.After, &after) != nil {
@@ -140,18 +140,18 @@ func (s *Service) announce(ctx context.Context, n *news) error {
 	notice, advice := n.notice(srv, s.BaseURL)
 
 	if !srv.Mirrored() { // whoever has its namespace here did not publish it
-		s.Registry.Notify(ctx, hub.MayMaintain, string(srv.Name), notice)
+		s.Registry.Notify(ctx, core.MayMaintain, string(srv.Name), notice)
 	}
 
 	dependents, err := s.Registry.NeededBy(ctx, srv, n.versions)
 
 	for _, shown := range dependents {
-		name := hub.Name(strings.TrimPrefix(shown, "@"))
-		if srv.Restriction == hub.Private && !strings.EqualFold(name.Scope(), srv.Name.Scope()) { // anyone can name it in a manifest
+		name := core.Name(strings.TrimPrefix(shown, "@"))
+		if srv.Restriction == core.Private && !strings.EqualFold(name.Scope(), srv.Name.Scope()) { // anyone can name it in a manifest
 			continue
 		}
 
-		s.Registry.Notify(ctx, hub.MayMaintain, string(name), hub.Notice{Subject: "Dependency of " + shown + ": " + notice.Subject,
+		s.Registry.Notify(ctx, core.MayMaintain, string(name), core.Notice{Subject: "Dependency of " + shown + ": " + notice.Subject,
 			Text: fmt.Sprintf("%s depends on %s. %s\n\n%s", shown, srv.Name, advice, notice.Text)})
 	}
 
@@ -159,7 +159,7 @@ func (s *Service) announce(ctx context.Context, n *news) error {
 }
 
 // notice returns the message, and what dependents should do.
-func (n *news) notice(srv *hub.Server, baseURL string) (hub.Notice, string) {
+func (n *news) notice(srv *core.Server, baseURL string) (core.Notice, string) {
 	const (
 		stops   = "mcpm refuses to start these versions once it has the new list of recalls, usually within a day."
 		exclude = "Publish a version whose range excludes the affected versions."
@@ -171,15 +171,15 @@ func (n *news) notice(srv *hub.Server, baseURL string) (hub.Notice, string) {
 		versions += fmt.Sprintf(", and %d more", more)
 	}
 
-	compose := func(subject, path string, paragraphs ...string) hub.Notice {
+	compose := func(subject, path string, paragraphs ...string) core.Notice {
 		paragraphs = slices.DeleteFunc(append(paragraphs, "Versions: "+versions, baseURL+path), func(p string) bool { return p == "" })
-		return hub.Notice{Subject: subject, Text: strings.Join(paragraphs, "\n\n")}
+		return core.Notice{Subject: subject, Text: strings.Join(paragraphs, "\n\n")}
 	}
 
 	name := srv.Name.String()
 
 	switch a := n.advisory; {
-	case a == nil && n.state == hub.Quarantined:
+	case a == nil && n.state == core.Quarantined:
 		return compose(name+" was recalled", "/servers/"+name+"/versions", "Versions of "+name+" were quarantined. "+stops, n.reason), exclude
 	case a == nil:
 		return compose("The recall of "+name+" was lifted", "/servers/"+name+"/versions", "Versions of "+name+" were released from quarantine."), nothing

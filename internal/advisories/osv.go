@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/advisory"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 )
 
 // mirror is the hub's copy of OSV. Its files are in the blob store, so that all hubs with one store have the same.
@@ -30,8 +30,8 @@ type mirror struct {
 
 const mirrorKey = "current"
 
-func (s *Service) mirrors() hub.Table[mirror] {
-	return hub.Table[mirror]{Store: s.Store, Kind: "OSV database"}
+func (s *Service) mirrors() core.Table[mirror] {
+	return core.Table[mirror]{Store: s.Store, Kind: "OSV database"}
 }
 
 // Database is the hub's copy of OSV on this machine.
@@ -40,8 +40,8 @@ type Database struct {
 	Path          string // for advisory.Open; it stays for an hour after a newer one arrives
 }
 
-func noDatabase() *hub.Error {
-	return hub.Errorf(hub.NotFound, "this hub has no advisory database").WithHint("set --osv-url, or run mcphub admin advisories import FILE")
+func noDatabase() *core.Error {
+	return core.Errorf(core.NotFound, "this hub has no advisory database").WithHint("set --osv-url, or run mcphub admin advisories import FILE")
 }
 
 // Database returns the current database. It fails with NotFound if there is none.
@@ -73,7 +73,7 @@ func (s *Service) localCopy(ctx context.Context, m *mirror) (*Database, error) {
 	}
 
 	blob, err := s.Blobs.Open(ctx, m.Database.Digest, 0, -1)
-	if hub.KindOf(err) == hub.NotFound { // backups leave it out
+	if core.KindOf(err) == core.NotFound { // backups leave it out
 		return nil, noDatabase()
 	}
 
@@ -106,11 +106,11 @@ func (s *Service) localCopy(ctx context.Context, m *mirror) (*Database, error) {
 }
 
 func diskError(err error) error {
-	if err == nil || hub.KindOf(err) != "" || errors.Is(err, context.Canceled) {
+	if err == nil || core.KindOf(err) != "" || errors.Is(err, context.Canceled) {
 		return err
 	}
 
-	return hub.Errorf(hub.Unavailable, "cannot store the advisory database").WithHint("check the data directory and its free space").WithCause(err)
+	return core.Errorf(core.Unavailable, "cannot store the advisory database").WithHint("check the data directory and its free space").WithCause(err)
 }
 
 // temp returns a new file, and a function that removes it unless it was renamed.
@@ -166,5 +166,5 @@ func (s *Service) OpenFile(ctx context.Context, sum string) (io.ReadCloser, int6
 		}
 	}
 
-	return nil, 0, hub.Errorf(hub.NotFound, "%.80q is not the current advisory database", sum)
+	return nil, 0, core.Errorf(core.NotFound, "%.80q is not the current advisory database", sum)
 }

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/advisory"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 )
 
@@ -37,7 +37,7 @@ type ImportReport struct {
 
 // Import adds advisories in the OSV format to the database: .zip files as OSV exports them, .json files, and directories with
 // both. Newer entries replace older ones, and withdrawn ones remove them.
-func (s *Service) Import(ctx context.Context, actor hub.Actor, paths ...string) (*ImportReport, error) {
+func (s *Service) Import(ctx context.Context, actor core.Actor, paths ...string) (*ImportReport, error) {
 	return s.update(ctx, actor, func(u *update) error {
 		for _, path := range paths {
 			if err := u.readPath(ctx, path); err != nil {
@@ -46,7 +46,7 @@ func (s *Service) Import(ctx context.Context, actor hub.Actor, paths ...string) 
 		}
 
 		if u.report.Read == 0 {
-			return hub.Errorf(hub.Invalid, "found no advisories in %s", hub.Some(append(paths, u.report.Problems...), len(paths)+5)).
+			return core.Errorf(core.Invalid, "found no advisories in %s", core.Some(append(paths, u.report.Problems...), len(paths)+5)).
 				WithHint("use an export of OSV, such as npm/all.zip, or files in the OSV format that end in .json")
 		}
 
@@ -57,7 +57,7 @@ func (s *Service) Import(ctx context.Context, actor hub.Actor, paths ...string) 
 func (u *update) readPath(ctx context.Context, root string) error {
 	info, err := os.Stat(root)
 	if err != nil {
-		return hub.Errorf(hub.NotFound, "cannot read the advisories: %v", err)
+		return core.Errorf(core.NotFound, "cannot read the advisories: %v", err)
 	}
 
 	if !info.IsDir() {
@@ -67,7 +67,7 @@ func (u *update) readPath(ctx context.Context, root string) error {
 	return fs.WalkDir(os.DirFS(root), ".", func(name string, d fs.DirEntry, err error) error {
 		switch ext := strings.ToLower(filepath.Ext(name)); {
 		case err != nil:
-			return hub.Errorf(hub.Invalid, "cannot read the advisories in %s: %v", root, err)
+			return core.Errorf(core.Invalid, "cannot read the advisories in %s: %v", root, err)
 		case name != "." && strings.HasPrefix(d.Name(), ".") && d.IsDir():
 			return fs.SkipDir
 		case !d.IsDir() && slices.Contains([]string{".yaml", ".yml", ".jsonl", ".ndjson", ".gz", ".tgz", ".tar"}, ext):
@@ -84,12 +84,12 @@ func (u *update) readPath(ctx context.Context, root string) error {
 // readFile reads an archive, or a file with one advisory or a list of them. whole says that the file is part of an export.
 func (u *update) readFile(ctx context.Context, path string, whole bool) error {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
-		return hub.Errorf(hub.Invalid, "%s is not a file", path)
+		return core.Errorf(core.Invalid, "%s is not a file", path)
 	}
 
 	f, err := os.Open(path)
 	if err != nil {
-		return hub.Errorf(hub.Invalid, "cannot read the advisories: %v", err)
+		return core.Errorf(core.Invalid, "cannot read the advisories: %v", err)
 	}
 	defer f.Close()
 
@@ -139,9 +139,9 @@ func (u *update) readArchive(ctx context.Context, path string, f *os.File) error
 }
 
 // Download updates the database from the operator's URL. What was downloaded is kept even if another ecosystem fails.
-func (s *Service) Download(ctx context.Context, actor hub.Actor) (*ImportReport, error) {
+func (s *Service) Download(ctx context.Context, actor core.Actor) (*ImportReport, error) {
 	if s.OSVURL == "" {
-		return nil, hub.Errorf(hub.Invalid, "there is no address from which to download advisories").WithHint("set --osv-url")
+		return nil, core.Errorf(core.Invalid, "there is no address from which to download advisories").WithHint("set --osv-url")
 	}
 
 	var failed error
@@ -206,7 +206,7 @@ func (s *Service) fetch(ctx context.Context, ecosystem, etag string, to io.Write
 	defer cancel()
 
 	failed := func(why any) error {
-		return hub.Errorf(hub.Unavailable, "cannot download the advisories for %s: %v", ecosystem, why).WithHint("check --osv-url and --osv-ecosystems")
+		return core.Errorf(core.Unavailable, "cannot download the advisories for %s: %v", ecosystem, why).WithHint("check --osv-url and --osv-ecosystems")
 	}
 
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimRight(s.OSVURL, "/")+"/"+url.PathEscape(ecosystem)+"/all.zip", nil)

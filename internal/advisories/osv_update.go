@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/advisory"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const actionImported = "osv.imported"
@@ -79,7 +79,7 @@ func (u *update) add(name string, data []byte, whole bool) error {
 
 	if len(leftOut) > 0 {
 		part := map[bool]string{true: "a part of "}[len(records) > 0]
-		u.skip(part+e.ID+" in "+name, errors.New(hub.Some(leftOut, 3)))
+		u.skip(part+e.ID+" in "+name, errors.New(core.Some(leftOut, 3)))
 
 		if len(records) == 0 { // an entry that cannot be read must not remove its earlier edition
 			return nil
@@ -103,7 +103,7 @@ func (u *update) add(name string, data []byte, whole bool) error {
 			continue
 		}
 
-		if err := u.added.Add(&r); hub.KindOf(err) == hub.Invalid {
+		if err := u.added.Add(&r); core.KindOf(err) == core.Invalid {
 			u.skip(name, err)
 		} else if err != nil {
 			return err
@@ -116,9 +116,9 @@ func (u *update) add(name string, data []byte, whole bool) error {
 }
 
 // update lets read add entries, and then replaces the database. After an error, the old one stays.
-func (s *Service) update(ctx context.Context, actor hub.Actor, read func(*update) error) (*ImportReport, error) {
+func (s *Service) update(ctx context.Context, actor core.Actor, read func(*update) error) (*ImportReport, error) {
 	if !actor.Admin() {
-		return nil, hub.Errorf(hub.Forbidden, "only administrators can import advisories")
+		return nil, core.Errorf(core.Forbidden, "only administrators can import advisories")
 	}
 
 	row, err := rowOrNew(ctx, s.mirrors(), mirrorKey)
@@ -189,7 +189,7 @@ func (s *Service) startFrom(ctx context.Context, m *mirror, u *update) (*advisor
 		}
 	}
 
-	if k := hub.KindOf(err); k == hub.NotFound || k == hub.Integrity {
+	if k := core.KindOf(err); k == core.NotFound || k == core.Integrity {
 		clear(u.best)
 		return nil, nil
 	}
@@ -332,16 +332,16 @@ func (s *Service) store(ctx context.Context, meta advisory.Meta, fill func(*advi
 }
 
 // replace makes a stored database the current one, and removes the files that are no longer needed.
-func (s *Service) replace(ctx context.Context, actor hub.Actor, row *hub.Row[mirror], next *mirror) error {
+func (s *Service) replace(ctx context.Context, actor core.Actor, row *core.Row[mirror], next *mirror) error {
 	old := row.Value
 	row.Value = *next
 
 	ev := actor.Event(actionImported, "", "OSV database")
-	ev.Before, ev.After = hub.JSON(old.Meta), hub.JSON(next.Meta)
+	ev.Before, ev.After = core.JSON(old.Meta), core.JSON(next.Meta)
 
 	err := s.mirrors().Save(ctx, row, ev)
 	if lostRace(err) {
-		return hub.Errorf(hub.Conflict, "another import changed the advisory database in the meantime").WithHint("try again")
+		return core.Errorf(core.Conflict, "another import changed the advisory database in the meantime").WithHint("try again")
 	}
 
 	for _, f := range []advisory.File{old.Database, old.Extract} {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // quarantine is a version that must not run.
@@ -32,23 +32,23 @@ const (
 	eventPage      = 500
 )
 
-func (s *Service) quarantines() hub.Table[quarantines] {
-	return hub.Table[quarantines]{Store: s.Store, Kind: "quarantined versions"}
+func (s *Service) quarantines() core.Table[quarantines] {
+	return core.Table[quarantines]{Store: s.Store, Kind: "quarantined versions"}
 }
 
 // versionChange is the Before or After of an event about a version.
 type versionChange struct {
-	VersionID string    `json:"versionId"`
-	Version   string    `json:"version"`
-	State     hub.State `json:"state"`
-	Message   string    `json:"message"`
+	VersionID string     `json:"versionId"`
+	Version   string     `json:"version"`
+	State     core.State `json:"state"`
+	Message   string     `json:"message"`
 }
 
 // quarantineIn returns the new state of a version that an event quarantines or releases. A version that is unpublished
 // from quarantine stays recalled.
-func quarantineIn(ev hub.Event) (after versionChange, ok bool) {
-	if ev.Action != hub.ActionOf(hub.Quarantined) &&
-		(!strings.HasPrefix(ev.Action, "version.") || !strings.Contains(string(ev.Before), string(hub.Quarantined))) {
+func quarantineIn(ev core.Event) (after versionChange, ok bool) {
+	if ev.Action != core.ActionOf(core.Quarantined) &&
+		(!strings.HasPrefix(ev.Action, "version.") || !strings.Contains(string(ev.Before), string(core.Quarantined))) {
 		return after, false
 	}
 
@@ -60,11 +60,11 @@ func quarantineIn(ev hub.Event) (after versionChange, ok bool) {
 		return after, false
 	}
 
-	return after, after.State == hub.Quarantined || before.State == hub.Quarantined && after.State.Fetchable()
+	return after, after.State == core.Quarantined || before.State == core.Quarantined && after.State.Fetchable()
 }
 
 // outdating are the starts of actions that can change the signed files. New versions and names wait for rebuildAfter.
-var outdating = []string{"advisory.", "osv.", "trust.", actionSynced, hub.ActionServerUpdated, hub.ActionServerRenamed}
+var outdating = []string{"advisory.", "osv.", "trust.", actionSynced, core.ActionServerUpdated, core.ActionServerRenamed}
 
 // follow reads new events.
 func (s *Service) follow(ctx context.Context) error {
@@ -116,7 +116,7 @@ func (s *Service) catchUp(ctx context.Context) (err error) {
 }
 
 // apply stores the effect of an event, unless another hub has done that.
-func (s *Service) apply(ctx context.Context, ev hub.Event, after versionChange) error {
+func (s *Service) apply(ctx context.Context, ev core.Event, after versionChange) error {
 	for {
 		row, err := rowOrNew(ctx, s.quarantines(), quarantinesKey)
 		if err != nil || row.Value.Seq >= ev.Seq {
@@ -127,7 +127,7 @@ func (s *Service) apply(ctx context.Context, ev hub.Event, after versionChange) 
 			row.Value.Versions = map[string]quarantine{}
 		}
 
-		if q, ok := row.Value.Versions[after.VersionID]; ok && after.State != hub.Quarantined {
+		if q, ok := row.Value.Versions[after.VersionID]; ok && after.State != core.Quarantined {
 			if row.Value.Released == nil {
 				row.Value.Released = map[string]quarantine{}
 			}
@@ -137,9 +137,9 @@ func (s *Service) apply(ctx context.Context, ev hub.Event, after versionChange) 
 
 		delete(row.Value.Versions, after.VersionID)
 
-		if after.State == hub.Quarantined {
+		if after.State == core.Quarantined {
 			v, err := s.Store.VersionByID(ctx, after.VersionID)
-			if err != nil && hub.KindOf(err) != hub.NotFound {
+			if err != nil && core.KindOf(err) != core.NotFound {
 				return err
 			}
 
@@ -149,7 +149,7 @@ func (s *Service) apply(ctx context.Context, ev hub.Event, after versionChange) 
 			}
 		}
 
-		if err := s.quarantines().Save(ctx, row, hub.Event{}); !lostRace(err) {
+		if err := s.quarantines().Save(ctx, row, core.Event{}); !lostRace(err) {
 			return err
 		}
 	}

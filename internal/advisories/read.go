@@ -7,18 +7,18 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/advisory"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
-func notFound(id string) error { return hub.Errorf(hub.NotFound, "there is no advisory %.80q", id) }
+func notFound(id string) error { return core.Errorf(core.NotFound, "there is no advisory %.80q", id) }
 
 // shownTo reports whether an actor who can see a server can see one of its advisories.
-func (a *Advisory) shownTo(actor hub.Actor) bool {
-	return a.State != Draft || actor.May(hub.MayMaintain, string(a.Server)) && (!a.Locked || actor.Admin())
+func (a *Advisory) shownTo(actor core.Actor) bool {
+	return a.State != Draft || actor.May(core.MayMaintain, string(a.Server)) && (!a.Locked || actor.Admin())
 }
 
 // row returns an advisory of a server that the actor can see.
-func (s *Service) row(ctx context.Context, actor hub.Actor, srv *hub.Server, id string) (*hub.Row[Advisory], error) {
+func (s *Service) row(ctx context.Context, actor core.Actor, srv *core.Server, id string) (*core.Row[Advisory], error) {
 	if !advisory.IsID(id) {
 		return nil, notFound(id)
 	}
@@ -36,13 +36,13 @@ func (s *Service) row(ctx context.Context, actor hub.Actor, srv *hub.Server, id 
 }
 
 // Get returns an advisory. It fails with NotFound for one that the actor or the viewer of the context cannot see.
-func (s *Service) Get(ctx context.Context, actor hub.Actor, id string) (*Advisory, error) {
+func (s *Service) Get(ctx context.Context, actor core.Actor, id string) (*Advisory, error) {
 	if !advisory.IsID(id) {
 		return nil, notFound(id)
 	}
 
 	row, err := s.advisories().Get(ctx, id)
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return nil, notFound(id)
 	}
 
@@ -50,7 +50,7 @@ func (s *Service) Get(ctx context.Context, actor hub.Actor, id string) (*Advisor
 		return nil, err
 	}
 
-	all, err := s.visible(ctx, actor, []*hub.Row[Advisory]{row})
+	all, err := s.visible(ctx, actor, []*core.Row[Advisory]{row})
 	if err != nil || len(all) == 0 {
 		return nil, cmp.Or(err, notFound(id))
 	}
@@ -60,7 +60,7 @@ func (s *Service) Get(ctx context.Context, actor hub.Actor, id string) (*Advisor
 
 // Of returns the advisories of a server, including withdrawn ones, the newest first. Its maintainers also get drafts; pass
 // the zero Actor for none.
-func (s *Service) Of(ctx context.Context, actor hub.Actor, srv *hub.Server) ([]*Advisory, error) {
+func (s *Service) Of(ctx context.Context, actor core.Actor, srv *core.Server) ([]*Advisory, error) {
 	rows, err := s.advisories().List(ctx, ownerOf(srv.ID))
 	if err != nil {
 		return nil, err
@@ -77,7 +77,7 @@ func (s *Service) Newest(ctx context.Context, limit int) ([]*Advisory, error) {
 		return nil, err
 	}
 
-	all, err := s.visible(ctx, hub.Actor{}, rows)
+	all, err := s.visible(ctx, core.Actor{}, rows)
 	if limit > 0 && len(all) > limit {
 		all = all[:limit]
 	}
@@ -86,14 +86,14 @@ func (s *Service) Newest(ctx context.Context, limit int) ([]*Advisory, error) {
 }
 
 // visible names the servers of advisories, leaves out the hidden ones, and sorts the rest.
-func (s *Service) visible(ctx context.Context, actor hub.Actor, rows []*hub.Row[Advisory]) ([]*Advisory, error) {
-	servers := map[string]*hub.Server{}
+func (s *Service) visible(ctx context.Context, actor core.Actor, rows []*core.Row[Advisory]) ([]*Advisory, error) {
+	servers := map[string]*core.Server{}
 	for _, r := range rows {
 		servers[r.Value.ServerID] = nil
 	}
 
 	for ids := range slices.Chunk(slices.Collect(maps.Keys(servers)), 100) {
-		found, err := s.Store.ServersByID(hub.SeeingAll(ctx), ids)
+		found, err := s.Store.ServersByID(core.SeeingAll(ctx), ids)
 		if err != nil {
 			return nil, err
 		}
@@ -107,7 +107,7 @@ func (s *Service) visible(ctx context.Context, actor hub.Actor, rows []*hub.Row[
 
 	for _, r := range rows {
 		a, srv := &r.Value, servers[r.Value.ServerID]
-		if srv == nil || !hub.ViewerOf(ctx).Sees(srv.Name, srv.Restriction) {
+		if srv == nil || !core.ViewerOf(ctx).Sees(srv.Name, srv.Restriction) {
 			continue
 		}
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/advisory"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // listBudget is the size up to which advisories are added to the list for mcpm, in bytes. Quarantines have no limit, and
@@ -27,7 +27,7 @@ type listed struct {
 
 // subject is a server as lockfiles know it.
 type subject struct {
-	*hub.Server
+	*core.Server
 	names   []string          // a lockfile has the name under which its version was published
 	digests map[string]string // of manifests, by version
 }
@@ -57,7 +57,7 @@ func (s *Service) subject(ctx context.Context, known subjects, id string) (*subj
 		_ = json.Unmarshal(v.Manifest, &m) // it was validated
 		sub.digests[v.Version] = v.ManifestDigest
 
-		if name, err := hub.ParseMirrorName(m.Name); err == nil && !slices.Contains(sub.names, name.String()) {
+		if name, err := core.ParseMirrorName(m.Name); err == nil && !slices.Contains(sub.names, name.String()) {
 			sub.names = append(sub.names, name.String())
 		}
 	}
@@ -122,7 +122,7 @@ func (s *Service) listQuarantines(ctx context.Context, known subjects) ([]listed
 
 	for _, q := range all {
 		sub, err := s.subject(ctx, known, q.ServerID)
-		if hub.KindOf(err) == hub.NotFound {
+		if core.KindOf(err) == core.NotFound {
 			continue
 		}
 
@@ -146,7 +146,7 @@ func (s *Service) listAdvisories(ctx context.Context, known subjects) (out []lis
 
 	weight := func(a *Advisory) int {
 		if a.Locked {
-			return a.Severity.Rank() + hub.Critical.Rank()
+			return a.Severity.Rank() + core.Critical.Rank()
 		}
 
 		return a.Severity.Rank()
@@ -167,7 +167,7 @@ func (s *Service) listAdvisories(ctx context.Context, known subjects) (out []lis
 		r.ID, r.Modified = a.ID, a.ModifiedAt
 		entries := sub.list(r)
 
-		if size := len(entries) * (len(hub.JSON(r))*4/3 + sealedSize); size <= left[a.Malicious] {
+		if size := len(entries) * (len(core.JSON(r))*4/3 + sealedSize); size <= left[a.Malicious] {
 			out, left[a.Malicious] = append(out, entries...), left[a.Malicious]-size
 		} else {
 			omitted++
@@ -224,7 +224,7 @@ func (s *Service) draftList(ctx context.Context) (draft, error) {
 func (s *Service) draftExport(ctx context.Context) (draft, error) {
 	export := advisory.Export{Lifts: true, Advisories: []*advisory.Entry{}, Quarantines: []advisory.Record{}}
 
-	all, err := s.Newest(hub.SeeingPublic(ctx), 0)
+	all, err := s.Newest(core.SeeingPublic(ctx), 0)
 	if err != nil {
 		return draft{}, err
 	}

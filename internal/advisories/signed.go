@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/advisory"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 )
 
 // Times of signed files.
@@ -40,17 +40,17 @@ type draft struct {
 
 // RecallList returns the file for mcpm. It is the same for all viewers.
 func (s *Service) RecallList(ctx context.Context) (*Signed, error) {
-	return s.sign(hub.SeeingAll(ctx), advisory.RecallListType, s.draftList)
+	return s.sign(core.SeeingAll(ctx), advisory.RecallListType, s.draftList)
 }
 
 // Export returns the file for mirrors, with the advisories and quarantines of public servers.
 func (s *Service) Export(ctx context.Context) (*Signed, error) {
-	return s.sign(hub.SeeingAll(ctx), advisory.ExportType, s.draftExport)
+	return s.sign(core.SeeingAll(ctx), advisory.ExportType, s.draftExport)
 }
 
 func (s *Service) sign(ctx context.Context, payloadType string, build func(context.Context) (draft, error)) (*Signed, error) {
 	if s.Signer == nil {
-		return nil, hub.Errorf(hub.NotFound, "this hub signs no advisories")
+		return nil, core.Errorf(core.NotFound, "this hub signs no advisories")
 	}
 
 	s.mu.Lock()
@@ -70,7 +70,7 @@ func (s *Service) sign(ctx context.Context, payloadType string, build func(conte
 			return nil, err
 		}
 
-		edition, err := s.edition(ctx, payloadType, digest.SHA256(hub.JSON(d.content)))
+		edition, err := s.edition(ctx, payloadType, digest.SHA256(core.JSON(d.content)))
 		if lostRace(err) {
 			continue
 		}
@@ -79,7 +79,7 @@ func (s *Service) sign(ctx context.Context, payloadType string, build func(conte
 			return nil, err
 		}
 
-		envelope, err := s.Signer.Sign(ctx, payloadType, hub.JSON(d.payload(edition)))
+		envelope, err := s.Signer.Sign(ctx, payloadType, core.JSON(d.payload(edition)))
 		if err != nil {
 			return nil, err
 		}
@@ -89,12 +89,12 @@ func (s *Service) sign(ctx context.Context, payloadType string, build func(conte
 		return s.signed[payloadType], nil
 	}
 
-	return nil, hub.Errorf(hub.Unavailable, "the advisories are changing").WithHint("try again in a moment")
+	return nil, core.Errorf(core.Unavailable, "the advisories are changing").WithHint("try again in a moment")
 }
 
 // edition returns the edition for some content. It fails with Conflict if another hub has issued newer content.
 func (s *Service) edition(ctx context.Context, payloadType, content string) (advisory.Edition, error) {
-	issues := hub.Table[issue]{Store: s.Store, Kind: "signed advisories"}
+	issues := core.Table[issue]{Store: s.Store, Kind: "signed advisories"}
 
 	row, err := rowOrNew(ctx, issues, payloadType)
 	if err != nil {
@@ -103,12 +103,12 @@ func (s *Service) edition(ctx context.Context, payloadType, content string) (adv
 
 	if last := row.Value; last.Content != content || s.now().Sub(last.Issued).Abs() >= reissueAfter {
 		if last.Seq > s.seen {
-			return advisory.Edition{}, hub.Errorf(hub.Conflict, "another hub knows later events")
+			return advisory.Edition{}, core.Errorf(core.Conflict, "another hub knows later events")
 		}
 
 		// With the time as its floor, the number also rises after a backup was restored.
 		row.Value = issue{max(last.Serial+1, s.now().Unix()), s.now(), content, s.seen}
-		err = issues.Save(ctx, row, hub.Event{})
+		err = issues.Save(ctx, row, core.Event{})
 	}
 
 	return advisory.Edition{Hub: s.BaseURL, Serial: row.Value.Serial, Issued: row.Value.Issued, Expires: row.Value.Issued.Add(validFor)}, err

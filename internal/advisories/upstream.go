@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/advisory"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/trust"
 	"github.com/mcphub/mcphub/internal/wire"
@@ -28,8 +28,8 @@ type upstream struct {
 	Lifts       bool            `json:"lifts,omitempty"` // as in its last export
 }
 
-func (s *Service) upstreams() hub.Table[upstream] {
-	return hub.Table[upstream]{Store: s.Store, Kind: "advisory source"}
+func (s *Service) upstreams() core.Table[upstream] {
+	return core.Table[upstream]{Store: s.Store, Kind: "advisory source"}
 }
 
 // Takeover is a signed file of another hub with what is needed to verify it.
@@ -49,7 +49,7 @@ type SyncReport struct {
 }
 
 // Sync downloads the signed file of another hub and takes it over.
-func (s *Service) Sync(ctx context.Context, actor hub.Actor, url, origin string) (*SyncReport, error) {
+func (s *Service) Sync(ctx context.Context, actor core.Actor, url, origin string) (*SyncReport, error) {
 	c, err := wire.NewClient(url, wire.ClientOptions{HTTP: s.HTTP})
 	if err != nil {
 		return nil, err
@@ -70,9 +70,9 @@ func (s *Service) Sync(ctx context.Context, actor hub.Actor, url, origin string)
 
 // TakeOver verifies the signed file of another hub, and applies its advisories and quarantines to mirrored servers. It fails with
 // Integrity if the file is changed, expired, older than the last one, or from another hub.
-func (s *Service) TakeOver(ctx context.Context, actor hub.Actor, t Takeover) (*SyncReport, error) {
+func (s *Service) TakeOver(ctx context.Context, actor core.Actor, t Takeover) (*SyncReport, error) {
 	if !actor.Admin() {
-		return nil, hub.Errorf(hub.Forbidden, "only administrators can take over advisories")
+		return nil, core.Errorf(core.Forbidden, "only administrators can take over advisories")
 	}
 
 	row, export, err := s.verify(ctx, t)
@@ -81,16 +81,16 @@ func (s *Service) TakeOver(ctx context.Context, actor hub.Actor, t Takeover) (*S
 	}
 
 	report, source := &SyncReport{Origin: row.Key}, &row.Value
-	before := hub.JSON(source.Quarantines)
+	before := core.JSON(source.Quarantines)
 
 	if err := s.takeQuarantines(ctx, source, export); err != nil {
 		return nil, err
 	}
 
-	var ev hub.Event
-	if report.Quarantines = len(source.Quarantines); row.Revision == 0 || !bytes.Equal(before, hub.JSON(source.Quarantines)) {
+	var ev core.Event
+	if report.Quarantines = len(source.Quarantines); row.Revision == 0 || !bytes.Equal(before, core.JSON(source.Quarantines)) {
 		ev = actor.Event(actionSynced, "", source.URL)
-		ev.After = hub.JSON(map[string]any{"origin": row.Key, "serial": source.Serial, "quarantines": report.Quarantines})
+		ev.After = core.JSON(map[string]any{"origin": row.Key, "serial": source.Serial, "quarantines": report.Quarantines})
 	}
 
 	if err := s.upstreams().Save(ctx, row, ev); err != nil {
@@ -108,7 +108,7 @@ func (s *Service) TakeOver(ctx context.Context, actor hub.Actor, t Takeover) (*S
 }
 
 // verify returns the content of a file, and the updated record of its hub.
-func (s *Service) verify(ctx context.Context, t Takeover) (*hub.Row[upstream], *advisory.Export, error) {
+func (s *Service) verify(ctx context.Context, t Takeover) (*core.Row[upstream], *advisory.Export, error) {
 	root, err := trust.Follow(nil, t.Roots)
 	if err != nil {
 		return nil, nil, err
@@ -144,7 +144,7 @@ func (s *Service) verify(ctx context.Context, t Takeover) (*hub.Row[upstream], *
 }
 
 // known returns the record of the hub with a trust root. It fails if the root does not follow from what is known of that hub.
-func (s *Service) known(ctx context.Context, t Takeover, root *trust.Root) (*hub.Row[upstream], error) {
+func (s *Service) known(ctx context.Context, t Takeover, root *trust.Root) (*core.Row[upstream], error) {
 	if t.Origin != "" && t.Origin != root.Origin {
 		return nil, trust.OtherHub(t.Origin, root.Origin)
 	}
@@ -154,14 +154,14 @@ func (s *Service) known(ctx context.Context, t Takeover, root *trust.Root) (*hub
 		return nil, err
 	}
 
-	i := slices.IndexFunc(all, func(r *hub.Row[upstream]) bool { return r.Key == root.Origin })
+	i := slices.IndexFunc(all, func(r *core.Row[upstream]) bool { return r.Key == root.Origin })
 	if i < 0 {
-		if j := slices.IndexFunc(all, func(r *hub.Row[upstream]) bool { return r.Value.URL == t.URL }); j >= 0 && t.Origin == "" {
+		if j := slices.IndexFunc(all, func(r *core.Row[upstream]) bool { return r.Value.URL == t.URL }); j >= 0 && t.Origin == "" {
 			return nil, trust.OtherHub(all[j].Key, root.Origin).
 				WithHint("if its operator confirms that, run: mcphub admin advisories sync %s --origin %s", t.URL, root.Origin)
 		}
 
-		return &hub.Row[upstream]{Key: root.Origin}, nil
+		return &core.Row[upstream]{Key: root.Origin}, nil
 	}
 
 	kept, err := trust.ParseRoot(all[i].Value.Root)
@@ -182,14 +182,14 @@ func (s *Service) known(ctx context.Context, t Takeover, root *trust.Root) (*hub
 }
 
 // mirrored returns the mirrored server with a name, or nil. Another hub has no say about servers that were published here.
-func (s *Service) mirrored(ctx context.Context, text string) (*hub.Server, error) {
-	name, err := hub.ParseMirrorName(text)
+func (s *Service) mirrored(ctx context.Context, text string) (*core.Server, error) {
+	name, err := core.ParseMirrorName(text)
 	if err != nil {
 		return nil, nil
 	}
 
-	srv, err := s.Store.Server(hub.SeeingAll(ctx), string(name))
-	if hub.KindOf(err) == hub.NotFound || err == nil && !srv.Mirrored() {
+	srv, err := s.Store.Server(core.SeeingAll(ctx), string(name))
+	if core.KindOf(err) == core.NotFound || err == nil && !srv.Mirrored() {
 		return nil, nil
 	}
 
@@ -205,7 +205,7 @@ func (s *Service) mirroredQuarantines(ctx context.Context, records []advisory.Re
 			return nil, err
 		}
 
-		if srv == nil || len(r.Versions) != 1 || len(r.Versions[0]) > hub.MaxVersion || seen[[2]string{srv.ID, r.Versions[0]}] {
+		if srv == nil || len(r.Versions) != 1 || len(r.Versions[0]) > core.MaxVersion || seen[[2]string{srv.ID, r.Versions[0]}] {
 			continue
 		}
 
@@ -218,7 +218,7 @@ func (s *Service) mirroredQuarantines(ctx context.Context, records []advisory.Re
 }
 
 // adopt stores an advisory of another hub, if it is new or has changed.
-func (s *Service) adopt(ctx context.Context, actor hub.Actor, source *hub.Row[upstream], e *advisory.Entry, report *SyncReport, room *int) error {
+func (s *Service) adopt(ctx context.Context, actor core.Actor, source *core.Row[upstream], e *advisory.Entry, report *SyncReport, room *int) error {
 	if e == nil || !advisory.IsID(e.ID) || strings.Contains(e.ID, ".") || len(e.Affected) != 1 {
 		report.Skipped++
 		return nil
@@ -254,7 +254,7 @@ func (s *Service) adopt(ctx context.Context, actor hub.Actor, source *hub.Row[up
 		}
 	}
 
-	if bytes.Equal(hub.JSON(before), hub.JSON(row.Value)) {
+	if bytes.Equal(core.JSON(before), core.JSON(row.Value)) {
 		return nil
 	}
 

@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/advisory"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Sizes of the fixed parts of a .zip file.
@@ -43,7 +43,7 @@ type zipReader struct {
 // call. It fails with Invalid if the archive is damaged.
 func eachInZip(path string, f *os.File, fn func(name string, data []byte, err error) error) error {
 	damaged := func(err error) error {
-		return hub.Errorf(hub.Invalid, "%s is not a complete .zip file: %v", path, err).WithHint("download it again")
+		return core.Errorf(core.Invalid, "%s is not a complete .zip file: %v", path, err).WithHint("download it again")
 	}
 
 	info, err := f.Stat()

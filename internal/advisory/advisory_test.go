@@ -7,7 +7,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/advisory"
 	"github.com/mcphub/mcphub/internal/advisory/advisorytest"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func TestOrderOfVersions(t *testing.T) {
@@ -71,7 +71,7 @@ func TestLookupAndDamage(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if _, err := lookup(); hub.KindOf(err) != hub.Integrity {
+	if _, err := lookup(); core.KindOf(err) != core.Integrity {
 		t.Errorf("a changed byte: %v", err)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // MaxAge is how old a database can be by default before it counts as outdated.
@@ -70,11 +70,11 @@ type Database struct {
 func Open(path string) (*Database, error) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, hub.Errorf(hub.NotFound, "there is no advisory database at %s", path)
+		return nil, core.Errorf(core.NotFound, "there is no advisory database at %s", path)
 	}
 
 	if err != nil {
-		return nil, hub.Errorf(hub.Unavailable, "cannot open the advisory database: %v", err)
+		return nil, core.Errorf(core.Unavailable, "cannot open the advisory database: %v", err)
 	}
 
 	db := &Database{file: f}
@@ -90,7 +90,7 @@ func Open(path string) (*Database, error) {
 func (db *Database) Close() error { return db.file.Close() }
 
 func (db *Database) damaged() error {
-	return hub.Errorf(hub.Integrity, "the advisory database %s is damaged", db.file.Name()).WithHint("delete the file; it is then created again")
+	return core.Errorf(core.Integrity, "the advisory database %s is damaged", db.file.Name()).WithHint("delete the file; it is then created again")
 }
 
 // read returns n bytes, or nil.

@@ -5,7 +5,7 @@ import (
 	"hash/crc32"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // A database file has these parts. Fixed numbers have four bytes, little-endian.
@@ -126,8 +126,8 @@ func decode(data []byte) (r Record, ok bool) {
 	f := &fields{data: data[:n], all: string(data[:n])}
 
 	flags := f.number()
-	if rank := flags >> flagBits; rank >= 1 && rank <= uint64(len(hub.Risks)) {
-		r.Severity = hub.Risks[rank-1]
+	if rank := flags >> flagBits; rank >= 1 && rank <= uint64(len(core.Risks)) {
+		r.Severity = core.Risks[rank-1]
 	}
 
 	if seconds := f.number(); seconds > 0 {

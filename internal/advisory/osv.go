@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 )
@@ -102,19 +102,19 @@ func IsID(text string) bool { return idRE.MatchString(text) }
 func ParseEntry(data []byte) (*Entry, error) {
 	text, err := input.Text(data)
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "the advisory %v", err)
+		return nil, core.Errorf(core.Invalid, "the advisory %v", err)
 	}
 
 	e := &Entry{}
 	if err := json.Unmarshal(text, e); err != nil {
-		return nil, hub.Errorf(hub.Invalid, "not an advisory in the OSV format: %s", strings.TrimPrefix(err.Error(), "json: "))
+		return nil, core.Errorf(core.Invalid, "not an advisory in the OSV format: %s", strings.TrimPrefix(err.Error(), "json: "))
 	}
 
 	switch e.ID = strings.TrimSpace(e.ID); {
 	case !IsID(e.ID):
-		return nil, hub.Errorf(hub.Invalid, "not an advisory in the OSV format: invalid id %.80q", e.ID)
+		return nil, core.Errorf(core.Invalid, "not an advisory in the OSV format: invalid id %.80q", e.ID)
 	case e.Modified.IsZero():
-		return nil, hub.Errorf(hub.Invalid, `%s has no time in "modified"`, e.ID)
+		return nil, core.Errorf(core.Invalid, `%s has no time in "modified"`, e.ID)
 	}
 
 	return e, nil

@@ -9,7 +9,7 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Types of the payloads that a hub signs.
@@ -32,7 +32,7 @@ func (e Edition) Follows(serial int64) error {
 		return nil
 	}
 
-	return hub.Errorf(hub.Integrity, "it has the serial number %d, but %d was seen before", e.Serial, serial)
+	return core.Errorf(core.Integrity, "it has the serial number %d, but %d was seen before", e.Serial, serial)
 }
 
 // RecallList is the file that mcpm downloads every day. It is the same for all users.
@@ -97,7 +97,7 @@ func sealer(manifestDigest string) cipher.AEAD {
 // the version has it, so the record reaches machines whose credentials have expired.
 func Seal(manifestDigest string, r Record) Record {
 	// The nonce depends on the content, so that mcpm recognizes a record that it cannot open in the next list.
-	text, mac := hub.JSON(r), hmac.New(sha256.New, []byte("mcphub sealed nonce "+manifestDigest))
+	text, mac := core.JSON(r), hmac.New(sha256.New, []byte("mcphub sealed nonce "+manifestDigest))
 	mac.Write(text)
 	nonce := mac.Sum(nil)[:nonceSize:nonceSize]
 	box := sealer(manifestDigest).Seal(nonce, nonce, text, nil)

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/pypi/pep508"
 )
 
@@ -51,7 +51,7 @@ func Key(ecosystem, name string) string {
 	case PyPI:
 		name = pep508.Normalize(name)
 	case MCP:
-		name = hub.Name(strings.TrimPrefix(name, "@")).Claim()
+		name = core.Name(strings.TrimPrefix(name, "@")).Claim()
 	}
 
 	return ecosystem + " " + name
@@ -62,7 +62,7 @@ type Record struct {
 	ID          string    `json:"id,omitempty"` // "" for a quarantine
 	Aliases     []string  `json:"aliases,omitempty"`
 	Summary     string    `json:"summary,omitempty"`
-	Severity    hub.Risk  `json:"severity,omitempty"` // "" if unknown
+	Severity    core.Risk `json:"severity,omitempty"` // "" if unknown
 	Malicious   bool      `json:"malicious,omitempty"`
 	Quarantined bool      `json:"quarantined,omitempty"`
 	Modified    time.Time `json:"modified,omitzero"`
@@ -78,12 +78,12 @@ type Record struct {
 func (r *Record) Recalls() bool { return r.Malicious || r.Quarantined }
 
 // Risk returns the severity. Recalls are critical, and an advisory without a rating counts as medium.
-func (r *Record) Risk() hub.Risk {
+func (r *Record) Risk() core.Risk {
 	switch {
 	case r.Recalls():
-		return hub.Critical
+		return core.Critical
 	case r.Severity.Rank() == 0:
-		return hub.Medium
+		return core.Medium
 	}
 
 	return r.Severity

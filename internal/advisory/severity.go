@@ -6,26 +6,26 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // named returns the severity for a database's own word, or "".
-func named(word string) hub.Risk {
+func named(word string) core.Risk {
 	if word == "" {
 		return ""
 	}
 
 	if strings.EqualFold(word, "unimportant") || strings.EqualFold(word, "negligible") {
-		return hub.Low
+		return core.Low
 	}
 
-	risk, _ := hub.ParseRisk(strings.Trim(word, "* ")) // other words are no rating
+	risk, _ := core.ParseRisk(strings.Trim(word, "* ")) // other words are no rating
 
 	return risk
 }
 
 // highest returns the highest severity among scores, or "".
-func highest(scores []Score) (risk hub.Risk) {
+func highest(scores []Score) (risk core.Risk) {
 	for _, s := range scores {
 		if r := Rate(s.Score); r.Rank() > risk.Rank() {
 			risk = r
@@ -36,7 +36,7 @@ func highest(scores []Score) (risk hub.Risk) {
 }
 
 // Rate returns the severity for a CVSS vector or a word such as "moderate", or "".
-func Rate(text string) hub.Risk {
+func Rate(text string) core.Risk {
 	text = strings.TrimSpace(text)
 	if score, ok := CVSS(text); ok {
 		return RiskOf(score)
@@ -83,17 +83,17 @@ func version2(vector string) (float64, bool) {
 }
 
 // RiskOf returns the severity for a CVSS score.
-func RiskOf(score float64) hub.Risk {
+func RiskOf(score float64) core.Risk {
 	switch {
 	case score >= 9:
-		return hub.Critical
+		return core.Critical
 	case score >= 7:
-		return hub.High
+		return core.High
 	case score >= 4:
-		return hub.Medium
+		return core.Medium
 	}
 
-	return hub.Low
+	return core.Low
 }
 
 // CVSS returns the base score of a vector of version 3. For version 4 it is an estimate: the score of the nearest vector

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/advisory"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // TestEntriesAsPeopleWriteThem: an entry either matches what it means, or says what was left out.
@@ -44,7 +44,7 @@ func TestEntriesAsPeopleWriteThem(t *testing.T) {
 }
 
 func TestRatingsAsPeopleWriteThem(t *testing.T) {
-	for text, want := range map[string]hub.Risk{"AV:N/AC:L/Au:N/C:C/I:C/A:C": hub.Critical, "AV:N/AC:L/Au:N/C:P/I:P/A:P": hub.High, "7.5": hub.High, " Low ": hub.Low, "NaN": ""} {
+	for text, want := range map[string]core.Risk{"AV:N/AC:L/Au:N/C:C/I:C/A:C": core.Critical, "AV:N/AC:L/Au:N/C:P/I:P/A:P": core.High, "7.5": core.High, " Low ": core.Low, "NaN": ""} {
 		if got := advisory.Rate(text); got != want {
 			t.Errorf("%q is %q, want %q", text, got, want)
 		}

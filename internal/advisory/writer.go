@@ -6,7 +6,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Writer writes a database. It keeps eight bytes for each record in memory.
@@ -37,11 +37,11 @@ func (w *Writer) Add(r *Record) error {
 	w.buffer = b
 
 	if len(b) > maxRecord {
-		return hub.Errorf(hub.Invalid, "%s lists too many versions of %.80q", r.ID, r.Name)
+		return core.Errorf(core.Invalid, "%s lists too many versions of %.80q", r.ID, r.Name)
 	}
 
 	if w.size+len(b)+entrySize*len(w.index) > MaxFile-2*maxMeta {
-		return hub.Errorf(hub.TooLarge, "the advisory database would be larger than %d MiB", MaxFile>>20).WithHint("import fewer ecosystems")
+		return core.Errorf(core.TooLarge, "the advisory database would be larger than %d MiB", MaxFile>>20).WithHint("import fewer ecosystems")
 	}
 
 	w.index = append(w.index, uint64(checksum([]byte(Key(r.Ecosystem, r.Name))))<<32|uint64(w.size))
@@ -69,7 +69,7 @@ func (w *Writer) Finish(meta Meta) error {
 	}
 
 	meta.Records = len(w.index)
-	tail = append(tail, hub.JSON(meta)...)
+	tail = append(tail, core.JSON(meta)...)
 	sum := checksum(tail)
 
 	for _, n := range []uint32{uint32(indexAt), uint32(w.size), sum} {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // The fields; see the package comment.
@@ -44,13 +44,13 @@ type Field struct {
 }
 
 // Facet returns the facet whose labels the field holds, or "" for other fields.
-func (f Field) Facet() hub.Facet {
+func (f Field) Facet() core.Facet {
 	facet, ok := strings.CutPrefix(f.Name, FacetFieldPrefix)
 	if !ok {
 		return ""
 	}
 
-	return hub.Facet(facet)
+	return core.Facet(facet)
 }
 
 // Split returns the terms as a list.
@@ -59,7 +59,7 @@ func (f Field) Split() []string {
 }
 
 // Fields returns the fields of a document, without empty ones.
-func Fields(d hub.Document) []Field {
+func Fields(d core.Document) []Field {
 	var out []Field
 
 	field := func(name string, limit int, fill func(*fieldBuilder)) {
@@ -98,7 +98,7 @@ func Fields(d hub.Document) []Field {
 	field(Name, maxTextWords, func(f *fieldBuilder) {
 		f.addWords(d.Name.Base(), d.Name.Base(), publisherName(d.Name.Scope()), d.Title) // the base counts twice
 		f.addWords(d.Keywords...)
-		f.addWords(d.Labels[hub.FacetCategory]...)
+		f.addWords(d.Labels[core.FacetCategory]...)
 	})
 	field(Tools, maxTextWords, func(f *fieldBuilder) {
 		for _, c := range d.Capabilities {

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const (
@@ -208,16 +208,16 @@ func (b *queryBuilder) inEveryField(value string, boost float64) Query {
 }
 
 // CheckQuery returns an error if a query asks for too many results or for an unknown order or facet.
-func CheckQuery(q hub.SearchQuery) error {
-	if q.Limit < 0 || q.Offset < 0 || q.Limit > hub.MaxSearch || q.Offset > hub.MaxSearch || q.Offset+q.Limit > hub.MaxSearch {
-		return hub.Errorf(hub.Invalid, "a search shows results 0 to %d, not %d from %d", hub.MaxSearch, q.Limit, q.Offset).
+func CheckQuery(q core.SearchQuery) error {
+	if q.Limit < 0 || q.Offset < 0 || q.Limit > core.MaxSearch || q.Offset > core.MaxSearch || q.Offset+q.Limit > core.MaxSearch {
+		return core.Errorf(core.Invalid, "a search shows results 0 to %d, not %d from %d", core.MaxSearch, q.Limit, q.Offset).
 			WithHint("narrow the search with filters or more words")
 	}
 
 	switch q.Sort {
-	case hub.ByRelevance, hub.ByInstalls, hub.ByUpdated, hub.ByScore, hub.ByName, hub.ByID:
+	case core.ByRelevance, core.ByInstalls, core.ByUpdated, core.ByScore, core.ByName, core.ByID:
 	default:
-		return hub.Errorf(hub.Invalid, "unknown sort order %q", q.Sort).WithHint("use installs, updated, score or name")
+		return core.Errorf(core.Invalid, "unknown sort order %q", q.Sort).WithHint("use installs, updated, score or name")
 	}
 
 	facets := slices.Clone(q.Facets)
@@ -229,18 +229,18 @@ func CheckQuery(q hub.SearchQuery) error {
 }
 
 // CheckFacets returns an error if one of the facets does not exist.
-func CheckFacets(facets []hub.Facet) error {
+func CheckFacets(facets []core.Facet) error {
 	for _, f := range facets {
-		if slices.Contains(hub.IndexedFacets, f) {
+		if slices.Contains(core.IndexedFacets, f) {
 			continue
 		}
 
 		var all []string
-		for _, f := range hub.Facets {
+		for _, f := range core.Facets {
 			all = append(all, string(f))
 		}
 
-		return hub.Errorf(hub.Invalid, "unknown facet %q", f).WithHint("facets are %s", strings.Join(all, ", "))
+		return core.Errorf(core.Invalid, "unknown facet %q", f).WithHint("facets are %s", strings.Join(all, ", "))
 	}
 
 	return nil

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/analysis"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // clauses counts the terms of a query.
@@ -49,7 +49,7 @@ func TestBounded(t *testing.T) {
 }
 
 func TestFields(t *testing.T) {
-	d := hub.Document{ID: "1", Name: "acme/read-files", Title: "Reader", Labels: hub.Labels{hub.FacetTool: {"a b", "", "c\x00d"}}}
+	d := core.Document{ID: "1", Name: "acme/read-files", Title: "Reader", Labels: core.Labels{core.FacetTool: {"a b", "", "c\x00d"}}}
 
 	got := map[string]string{}
 	for _, f := range analysis.Fields(d) {

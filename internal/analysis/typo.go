@@ -4,7 +4,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // MaxEdits returns how many typos a word may have to be corrected to another one.
@@ -20,7 +20,7 @@ func MaxEdits(word string) int {
 // letters in another order, which is the most common typo.
 func TypoCost(a, b string) int {
 	a, b = truncateTerm(a), truncateTerm(b)
-	cost := 2 * hub.EditDistance(a, b)
+	cost := 2 * core.EditDistance(a, b)
 
 	if x, y := []rune(a), []rune(b); cost > 0 && len(x) == len(y) {
 		slices.Sort(x)

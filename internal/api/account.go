@@ -11,7 +11,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humagin"
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/wire"
 )
 
@@ -59,8 +59,8 @@ func (s *server) login(ctx context.Context, in *loginIn) (*jsonOut[wire.Session]
 		session, err = s.Auth.LoginWithCode(ctx, in.Body.User, in.Body.Password, in.Body.Code, contextRequestID(ctx))
 		return err
 	})
-	if e, ok := errors.AsType[*hub.Error](err); ok && e.Kind == hub.RateLimited {
-		return nil, s.tooMany(ctx, "sign-in attempts", hub.Allowance{Retry: e.RetryAfter})
+	if e, ok := errors.AsType[*core.Error](err); ok && e.Kind == core.RateLimited {
+		return nil, s.tooMany(ctx, "sign-in attempts", core.Allowance{Retry: e.RetryAfter})
 	}
 
 	if err != nil {
@@ -76,9 +76,9 @@ func (s *server) login(ctx context.Context, in *loginIn) (*jsonOut[wire.Session]
 }
 
 // tooMany refuses a request that exceeds the limit of its operation.
-func (s *server) tooMany(ctx context.Context, what string, a hub.Allowance) error {
+func (s *server) tooMany(ctx context.Context, what string, a core.Allowance) error {
 	wait := max(1, seconds(a.Retry))
-	err := hub.Errorf(hub.RateLimited, "too many %s", what).WithHint("try again in %d seconds", wait)
+	err := core.Errorf(core.RateLimited, "too many %s", what).WithHint("try again in %d seconds", wait)
 
 	return huma.ErrorWithHeaders(s.fail(ctx, contextRequestID(ctx), err), http.Header{"Retry-After": {strconv.Itoa(wait)}})
 }
@@ -104,12 +104,12 @@ func (s *server) session(ctx context.Context, session *auth.Session) (*jsonOut[w
 		RefreshToken: session.Refresh, Account: account(session.Account, actor)}}, nil
 }
 
-func account(a *hub.Account, actor hub.Actor) wire.Account {
+func account(a *core.Account, actor core.Actor) wire.Account {
 	out := wire.Account{ID: a.ID, Name: a.Name, Email: a.Email, Role: a.Role, Scopes: orEmpty(actor.Scopes), CreatedAt: a.CreatedAt.UTC(), Namespaces: []string{}}
 
 	for _, g := range actor.AllGrants() {
-		scope := strings.TrimSuffix(hub.Name(g.Target+"/x").String(), "/x")
-		if g.Role.Allows(hub.MayPublish) && !strings.Contains(g.Target, "/") && !slices.Contains(out.Namespaces, scope) {
+		scope := strings.TrimSuffix(core.Name(g.Target+"/x").String(), "/x")
+		if g.Role.Allows(core.MayPublish) && !strings.Contains(g.Target, "/") && !slices.Contains(out.Namespaces, scope) {
 			out.Namespaces = append(out.Namespaces, scope)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humagin"
 	"github.com/mcphub/mcphub/internal/advisories"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/wire"
 )
 
@@ -77,7 +77,7 @@ func (s *server) advisoryRoutes(api huma.API) {
 func advisoryRoute[I, O any](s *server, api huma.API, op huma.Operation, fn func(context.Context, *I) (*O, error)) {
 	register(s, api, op, func(ctx context.Context, in *I) (*O, error) {
 		if s.Advisories == nil {
-			return nil, hub.Errorf(hub.NotFound, "this hub has no advisories")
+			return nil, core.Errorf(core.NotFound, "this hub has no advisories")
 		}
 
 		return fn(ctx, in)
@@ -153,7 +153,7 @@ func (s *server) listAdvisories(ctx context.Context, in *listAdvisoriesIn) (*jso
 
 	i := slices.IndexFunc(all, func(a *advisories.Advisory) bool { return a.ID == in.Cursor })
 	if i < 0 && in.Cursor != "" {
-		return nil, hub.Errorf(hub.Malformed, "invalid cursor %q", in.Cursor).WithHint("start again without a cursor")
+		return nil, core.Errorf(core.Malformed, "invalid cursor %q", in.Cursor).WithHint("start again without a cursor")
 	}
 
 	all = all[i+1:]
@@ -195,7 +195,7 @@ func (s *server) getAdvisory(ctx context.Context, in *AdvisoryRef) (*jsonOut[wir
 }
 
 // editAdvisory makes a change as the actor of a request.
-func (s *server) editAdvisory(ctx context.Context, change func(hub.Actor) (*advisories.Advisory, error)) (*jsonOut[wire.Advisory], error) {
+func (s *server) editAdvisory(ctx context.Context, change func(core.Actor) (*advisories.Advisory, error)) (*jsonOut[wire.Advisory], error) {
 	actor, err := actorOf(ctx)
 	if err != nil {
 		return nil, err
@@ -215,7 +215,7 @@ type createAdvisoryIn struct {
 }
 
 func (s *server) createAdvisory(ctx context.Context, in *createAdvisoryIn) (*jsonOut[wire.Advisory], error) {
-	return s.editAdvisory(ctx, func(actor hub.Actor) (*advisories.Advisory, error) {
+	return s.editAdvisory(ctx, func(actor core.Actor) (*advisories.Advisory, error) {
 		return s.Advisories.Create(ctx, actor, in.ID, advisories.Content(in.Body))
 	})
 }
@@ -227,7 +227,7 @@ type updateAdvisoryIn struct {
 }
 
 func (s *server) updateAdvisory(ctx context.Context, in *updateAdvisoryIn) (*jsonOut[wire.Advisory], error) {
-	return s.editAdvisory(ctx, func(actor hub.Actor) (*advisories.Advisory, error) {
+	return s.editAdvisory(ctx, func(actor core.Actor) (*advisories.Advisory, error) {
 		return s.Advisories.Update(ctx, actor, in.ID, in.Advisory, advisories.Content(in.Body))
 	})
 }
@@ -238,7 +238,7 @@ type serverAdvisoryIn struct {
 }
 
 func (s *server) publishAdvisory(ctx context.Context, in *serverAdvisoryIn) (*jsonOut[wire.Advisory], error) {
-	return s.editAdvisory(ctx, func(actor hub.Actor) (*advisories.Advisory, error) {
+	return s.editAdvisory(ctx, func(actor core.Actor) (*advisories.Advisory, error) {
 		return s.Advisories.Publish(ctx, actor, in.ID, in.Advisory)
 	})
 }
@@ -250,7 +250,7 @@ type withdrawAdvisoryIn struct {
 }
 
 func (s *server) withdrawAdvisory(ctx context.Context, in *withdrawAdvisoryIn) (*jsonOut[wire.Advisory], error) {
-	return s.editAdvisory(ctx, func(actor hub.Actor) (*advisories.Advisory, error) {
+	return s.editAdvisory(ctx, func(actor core.Actor) (*advisories.Advisory, error) {
 		return s.Advisories.Withdraw(ctx, actor, in.ID, in.Advisory, in.Body.Reason)
 	})
 }

@@ -8,14 +8,14 @@ import (
 	"time"
 
 	"github.com/gin-gonic/gin"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // answers caches complete responses to public reads, keyed by the generation of the catalog, so that any change
 // invalidates them. It also adds an ETag to all other JSON that is read, and compresses it.
 type answers struct {
-	cache      hub.Cache
-	searches   hub.Cache // a separate share, since they are the slowest and many cheap lists must not evict them
+	cache      core.Cache
+	searches   core.Cache // a separate share, since they are the slowest and many cheap lists must not evict them
 	generation func() (local uint64, seen int64)
 }
 
@@ -64,7 +64,7 @@ func isSearch(r *http.Request) bool {
 }
 
 // cacheOf returns the cache for a request.
-func (a *answers) cacheOf(r *http.Request) hub.Cache {
+func (a *answers) cacheOf(r *http.Request) core.Cache {
 	if a.searches != nil && isSearch(r) {
 		return a.searches
 	}

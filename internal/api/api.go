@@ -15,8 +15,8 @@ import (
 	"github.com/gin-gonic/gin"
 	"github.com/mcphub/mcphub/internal/api/tools"
 	"github.com/mcphub/mcphub/internal/auth"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/download"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/search"
@@ -35,13 +35,13 @@ type Config struct {
 	Registry *registry.Service
 	Search   *search.Service
 	Auth     *auth.Service
-	Cache    hub.Cache
-	Searches hub.Cache // for search responses; nil: Cache
-	Limiter  hub.Limiter
+	Cache    core.Cache
+	Searches core.Cache // for search responses; nil: Cache
+	Limiter  core.Limiter
 	Log      *slog.Logger
 	Now      func() time.Time
 	Metrics  *prometheus.Registry
-	Checks   map[string]hub.Pinger // dependencies checked by /readyz, by name
+	Checks   map[string]core.Pinger // dependencies checked by /readyz, by name
 
 	// Degraded returns partially working components for /readyz; nil if only search engines can be degraded.
 	Degraded func() map[string]Degradation
@@ -58,7 +58,7 @@ type Config struct {
 	HealthOnly     bool         // serve only health checks and metrics, for workers
 	AccessLog      bool         // log all requests, not only changes and errors
 	Images         http.Handler // container registry under /v2; nil for none
-	ImageUsage     func(ctx context.Context, actor hub.Actor, namespace string) (*wire.ImageUsage, error)
+	ImageUsage     func(ctx context.Context, actor core.Actor, namespace string) (*wire.ImageUsage, error)
 	Downloads      *download.Shelf // release of mcpm for the users of this hub; nil for none
 	Pages          http.Handler
 	PagePaths      []string // GET routes of Pages, as patterns of this router

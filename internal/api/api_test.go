@@ -20,7 +20,7 @@ import (
 	"github.com/mcphub/mcphub/internal/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/backend/memcache"
 	"github.com/mcphub/mcphub/internal/backend/sqlstore"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/search"
 	"github.com/mcphub/mcphub/internal/wire"
@@ -58,8 +58,8 @@ func newHub(t testing.TB, change func(*api.Config)) *hubUnderTest {
 	must(t, err)
 
 	c := api.Config{Registry: h.registry, Search: find, Auth: h.auth, Cache: memcache.NewCache(8<<20, time.Now), Limiter: memcache.NewLimiter(1000, time.Now),
-		Log: log, Now: clock, Metrics: prometheus.NewRegistry(), Checks: map[string]hub.Pinger{"database": store}, BaseURL: "http://hub.example.com", Version: "test", AllowAnonymous: true,
-		ImageUsage: func(_ context.Context, actor hub.Actor, namespace string) (*wire.ImageUsage, error) {
+		Log: log, Now: clock, Metrics: prometheus.NewRegistry(), Checks: map[string]core.Pinger{"database": store}, BaseURL: "http://hub.example.com", Version: "test", AllowAnonymous: true,
+		ImageUsage: func(_ context.Context, actor core.Actor, namespace string) (*wire.ImageUsage, error) {
 			return &wire.ImageUsage{Namespace: namespace, Bytes: 7, Quota: 10}, h.registry.MayPushImages(actor, namespace)
 		}}
 
@@ -100,11 +100,11 @@ func must(t testing.TB, err error) {
 }
 
 // account creates an account, and returns an API key with the scope.
-func (h *hubUnderTest) account(name string, role hub.Role, scope hub.Scope) string {
+func (h *hubUnderTest) account(name string, role core.Role, scope core.Scope) string {
 	h.t.Helper()
-	a, err := h.auth.CreateAccount(h.t.Context(), hub.System("test"), auth.NewAccount{Name: name, Email: name + "@example.com", Password: "correct horse battery", Role: role})
+	a, err := h.auth.CreateAccount(h.t.Context(), core.System("test"), auth.NewAccount{Name: name, Email: name + "@example.com", Password: "correct horse battery", Role: role})
 	must(h.t, err)
-	_, secret, err := h.auth.IssueKey(h.t.Context(), hub.System("test"), a.ID, "test", []hub.Scope{scope}, 0)
+	_, secret, err := h.auth.IssueKey(h.t.Context(), core.System("test"), a.ID, "test", []core.Scope{scope}, 0)
 	must(h.t, err)
 
 	return secret

@@ -7,20 +7,20 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/api"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
 // BenchmarkPublish publishes a version without a bundle, including authorization, all checks, and the transaction.
 func BenchmarkPublish(b *testing.B) {
 	h := newHub(b, nil)
-	actor := hub.System("bench")
+	actor := core.System("bench")
 	actor.Namespaces = []string{"io.github.acme"}
 
 	for i := 0; b.Loop(); i++ {
 		manifest := fmt.Appendf(nil, `{"$schema": %q, "name": "io.github.acme/weather-%d", "version": "1.0.0", "description": "Tells the weather.",
 			"packages": [{"registryType": "npm", "identifier": "@acme/weather", "version": "1.0.0", "transport": {"type": "stdio"}}]}`, schemaURL, i)
-		if _, err := h.registry.Publish(b.Context(), actor, registry.Publish{Format: hub.FormatServer, Manifest: manifest}); err != nil {
+		if _, err := h.registry.Publish(b.Context(), actor, registry.Publish{Format: core.FormatServer, Manifest: manifest}); err != nil {
 			b.Fatal(err)
 		}
 	}

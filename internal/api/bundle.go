@@ -10,7 +10,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humagin"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func (s *server) bundle(ctx context.Context, in *VersionRef) (*huma.StreamResponse, error) {
@@ -37,7 +37,7 @@ func (s *server) bundle(ctx context.Context, in *VersionRef) (*huma.StreamRespon
 			h.Set("Cache-Control", "public, max-age=31536000, immutable")
 		}
 
-		if !hub.ViewerOf(ctx).Public() { // it may be private
+		if !core.ViewerOf(ctx).Public() { // it may be private
 			h.Set("Cache-Control", strings.Replace(h.Get("Cache-Control"), "public", "private", 1))
 		}
 

@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // proxies are the networks of trusted proxies.
@@ -21,7 +21,7 @@ func parseProxies(list []string) (proxies, error) {
 		if err != nil {
 			addr, aerr := netip.ParseAddr(text)
 			if aerr != nil {
-				return nil, hub.Errorf(hub.Invalid, "trusted proxies: %q is not a valid network", text).WithHint("use CIDR notation, such as 10.0.0.0/8").WithCause(err)
+				return nil, core.Errorf(core.Invalid, "trusted proxies: %q is not a valid network", text).WithHint("use CIDR notation, such as 10.0.0.0/8").WithCause(err)
 			}
 
 			p = netip.PrefixFrom(addr, addr.BitLen())
@@ -99,7 +99,7 @@ func (s *server) ofClient(r *http.Request) *http.Request {
 	const maxAgent = 200 // bytes
 
 	address, agent := s.proxies.client(r), r.UserAgent()
-	c := hub.Client{Address: address, Network: network(address), UserAgent: strings.ToValidUTF8(agent[:min(len(agent), maxAgent)], "")} // a text, not a list
+	c := core.Client{Address: address, Network: network(address), UserAgent: strings.ToValidUTF8(agent[:min(len(agent), maxAgent)], "")} // a text, not a list
 
-	return r.WithContext(hub.WithClient(r.Context(), c))
+	return r.WithContext(core.WithClient(r.Context(), c))
 }

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/wire"
 )
 
@@ -67,7 +67,7 @@ func findHost(id string) (hosts.Host, error) {
 		known = append(known, h.ID)
 	}
 
-	return h, hub.Errorf(hub.NotFound, "unknown AI application %q", id).WithHint("supported applications: %s", strings.Join(known, ", "))
+	return h, core.Errorf(core.NotFound, "unknown AI application %q", id).WithHint("supported applications: %s", strings.Join(known, ", "))
 }
 
 func shape(h hosts.Host) (wire.HostShape, error) {
@@ -105,7 +105,7 @@ func (s *server) serverConfig(ctx context.Context, in *serverConfigIn) (*jsonOut
 	}
 
 	if v.Facts.Unstartable() {
-		return nil, hub.Errorf(hub.Conflict, "mcpm does not support packages from %s, so there is no configuration for %s", strings.Join(v.Facts.PackageTypes, " and "), v.Name).
+		return nil, core.Errorf(core.Conflict, "mcpm does not support packages from %s, so there is no configuration for %s", strings.Join(v.Facts.PackageTypes, " and "), v.Name).
 			WithHint("look for a similar server with an npm, PyPI or container package")
 	}
 	// all applications support this entry, since mcpm starts the server, local or remote

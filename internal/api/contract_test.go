@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/santhosh-tekuri/jsonschema/v6"
 )
 
@@ -221,7 +221,7 @@ func TestContractWithRealServers(t *testing.T) {
 		sample = append(sample, entries[i])
 	}
 
-	_, err = h.registry.Import(t.Context(), hub.System("test"), sample)
+	_, err = h.registry.Import(t.Context(), core.System("test"), sample)
 	must(t, err)
 
 	names := strings.Fields(h.names("/api/v1/servers?limit=100"))

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/api"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func remoteJSON(name, version string) string {
@@ -21,7 +21,7 @@ func remoteJSON(name, version string) string {
 // TestUUIDAsID: every operation with {id} answers the same for the UUID of a server as for its name.
 func TestUUIDAsID(t *testing.T) {
 	h := newHub(t, nil)
-	token, other := h.account("acme", hub.RoleUser, hub.ScopePublish), h.account("other", hub.RoleUser, hub.ScopePublish)
+	token, other := h.account("acme", core.RoleUser, core.ScopePublish), h.account("other", core.RoleUser, core.ScopePublish)
 	h.publish("@acme/weather", token, remoteJSON("@acme/weather", "1.0.0"), nil, "").want(t, 201)
 
 	id := h.do("GET", "/api/v1/servers/@acme%2Fweather", "", nil).json(t)["id"].(string)
@@ -38,7 +38,7 @@ func TestUUIDAsID(t *testing.T) {
 	h.publish(id, token, remoteJSON("@acme/weather", "1.1.0"), nil, "").want(t, 201)
 	h.publish(id, token, remoteJSON("@acme/other", "1.1.0"), nil, "").want(t, 422)
 	h.publish(id, other, remoteJSON("@acme/weather", "1.3.0"), nil, "").want(t, 403)
-	h.publish(hub.NewID(), token, remoteJSON("@acme/weather", "1.3.0"), nil, "").want(t, 404)
+	h.publish(core.NewID(), token, remoteJSON("@acme/weather", "1.3.0"), nil, "").want(t, 404)
 	h.do("PUT", base, token, `{"manifest": `+remoteJSON("@acme/weather", "1.2.0")+`}`).want(t, 200)
 	h.do("PUT", base+"/tags/beta", token, `{"version": "1.1.0"}`).want(t, 200)
 	h.do("DELETE", base+"/tags/beta", token, nil).want(t, 200)
@@ -48,7 +48,7 @@ func TestUUIDAsID(t *testing.T) {
 // TestCompression: JSON is compressed for clients that accept it, whether it is cached or not.
 func TestCompression(t *testing.T) {
 	h := filled(t)
-	token := h.account("reader", hub.RoleUser, hub.ScopeRead)
+	token := h.account("reader", core.RoleUser, core.ScopeRead)
 
 	for _, path := range []string{"/api/v1/servers", "/api/v1/search?q=acme", "/v0.1/servers", "/v0.1/servers?search=acme", "/api/v1/config", "/openapi.json"} {
 		for _, token := range []string{"", "", token} { // the second response is from the cache
@@ -80,7 +80,7 @@ func TestCompression(t *testing.T) {
 // TestETagWithKey: responses to a key can be revalidated, and no shared cache has them.
 func TestETagWithKey(t *testing.T) {
 	h := newHub(t, nil)
-	token := h.account("acme", hub.RoleUser, hub.ScopePublish)
+	token := h.account("acme", core.RoleUser, core.ScopePublish)
 	h.publish("@acme/weather", token, remoteJSON("@acme/weather", "1.0.0"), nil, "").want(t, 201)
 
 	for _, path := range []string{"/api/v1/me", "/api/v1/servers/@acme%2Fweather/versions/1.0.0/publication", "/api/v1/servers", "/v0.1/servers"} {
@@ -103,7 +103,7 @@ func TestETagWithKey(t *testing.T) {
 
 func TestBundleAsOctetStream(t *testing.T) {
 	h := newHub(t, nil)
-	token := h.account("acme", hub.RoleUser, hub.ScopePublish)
+	token := h.account("acme", core.RoleUser, core.ScopePublish)
 	manifest := mcpJSON("@acme/weather", "1.0.0")
 	h.publish("@acme/weather", token, manifest, targz(t, map[string]string{"mcp.json": manifest, "bin/weather": "x"}), "").want(t, 202)
 	h.settled("@acme/weather", "1.0.0", token)
@@ -125,7 +125,7 @@ func TestPanicWhileBuffering(t *testing.T) {
 func TestLoginRetryAfter(t *testing.T) {
 	h := newHub(t, func(c *api.Config) {
 		for range 10 {
-			c.Limiter.Allow(t.Context(), "l:127.0.0.1", hub.Rate{Limit: 10, Window: time.Minute})
+			c.Limiter.Allow(t.Context(), "l:127.0.0.1", core.Rate{Limit: 10, Window: time.Minute})
 		}
 	})
 
@@ -180,7 +180,7 @@ func TestCredentialBeforeInput(t *testing.T) {
 // TestBadKeyOnPublicReads: a wrong key is refused, except where that would stop clients that cannot know better.
 func TestBadKeyOnPublicReads(t *testing.T) {
 	h := newHub(t, nil)
-	h.account("acme", hub.RoleUser, hub.ScopeRead)
+	h.account("acme", core.RoleUser, core.ScopeRead)
 
 	if m := h.do("GET", "/api/v1/servers", "mcph_nonsense", nil).want(t, 401).json(t); m["detail"] != "the API key is invalid, revoked or expired" {
 		t.Error(m)
@@ -202,7 +202,7 @@ func TestBadKeyOnPublicReads(t *testing.T) {
 // TestWholeNumbers: integers may be written with a fraction or an exponent, and errors name no Go types.
 func TestWholeNumbers(t *testing.T) {
 	h := newHub(t, nil)
-	h.account("acme", hub.RoleUser, hub.ScopeRead)
+	h.account("acme", core.RoleUser, core.ScopeRead)
 	token := h.do("POST", "/api/v1/auth/login", "", `{"user": "acme", "password": "correct horse battery"}`).json(t)["accessToken"].(string)
 
 	for number, status := range map[string]int{"2437.0": 201, "9e1": 201, "1.5": 422, "1e30": 422, "1e999": 400, `"7"`: 422} {

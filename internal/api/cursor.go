@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // maxCursor is the maximum length of a cursor, in characters.
@@ -22,8 +22,8 @@ func encodeCursor(v any) string {
 	return base64.RawURLEncoding.EncodeToString(b)
 }
 
-func badCursor() *hub.Error {
-	return hub.Errorf(hub.Malformed, "invalid cursor").
+func badCursor() *core.Error {
+	return core.Errorf(core.Malformed, "invalid cursor").
 		WithHint("use the nextCursor of the previous page unchanged, or leave it out to start from the first page")
 }
 
@@ -52,24 +52,24 @@ func decodeCursor(s string, v any) error {
 
 // serverCursor is a position in a list of servers, with its sort order and filters.
 type serverCursor struct {
-	Sort    hub.Sort    `json:"o,omitempty"`
+	Sort    core.Sort   `json:"o,omitempty"`
 	Keyword string      `json:"w,omitempty"`
-	Name    hub.Name    `json:"n,omitempty"`
+	Name    core.Name   `json:"n,omitempty"`
 	Number  int64       `json:"i,omitempty"`
 	Micros  int64       `json:"t,omitempty"`
 	AsOf    int64       `json:"a,omitempty"`
 	Filter  ListFilters `json:"f,omitzero"`
-	Labels  hub.Labels  `json:"x,omitempty"` // filters for the index; Filter does not count if there are any
+	Labels  core.Labels `json:"x,omitempty"` // filters for the index; Filter does not count if there are any
 }
 
 // catalogCursor is a position in the official list, with its filters.
 type catalogCursor struct {
-	Name    hub.Name `json:"n,omitempty"`
-	Version string   `json:"v,omitempty"`
-	Search  string   `json:"s,omitempty"`
-	Since   int64    `json:"u,omitempty"` // microseconds
-	Only    string   `json:"o,omitempty"` // version filter
-	Deleted bool     `json:"d,omitempty"`
+	Name    core.Name `json:"n,omitempty"`
+	Version string    `json:"v,omitempty"`
+	Search  string    `json:"s,omitempty"`
+	Since   int64     `json:"u,omitempty"` // microseconds
+	Only    string    `json:"o,omitempty"` // version filter
+	Deleted bool      `json:"d,omitempty"`
 
 	// Found has the servers that are left of a search, from packIDs. The other fields are empty then.
 	Found []byte `json:"r,omitempty"`
@@ -77,9 +77,9 @@ type catalogCursor struct {
 
 // capabilityCursor is a position in the list of capabilities.
 type capabilityCursor struct {
-	Last   hub.CapabilityCount `json:"l"`
-	Type   hub.CapabilityType  `json:"t,omitempty"`
-	Prefix string              `json:"p,omitempty"`
+	Last   core.CapabilityCount `json:"l"`
+	Type   core.CapabilityType  `json:"t,omitempty"`
+	Prefix string               `json:"p,omitempty"`
 }
 
 func micros(t time.Time) int64 {

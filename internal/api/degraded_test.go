@@ -12,7 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/api"
 	"github.com/mcphub/mcphub/internal/backend/bleveindex"
 	"github.com/mcphub/mcphub/internal/backend/sqlstore"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/search"
 )
 
@@ -20,10 +20,10 @@ import (
 func importServer(t *testing.T, store *sqlstore.Store, id, name string) {
 	t.Helper()
 
-	srv := &hub.Server{ID: id, Name: hub.Name(name), Description: "Keeps notes", Origin: "registry.example"}
-	v := &hub.Version{ID: "v" + id, ServerID: srv.ID, Name: srv.Name, Version: "1.0.0", State: hub.Published, Format: hub.FormatMCP, Manifest: []byte(`{}`),
-		ServerJSON: []byte("{}"), Mirrored: true, Bundle: &hub.Bundle{Digest: "sha256:" + strings.Repeat("a", 64), Integrity: "sha512-x", Size: 5}}
-	_, err := store.Import(t.Context(), srv, v, hub.Event{})
+	srv := &core.Server{ID: id, Name: core.Name(name), Description: "Keeps notes", Origin: "registry.example"}
+	v := &core.Version{ID: "v" + id, ServerID: srv.ID, Name: srv.Name, Version: "1.0.0", State: core.Published, Format: core.FormatMCP, Manifest: []byte(`{}`),
+		ServerJSON: []byte("{}"), Mirrored: true, Bundle: &core.Bundle{Digest: "sha256:" + strings.Repeat("a", 64), Integrity: "sha512-x", Size: 5}}
+	_, err := store.Import(t.Context(), srv, v, core.Event{})
 	must(t, err)
 }
 
@@ -41,10 +41,10 @@ func TestBundleWithoutBytes(t *testing.T) {
 }
 
 // stuckIndex is an index that fails to change.
-type stuckIndex struct{ hub.Index }
+type stuckIndex struct{ core.Index }
 
-func (stuckIndex) Rebuild(context.Context, func(func(context.Context, []hub.Document) error) error) error {
-	return hub.Errorf(hub.Unavailable, "the search index cannot be rebuilt")
+func (stuckIndex) Rebuild(context.Context, func(func(context.Context, []core.Document) error) error) error {
+	return core.Errorf(core.Unavailable, "the search index cannot be rebuilt")
 }
 
 // TestReadyWhileDegraded: a hub with an outdated index or missing bundles stays ready, and reports it.

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/api"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
@@ -57,7 +57,7 @@ func TestBadCursors(t *testing.T) {
 func TestNUL(t *testing.T) {
 	h := newHub(t, nil)
 
-	token := h.account("acme", hub.RoleUser, hub.ScopePublish)
+	token := h.account("acme", core.RoleUser, core.ScopePublish)
 	for path, body := range map[string]string{
 		"/api/v1/auth/login": `{"user":"a\u0000b","password":"correct horse battery"}`, "/api/v1/keys": `{"name":"a\u0000b"}`, "/v0.1/publish": `{"name":"a\u0000"}`,
 	} {
@@ -72,7 +72,7 @@ func TestNUL(t *testing.T) {
 
 func TestMethods(t *testing.T) {
 	h := newHub(t, nil)
-	token := h.account("acme", hub.RoleUser, hub.ScopePublish)
+	token := h.account("acme", core.RoleUser, core.ScopePublish)
 	manifest := mcpJSON("@acme/weather", "1.0.0")
 	h.publish("@acme/weather", token, manifest, targz(t, map[string]string{"mcp.json": manifest, "bin/weather": "x"}), "").want(t, 202)
 	h.settled("@acme/weather", "1.0.0", token)
@@ -131,7 +131,7 @@ func TestUnknownPaths(t *testing.T) {
 // Invalid names are not found.
 func TestNamesInPaths(t *testing.T) {
 	h := newHub(t, nil)
-	token := h.account("acme", hub.RoleUser, hub.ScopePublish)
+	token := h.account("acme", core.RoleUser, core.ScopePublish)
 	body := serverJSON("acme/weather", "1.0.0+build.7")
 	h.do("POST", "/v0.1/publish", token, body).want(t, 200)
 
@@ -195,7 +195,7 @@ func TestForwardedFor(t *testing.T) {
 func TestKeyRateLimit(t *testing.T) {
 	h := newHub(t, func(c *api.Config) { c.RateLimit, c.KeyRateLimit = 2, 4 })
 
-	one, two := h.account("acme", hub.RoleUser, hub.ScopeRead), h.account("other", hub.RoleUser, hub.ScopeRead)
+	one, two := h.account("acme", core.RoleUser, core.ScopeRead), h.account("other", core.RoleUser, core.ScopeRead)
 	for _, c := range []struct {
 		token, limit string
 		calls        int

@@ -7,7 +7,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humagin"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/wire"
 )
@@ -41,7 +41,7 @@ func (s *server) createReport(ctx context.Context, in *reportIn) (*struct{}, err
 		return nil, s.tooMany(ctx, "reports from your address", a)
 	}
 
-	r := hub.Report{Kind: hub.ReportKind(in.Body.Kind), Version: in.Body.Version, Platform: in.Body.Platform, Message: in.Body.Message}
+	r := core.Report{Kind: core.ReportKind(in.Body.Kind), Version: in.Body.Version, Platform: in.Body.Platform, Message: in.Body.Message}
 
 	return nil, s.Registry.Report(ctx, in.ID, r)
 }
@@ -76,7 +76,7 @@ func (s *server) restoreVersion(ctx context.Context, in *VersionRef) (*jsonOut[w
 		return nil, err
 	}
 
-	v, err := s.Registry.ChangeState(ctx, actor, in.ID, in.Version, registry.Change{To: hub.Published})
+	v, err := s.Registry.ChangeState(ctx, actor, in.ID, in.Version, registry.Change{To: core.Published})
 	if err != nil {
 		return nil, err
 	}

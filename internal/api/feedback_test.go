@@ -3,7 +3,7 @@ package api_test
 import (
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
@@ -12,7 +12,7 @@ func TestReports(t *testing.T) {
 	const server = "/api/v1/servers/@acme%2Fweather"
 
 	h := newHub(t, nil)
-	token, other := h.account("acme", hub.RoleUser, hub.ScopePublish), h.account("other", hub.RoleUser, hub.ScopePublish)
+	token, other := h.account("acme", core.RoleUser, core.ScopePublish), h.account("other", core.RoleUser, core.ScopePublish)
 	h.publish("@acme/weather", token, remoteJSON("@acme/weather", "1.0.0"), nil, "").want(t, 201)
 
 	h.do("POST", server+"/reports", "", map[string]string{"message": "no snow"}).want(t, 204)
@@ -45,7 +45,7 @@ func TestRestore(t *testing.T) {
 	const version = "/api/v1/servers/@acme%2Fweather/versions/1.0.0"
 
 	h := newHub(t, nil)
-	token, other := h.account("acme", hub.RoleUser, hub.ScopePublish), h.account("other", hub.RoleUser, hub.ScopePublish)
+	token, other := h.account("acme", core.RoleUser, core.ScopePublish), h.account("other", core.RoleUser, core.ScopePublish)
 	h.publish("@acme/weather", token, remoteJSON("@acme/weather", "1.0.0"), nil, "").want(t, 201)
 
 	h.do("POST", version+"/restore", token, nil).want(t, 409)
@@ -57,7 +57,7 @@ func TestRestore(t *testing.T) {
 	}
 
 	// The removal by an administrator lasts, on all routes.
-	h.do("DELETE", version+"?yank=true", h.account("root", hub.RoleAdmin, hub.ScopeAdmin), nil).want(t, 200)
+	h.do("DELETE", version+"?yank=true", h.account("root", core.RoleAdmin, core.ScopeAdmin), nil).want(t, 200)
 	h.do("POST", version+"/restore", token, nil).want(t, 403)
 	h.do("DELETE", version+"?yank=true&message=mine", token, nil).want(t, 403)
 	h.do("PATCH", "/v0.1/servers/acme%2Fweather/versions/1.0.0/status", token, map[string]string{"status": "active"}).want(t, 403)

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/search"
 )
 
@@ -36,13 +36,13 @@ type Filters struct {
 var origins = map[string]string{"true": "mirrored", "false": "here"}
 
 // labels returns the filters in their stored form.
-func (in *Filters) labels() hub.Labels {
-	given := hub.Labels{hub.FacetPackage: in.Package, hub.FacetTransport: in.Transport, hub.FacetRuntime: in.Runtime, hub.FacetLicense: in.License,
-		hub.FacetCategory: in.Category, hub.FacetPublisher: slices.Concat(in.Publisher, in.Scope), hub.FacetOrigin: in.Origin, hub.FacetHost: in.Host,
-		hub.FacetLanguage: in.Language, hub.FacetTool: in.Tool, hub.FacetResource: in.Resource, hub.FacetPrompt: in.Prompt,
-		hub.FacetPermission: in.Permission, hub.FacetProtocol: in.Protocol, hub.FacetPlatform: in.Platform, hub.FacetIdentifier: in.Identifier,
-		hub.FacetSecurity: in.Security}
-	out := hub.Labels{}
+func (in *Filters) labels() core.Labels {
+	given := core.Labels{core.FacetPackage: in.Package, core.FacetTransport: in.Transport, core.FacetRuntime: in.Runtime, core.FacetLicense: in.License,
+		core.FacetCategory: in.Category, core.FacetPublisher: slices.Concat(in.Publisher, in.Scope), core.FacetOrigin: in.Origin, core.FacetHost: in.Host,
+		core.FacetLanguage: in.Language, core.FacetTool: in.Tool, core.FacetResource: in.Resource, core.FacetPrompt: in.Prompt,
+		core.FacetPermission: in.Permission, core.FacetProtocol: in.Protocol, core.FacetPlatform: in.Platform, core.FacetIdentifier: in.Identifier,
+		core.FacetSecurity: in.Security}
+	out := core.Labels{}
 
 	for facet, values := range given {
 		for _, v := range values {
@@ -51,7 +51,7 @@ func (in *Filters) labels() hub.Labels {
 	}
 
 	if in.Mirrored != "" {
-		out[hub.FacetOrigin] = []string{origins[in.Mirrored]}
+		out[core.FacetOrigin] = []string{origins[in.Mirrored]}
 	}
 
 	return out

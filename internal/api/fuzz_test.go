@@ -11,16 +11,16 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/search"
 )
 
 // FuzzDecodeCursor: a cursor is decoded or refused as Malformed, and a decoded one encodes to the same.
 func FuzzDecodeCursor(f *testing.F) {
 	for _, v := range []any{
-		serverCursor{Sort: hub.SortUpdated, Name: "acme/db", Micros: 1, AsOf: 2, Filter: ListFilters{Package: "npm"}},
+		serverCursor{Sort: core.SortUpdated, Name: "acme/db", Micros: 1, AsOf: 2, Filter: ListFilters{Package: "npm"}},
 		catalogCursor{Name: "acme/db", Version: "1.0.0", Since: -1, Deleted: true},
-		search.Query{Offset: 20, Text: "a b"}, capabilityCursor{Last: hub.CapabilityCount{Name: "x", Servers: 3}},
+		search.Query{Offset: 20, Text: "a b"}, capabilityCursor{Last: core.CapabilityCount{Name: "x", Servers: 3}},
 	} {
 		f.Add(encodeCursor(v))
 	}
@@ -33,8 +33,8 @@ func FuzzDecodeCursor(f *testing.F) {
 		for _, v := range []any{&serverCursor{}, &catalogCursor{}, &search.Query{}, &capabilityCursor{}} {
 			err := decodeCursor(s, v)
 			if err != nil {
-				if hub.KindOf(err) != hub.Malformed || err.Error() != "invalid cursor" {
-					t.Fatalf("%q: %s %v", s, hub.KindOf(err), err)
+				if core.KindOf(err) != core.Malformed || err.Error() != "invalid cursor" {
+					t.Fatalf("%q: %s %v", s, core.KindOf(err), err)
 				}
 
 				continue
@@ -68,7 +68,7 @@ func FuzzContentDigest(f *testing.F) {
 	f.Fuzz(func(t *testing.T, s string) {
 		d, err := contentDigest(s)
 		switch {
-		case err != nil && (d != "" || hub.KindOf(err) != hub.Malformed):
+		case err != nil && (d != "" || core.KindOf(err) != core.Malformed):
 			t.Fatalf("%q: %q %v", s, d, err)
 		case err != nil || s == "" && d == "":
 		default:
@@ -117,14 +117,14 @@ func FuzzReadForm(f *testing.F) {
 	f.Fuzz(func(t *testing.T, contentType, body string) {
 		p, err := readForm(contentType, strings.NewReader(body))
 		if err != nil {
-			if k := hub.KindOf(err); k != hub.Malformed && k != hub.TooLarge {
+			if k := core.KindOf(err); k != core.Malformed && k != core.TooLarge {
 				t.Fatalf("%q: %s %v", body, k, err)
 			}
 
 			return
 		}
 
-		if len(p.Manifest) > maxManifest || p.Format != hub.FormatMCP {
+		if len(p.Manifest) > maxManifest || p.Format != core.FormatMCP {
 			t.Fatalf("%d bytes of manifest, format %q", len(p.Manifest), p.Format)
 		}
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/api"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // toolTimeout ends a tool that hangs. The slowest needs about a minute of processor time.
@@ -52,7 +52,7 @@ func newWorkshop(t *testing.T, language, program string, change func(*api.Config
 	}
 
 	w := &workshop{hubUnderTest: newHub(t, change), dir: t.TempDir(), tools: strings.TrimSpace(string(tools))}
-	w.key = w.account("acme", hub.RoleUser, hub.ScopePublish)
+	w.key = w.account("acme", core.RoleUser, core.ScopePublish)
 	must(t, os.CopyFS(w.dir, os.DirFS(filepath.Join("testdata", "clients", language))))
 
 	manifest := mcpJSON("@acme/weather", "1.0.0")
@@ -170,7 +170,7 @@ func TestSchemathesis(t *testing.T) {
 	until(t, "the index is built", func() bool { return w.do("GET", "/api/v1/servers?lang=go", "", nil).StatusCode == 200 })
 
 	// An administrator with a session may call every operation.
-	w.account("root", hub.RoleAdmin, hub.ScopeAdmin)
+	w.account("root", core.RoleAdmin, core.ScopeAdmin)
 	w.key = w.do("POST", "/api/v1/auth/login", "", `{"user": "root", "password": "correct horse battery"}`).want(t, 200).json(t)["accessToken"].(string)
 
 	t.Log(w.run("venv/bin/schemathesis", "run", "openapi.json", "--url", w.server.URL))

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/gin-gonic/gin"
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/neterr"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/neterr"
 	"github.com/mcphub/mcphub/internal/search"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
@@ -53,7 +53,7 @@ func (s *server) degraded() map[string]Degradation {
 
 // PublicReason returns what /readyz says about an error. Addresses and other details are only logged.
 func PublicReason(err error) string {
-	if e := (*hub.Error)(nil); errors.As(err, &e) {
+	if e := (*core.Error)(nil); errors.As(err, &e) {
 		return e.Message
 	}
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // withImages handles /v2, the container registry, before the API's middleware: it has its own error format, uses HEAD
@@ -52,7 +52,7 @@ func (s *server) serveImages(w *statusWriter, r *http.Request) {
 	}()
 
 	if s.RateLimit > 0 {
-		a := s.Limiter.Allow(r.Context(), "a:"+network(s.proxies.client(r)), hub.Rate{Limit: s.RateLimit, Window: time.Minute})
+		a := s.Limiter.Allow(r.Context(), "a:"+network(s.proxies.client(r)), core.Rate{Limit: s.RateLimit, Window: time.Minute})
 		if !a.OK {
 			wait := max(1, seconds(a.Retry))
 			w.Header().Set("Retry-After", strconv.Itoa(wait))

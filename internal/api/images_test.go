@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/api"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // TestImagesGetWhatWasSent: requests for images keep their method and path, and their errors have the registry's
@@ -64,7 +64,7 @@ func TestImagesGetWhatWasSent(t *testing.T) {
 func TestImageUsageIsForOwners(t *testing.T) {
 	h := newHub(t, nil)
 
-	token := h.account("acme", hub.RoleUser, hub.ScopePublish)
+	token := h.account("acme", core.RoleUser, core.ScopePublish)
 	if r := h.do(http.MethodGet, "/api/v1/namespaces/acme/images", token, nil); r.StatusCode != http.StatusOK || !strings.Contains(string(r.body), `"quota":10`) {
 		t.Errorf("the owner: %d %s", r.StatusCode, r.body)
 	}

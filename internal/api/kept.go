@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // serveKept serves cached responses before any routing, with the same headers, limits and metrics. It passes on all
@@ -40,7 +40,7 @@ func (s *server) admit(w http.ResponseWriter, r *http.Request) bool {
 	h := w.Header()
 
 	if s.RateLimit > 0 {
-		a := s.Limiter.Allow(r.Context(), "a:"+network(s.proxies.client(r)), hub.Rate{Limit: s.RateLimit, Window: time.Minute})
+		a := s.Limiter.Allow(r.Context(), "a:"+network(s.proxies.client(r)), core.Rate{Limit: s.RateLimit, Window: time.Minute})
 		if !a.OK {
 			return false
 		}

@@ -14,7 +14,7 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func (o *outside) key(token string, request claims) string {
@@ -27,8 +27,8 @@ func (o *outside) key(token string, request claims) string {
 
 func TestKeyLimits(t *testing.T) {
 	o := newOutside(t, false)
-	owner, _ := o.user("acme", hub.RoleUser)
-	boss, _ := o.user("boss", hub.RoleAdmin)
+	owner, _ := o.user("acme", core.RoleUser)
+	boss, _ := o.user("boss", core.RoleAdmin)
 
 	one := o.key(owner, claims{"targets": []string{"@acme/weather"}, "actions": []string{"publish"}, "addresses": []string{"127.0.0.0/8"}})
 	o.release(one, "acme/weather", "1.0.0", 200)
@@ -48,24 +48,24 @@ func TestKeyLimits(t *testing.T) {
 		o.do("POST", "/api/v1/keys", owner, bad).want(t, 422)
 	}
 
-	here := hub.WithClient(t.Context(), hub.Client{Address: "127.0.0.1"})
+	here := core.WithClient(t.Context(), core.Client{Address: "127.0.0.1"})
 	actor, err := o.auth.Actor(here, "Bearer "+one, "")
 	must(t, err)
 	image, _, err := o.auth.ImageToken(actor, "hub", nil)
 	must(t, err)
 
-	if a, _, err := o.auth.ImageActor(here, image, "hub", ""); err != nil || !a.May(hub.MayPublish, "acme/weather") || a.May(hub.MayPublish, "acme/other") {
+	if a, _, err := o.auth.ImageActor(here, image, "hub", ""); err != nil || !a.May(core.MayPublish, "acme/weather") || a.May(core.MayPublish, "acme/other") {
 		t.Errorf("the image token has the limit %v: %v", a.Limit, err)
 	}
 
-	if _, _, err := o.auth.ImageActor(hub.WithClient(t.Context(), hub.Client{Address: "192.0.2.7"}), image, "hub", ""); hub.KindOf(err) != hub.Unauthenticated {
+	if _, _, err := o.auth.ImageActor(core.WithClient(t.Context(), core.Client{Address: "192.0.2.7"}), image, "hub", ""); core.KindOf(err) != core.Unauthenticated {
 		t.Errorf("the image token from another address: %v", err)
 	}
 }
 
 func TestKeyChecksum(t *testing.T) {
 	o := newOutside(t, false)
-	owner, actor := o.user("acme", hub.RoleUser)
+	owner, actor := o.user("acme", core.RoleUser)
 
 	parts := regexp.MustCompile(`^(mcph_[A-Z2-7]{52})([0-9a-f]{8})$`).FindStringSubmatch(o.key(owner, claims{}))
 	if parts == nil || parts[2] != fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(parts[1]))) {
@@ -78,14 +78,14 @@ func TestKeyChecksum(t *testing.T) {
 
 	old := "mcph_" + base64.RawURLEncoding.EncodeToString(make([]byte, 32))
 	sum := sha256.Sum256([]byte(old))
-	must(t, o.store.CreateToken(t.Context(), &hub.Token{ID: hub.NewID(), AccountID: actor.AccountID, Kind: hub.TokenAPIKey, Hash: hex.EncodeToString(sum[:]),
-		Scopes: []hub.Scope{hub.ScopeRead}}, hub.Event{}))
+	must(t, o.store.CreateToken(t.Context(), &core.Token{ID: core.NewID(), AccountID: actor.AccountID, Kind: core.TokenAPIKey, Hash: hex.EncodeToString(sum[:]),
+		Scopes: []core.Scope{core.ScopeRead}}, core.Event{}))
 	o.do("GET", "/api/v1/me", old, nil).want(t, 200)
 }
 
 func TestLeakedKeyIsRevoked(t *testing.T) {
 	o := newOutside(t, false)
-	owner, _ := o.user("acme", hub.RoleUser)
+	owner, _ := o.user("acme", core.RoleUser)
 	leaked, kept, scanner := o.key(owner, claims{}), o.key(owner, claims{}), newCIIssuer(t).key
 
 	der, err := x509.MarshalPKIXPublicKey(scanner.Public())

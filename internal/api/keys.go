@@ -7,7 +7,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/wire"
 )
 
@@ -44,7 +44,7 @@ func (s *server) listKeys(ctx context.Context, _ *struct{}) (*jsonOut[wire.KeyLi
 	return out, nil
 }
 
-func key(t *hub.Token) wire.Key {
+func key(t *core.Token) wire.Key {
 	k := wire.Key{ID: t.ID, Name: t.Name, Prefix: t.Prefix, Scopes: orEmpty(t.Scopes), CreatedAt: t.CreatedAt.UTC()}
 	if t.Limit != nil {
 		k.KeyLimits = wire.KeyLimits{Targets: t.Limit.Targets, Actions: t.Limit.Actions, Addresses: t.Limit.Addresses}
@@ -74,7 +74,7 @@ func (s *server) newKey(ctx context.Context, in *newKeyIn) (*jsonOut[wire.NewKey
 	b := in.Body
 
 	t, secret, err := s.Auth.CreateKey(ctx, actor, auth.KeyRequest{Name: b.Name, Scopes: b.Scopes, TTL: time.Duration(b.Days) * 24 * time.Hour,
-		Limit: hub.Limit{Targets: b.Targets, Actions: b.Actions, Addresses: b.Addresses}})
+		Limit: core.Limit{Targets: b.Targets, Actions: b.Actions, Addresses: b.Addresses}})
 	if err != nil {
 		return nil, err
 	}

@@ -3,23 +3,23 @@ package api
 import (
 	"context"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/search"
 	"github.com/mcphub/mcphub/internal/wire"
 )
 
 type listIn struct {
 	Filters
-	Sort    hub.Sort `query:"sort" enum:"name,updated,installs,score" default:"name" doc:"name is ascending; updated, installs, and score are descending."`
-	Keyword string   `query:"keyword" maxLength:"100" doc:"Exact keyword." example:"sql"`
-	Limit   int      `query:"limit" minimum:"1" maximum:"100" default:"30" doc:"Maximum number of servers on a page."`
-	Cursor  string   `query:"cursor" doc:"nextCursor of the previous page. It includes sort order and filters."`
+	Sort    core.Sort `query:"sort" enum:"name,updated,installs,score" default:"name" doc:"name is ascending; updated, installs, and score are descending."`
+	Keyword string    `query:"keyword" maxLength:"100" doc:"Exact keyword." example:"sql"`
+	Limit   int       `query:"limit" minimum:"1" maximum:"100" default:"30" doc:"Maximum number of servers on a page."`
+	Cursor  string    `query:"cursor" doc:"nextCursor of the previous page. It includes sort order and filters."`
 }
 
 func (s *server) listServers(ctx context.Context, in *listIn) (*jsonOut[wire.ServerList], error) {
 	var (
 		cur   serverCursor
-		after *hub.ServerAfter
+		after *core.ServerAfter
 	)
 
 	if in.Cursor == "" {
@@ -30,11 +30,11 @@ func (s *server) listServers(ctx context.Context, in *listIn) (*jsonOut[wire.Ser
 			return nil, err
 		}
 
-		after = &hub.ServerAfter{Name: cur.Name, Number: cur.Number, Time: fromMicros(cur.Micros)}
+		after = &core.ServerAfter{Name: cur.Name, Number: cur.Number, Time: fromMicros(cur.Micros)}
 	}
 
-	q := hub.ServerQuery{Sort: cur.Sort, Limit: in.Limit + 1, Keyword: cur.Keyword, After: after, AsOf: fromMicros(cur.AsOf)}
-	if after == nil && q.Sort == hub.SortUpdated {
+	q := core.ServerQuery{Sort: cur.Sort, Limit: in.Limit + 1, Keyword: cur.Keyword, After: after, AsOf: fromMicros(cur.AsOf)}
+	if after == nil && q.Sort == core.SortUpdated {
 		cur.AsOf = micros(s.Now())
 	}
 
@@ -62,7 +62,7 @@ func (s *server) listServers(ctx context.Context, in *listIn) (*jsonOut[wire.Ser
 }
 
 // filtered returns a page of the servers that match the filters of a cursor. last is as in search.Service.List.
-func (s *server) filtered(ctx context.Context, q hub.ServerQuery, cur *serverCursor) (rows []*hub.Server, last *hub.Server, err error) {
+func (s *server) filtered(ctx context.Context, q core.ServerQuery, cur *serverCursor) (rows []*core.Server, last *core.Server, err error) {
 	if len(cur.Labels) > 0 {
 		return s.Search.List(ctx, q, cur.Labels)
 	}
@@ -83,7 +83,7 @@ func (s *server) filtered(ctx context.Context, q hub.ServerQuery, cur *serverCur
 	cur.Labels = f.labels()
 
 	rows, last, err = s.Search.List(ctx, q, cur.Labels)
-	if hub.KindOf(err) == hub.Unavailable {
+	if core.KindOf(err) == core.Unavailable {
 		return nil, nil, nil
 	}
 
@@ -102,7 +102,7 @@ type ListFilters struct {
 }
 
 // splitFilters returns the filters for the store if it can apply all of them, and otherwise those for the index.
-func splitFilters(in *Filters) (ListFilters, hub.Labels) {
+func splitFilters(in *Filters) (ListFilters, core.Labels) {
 	var f ListFilters
 
 	labels := in.labels()
@@ -112,19 +112,19 @@ func splitFilters(in *Filters) (ListFilters, hub.Labels) {
 		}
 
 		switch v := values[0]; {
-		case facet == hub.FacetPackage:
+		case facet == core.FacetPackage:
 			f.Package = v
-		case facet == hub.FacetTransport:
+		case facet == core.FacetTransport:
 			f.Transport = v
-		case facet == hub.FacetRuntime:
+		case facet == core.FacetRuntime:
 			f.Runtime = v
-		case facet == hub.FacetLicense:
+		case facet == core.FacetLicense:
 			f.License = v
-		case facet == hub.FacetPublisher:
+		case facet == core.FacetPublisher:
 			f.Scope = in.spelling(v)
-		case facet == hub.FacetOrigin && v == origins["true"]:
+		case facet == core.FacetOrigin && v == origins["true"]:
 			f.Mirrored = "true"
-		case facet == hub.FacetOrigin && v == origins["false"]:
+		case facet == core.FacetOrigin && v == origins["false"]:
 			f.Mirrored = "false"
 		default:
 			return ListFilters{}, labels
@@ -135,7 +135,7 @@ func splitFilters(in *Filters) (ListFilters, hub.Labels) {
 }
 
 // labels returns the same filters for the index.
-func (f ListFilters) labels() hub.Labels {
+func (f ListFilters) labels() core.Labels {
 	in := Filters{Package: []string{f.Package}, Transport: []string{f.Transport}, Runtime: []string{f.Runtime}, License: []string{f.License},
 		Scope: []string{f.Scope}, Mirrored: f.Mirrored}
 

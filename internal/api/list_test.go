@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // pages returns the names on all pages of a list.
@@ -56,7 +56,7 @@ func TestListFilters(t *testing.T) {
 	doc := h.openAPI()
 	parameters := fmt.Sprint(doc.at("paths", "/api/v1/servers", "get")["parameters"])
 
-	for _, facet := range hub.Facets {
+	for _, facet := range core.Facets {
 		if !strings.Contains(parameters, "name:"+string(facet)+" ") {
 			t.Errorf("the list lacks the filter %s", facet)
 		}
@@ -69,9 +69,9 @@ func TestLongFilteredList(t *testing.T) {
 
 	var want []string
 
-	for i := range hub.MaxSearch + 150 {
+	for i := range core.MaxSearch + 150 {
 		name := fmt.Sprintf("io.github.%s/n%04d", []string{"a", "b", "a", "b", "a", "b", "a", "b", "a", "c"}[i%10], i)
-		importServer(t, h.store, hub.NewID(), name)
+		importServer(t, h.store, core.NewID(), name)
 
 		if i%10 != 9 {
 			want = append(want, name)
@@ -84,7 +84,7 @@ func TestLongFilteredList(t *testing.T) {
 	const query = "publisher=io.github.a,io.github.b"
 
 	until(t, "all are indexed", func() bool {
-		return h.do("GET", "/api/v1/search?limit=1", "", nil, "Mcpm-Command", "search").json(t)["total"] == float64(hub.MaxSearch+150)
+		return h.do("GET", "/api/v1/search?limit=1", "", nil, "Mcpm-Command", "search").json(t)["total"] == float64(core.MaxSearch+150)
 	})
 
 	if got := h.pages(query, 100); !slices.Equal(got, want) {

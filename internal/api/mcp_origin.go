@@ -8,7 +8,7 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // guardLocalMCP keeps web pages from using the /mcp of a hub on the visitor's own machine, directly or through DNS rebinding. It
@@ -20,12 +20,12 @@ func (s *server) guardLocalMCP(c *gin.Context) {
 	}
 
 	local, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
-	if local == nil || !hub.Loopback(local.String()) {
+	if local == nil || !core.Loopback(local.String()) {
 		return
 	}
 
 	if header, value := foreignHeader(r, s.BaseURL); header != "" {
-		s.problem(c, hub.Errorf(hub.Forbidden, "/mcp on a loopback address does not accept the %s %.100q", header, value).
+		s.problem(c, core.Errorf(core.Forbidden, "/mcp on a loopback address does not accept the %s %.100q", header, value).
 			WithHint("use %s/mcp; if a proxy serves the hub at another address, set --base-url to it", s.BaseURL))
 	}
 }
@@ -37,8 +37,8 @@ func foreignHeader(r *http.Request, baseURL string) (header, value string) {
 		return "Host", r.Host
 	}
 
-	public, host := !hub.Loopback(base.Host), (&url.URL{Host: r.Host}).Hostname()
-	own := func(name string) bool { return hub.Loopback(name) || strings.EqualFold(name, base.Hostname()) }
+	public, host := !core.Loopback(base.Host), (&url.URL{Host: r.Host}).Hostname()
+	own := func(name string) bool { return core.Loopback(name) || strings.EqualFold(name, base.Hostname()) }
 
 	// Some proxies send the name of their upstream. No one can register a name without a dot.
 	if upstream := public && !strings.ContainsAny(host, ".:"); !own(host) && !upstream {

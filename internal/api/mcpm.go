@@ -7,7 +7,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humagin"
 	"github.com/gin-gonic/gin"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/wire"
 )
 
@@ -72,13 +72,13 @@ func (s *server) mcpm(ctx context.Context, _ *struct{}) (*mcpmOut, error) {
 		switch release, err := s.Downloads.Release(ctx); {
 		case err == nil:
 			version = release.Version // which people can get here
-		case hub.KindOf(err) != hub.NotFound:
+		case core.KindOf(err) != core.NotFound:
 			return nil, err
 		}
 	}
 
 	if version == "" {
-		return nil, hub.Errorf(hub.NotFound, "this hub has no mcpm version information")
+		return nil, core.Errorf(core.NotFound, "this hub has no mcpm version information")
 	}
 
 	return &mcpmOut{CacheControl: "public, max-age=3600", Body: wire.Mcpm{Version: version, Page: s.BaseURL + "/start"}}, nil

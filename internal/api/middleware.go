@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/gin-gonic/gin"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/wire"
 )
 
@@ -181,7 +181,7 @@ func (s *server) cors(c *gin.Context) {
 func (s *server) cleanPath(c *gin.Context) {
 	u := c.Request.URL
 	if strings.Contains(u.Path, "\x00") || strings.Contains(u.RawQuery, "%00") || strings.Contains(u.RawQuery, "\x00") {
-		s.problem(c, hub.Errorf(hub.Malformed, "the URL contains a NUL byte"))
+		s.problem(c, core.Errorf(core.Malformed, "the URL contains a NUL byte"))
 		return
 	}
 
@@ -207,7 +207,7 @@ func (s *server) identify(c *gin.Context) {
 	}
 
 	actor, err := s.caller(c, header)
-	if hub.KindOf(err) == hub.Unauthenticated && hasBearer(c.Request) {
+	if core.KindOf(err) == core.Unauthenticated && hasBearer(c.Request) {
 		c.Header("WWW-Authenticate", `Bearer error="invalid_token"`)
 	}
 
@@ -228,16 +228,16 @@ func hasBearer(r *http.Request) bool {
 }
 
 // actorOf returns the caller, or the error of identify.
-func actorOf(ctx context.Context) (hub.Actor, error) {
+func actorOf(ctx context.Context) (core.Actor, error) {
 	if err, ok := ctx.Value(keyActorErr).(error); ok {
-		return hub.Actor{}, err
+		return core.Actor{}, err
 	}
 
-	if a, ok := ctx.Value(keyActor).(hub.Actor); ok {
+	if a, ok := ctx.Value(keyActor).(core.Actor); ok {
 		return a, nil
 	}
 
-	return hub.Actor{Scopes: []hub.Scope{hub.ScopeRead}, RequestID: contextRequestID(ctx)}, nil
+	return core.Actor{Scopes: []core.Scope{core.ScopeRead}, RequestID: contextRequestID(ctx)}, nil
 }
 
 // limit applies rate limits per account, key or address, with the RateLimit headers of
@@ -247,16 +247,16 @@ func (s *server) limit(c *gin.Context) {
 	c.Set(keyClient, client)
 
 	key, most := "a:"+client, s.RateLimit
-	if a, ok := c.Request.Context().Value(keyActor).(hub.Actor); ok && a.AccountID != "anonymous" {
+	if a, ok := c.Request.Context().Value(keyActor).(core.Actor); ok && a.AccountID != "anonymous" {
 		key, most = "k:"+a.AccountID+a.KeyID, s.KeyRateLimit
 	}
 
 	if p := c.Request.URL.Path; most > 0 && p != "/healthz" && p != "/readyz" && p != "/metrics" {
-		s.count(c, key, hub.Rate{Limit: most, Window: time.Minute})
+		s.count(c, key, core.Rate{Limit: most, Window: time.Minute})
 	}
 }
 
-func (s *server) count(c *gin.Context, key string, rate hub.Rate) {
+func (s *server) count(c *gin.Context, key string, rate core.Rate) {
 	a := s.Limiter.Allow(c.Request.Context(), key, rate)
 	h := c.Writer.Header()
 	h[headerLimit] = []string{strconv.Itoa(a.Limit)}
@@ -268,7 +268,7 @@ func (s *server) count(c *gin.Context, key string, rate hub.Rate) {
 	}
 
 	h.Set("Retry-After", strconv.Itoa(max(1, seconds(a.Retry))))
-	s.problem(c, hub.Errorf(hub.RateLimited, "rate limit exceeded: %d requests per %s", rate.Limit, windowName(rate.Window)).
+	s.problem(c, core.Errorf(core.RateLimited, "rate limit exceeded: %d requests per %s", rate.Limit, windowName(rate.Window)).
 		WithHint("try again in %d seconds, or use an API key, which has its own limit", max(1, seconds(a.Retry))))
 }
 
@@ -287,7 +287,7 @@ func seconds(d time.Duration) int { return int((d + time.Second - 1) / time.Seco
 func (s *server) noRoute(c *gin.Context) {
 	p := c.Request.URL.Path
 
-	e := hub.Errorf(hub.NotFound, "%s does not exist", p).WithHint("see the API documentation: %s/docs/api", s.BaseURL)
+	e := core.Errorf(core.NotFound, "%s does not exist", p).WithHint("see the API documentation: %s/docs/api", s.BaseURL)
 	if strings.HasPrefix(p, "/servers") {
 		e.Hint = "did you mean " + s.BaseURL + "/v0.1" + p + " or " + s.BaseURL + "/api/v1" + p + "?"
 	}
@@ -296,7 +296,7 @@ func (s *server) noRoute(c *gin.Context) {
 }
 
 func (s *server) noMethod(c *gin.Context) {
-	p := wire.NewProblem(hub.Errorf(hub.Malformed, "%s is not allowed for %s", c.Request.Method, c.Request.URL.Path), requestIDOf(c))
+	p := wire.NewProblem(core.Errorf(core.Malformed, "%s is not allowed for %s", c.Request.Method, c.Request.URL.Path), requestIDOf(c))
 	p.Status, p.Title = http.StatusMethodNotAllowed, http.StatusText(http.StatusMethodNotAllowed)
 	writeProblem(c, p)
 }

@@ -6,7 +6,7 @@ import (
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/security/moderation"
@@ -46,7 +46,7 @@ func (s *server) reportToModerators(ctx context.Context, in *securityReportIn) (
 		return nil, err
 	}
 
-	if a := s.Limiter.Allow(ctx, "report:"+hub.ClientOf(ctx).Network, registry.ReportRate); !a.OK {
+	if a := s.Limiter.Allow(ctx, "report:"+core.ClientOf(ctx).Network, registry.ReportRate); !a.OK {
 		return nil, s.tooMany(ctx, "reports from your address", a)
 	}
 
@@ -86,7 +86,7 @@ type CaseRef struct {
 }
 
 func (s *server) getCase(ctx context.Context, in *CaseRef) (*jsonOut[wire.Case], error) {
-	return withCase(ctx, func(actor hub.Actor) (*moderation.Case, error) {
+	return withCase(ctx, func(actor core.Actor) (*moderation.Case, error) {
 		return s.Security.Moderation.Case(ctx, actor, in.Case)
 	})
 }
@@ -97,7 +97,7 @@ type decisionIn struct {
 }
 
 func (s *server) decideCase(ctx context.Context, in *decisionIn) (*jsonOut[wire.Case], error) {
-	return withCase(ctx, func(actor hub.Actor) (*moderation.Case, error) {
+	return withCase(ctx, func(actor core.Actor) (*moderation.Case, error) {
 		return s.Security.Moderation.Decide(ctx, actor, in.Case, moderation.Action(in.Body.Action), in.Body.Reason)
 	})
 }
@@ -108,12 +108,12 @@ type appealIn struct {
 }
 
 func (s *server) appealCase(ctx context.Context, in *appealIn) (*jsonOut[wire.Case], error) {
-	return withCase(ctx, func(actor hub.Actor) (*moderation.Case, error) {
+	return withCase(ctx, func(actor core.Actor) (*moderation.Case, error) {
 		return s.Security.Moderation.Appeal(ctx, actor, in.Case, in.Body.Message)
 	})
 }
 
-func withCase(ctx context.Context, fn func(hub.Actor) (*moderation.Case, error)) (*jsonOut[wire.Case], error) {
+func withCase(ctx context.Context, fn func(core.Actor) (*moderation.Case, error)) (*jsonOut[wire.Case], error) {
 	actor, err := actorOf(ctx)
 	if err != nil {
 		return nil, err

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/gin-gonic/gin"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/oauth"
 )
 
@@ -53,8 +53,10 @@ func (s *server) oauthRoutes(root *gin.RouterGroup) {
 // what starts with the prefix, so the documents are there, too.
 func (s *server) oauthDocuments() map[string]func(*http.Request) any {
 	issuer := func(*http.Request) any { return s.OAuth.Metadata() }
-	whole := func(*http.Request) any { return s.OAuth.ResourceMetadata(s.BaseURL, hub.ScopeRead, hub.ScopePublish) }
-	mcp := func(r *http.Request) any { return s.OAuth.ResourceMetadata(s.OAuth.MCP()+loginQuery(r), hub.ScopeRead) }
+	whole := func(*http.Request) any { return s.OAuth.ResourceMetadata(s.BaseURL, core.ScopeRead, core.ScopePublish) }
+	mcp := func(r *http.Request) any {
+		return s.OAuth.ResourceMetadata(s.OAuth.MCP()+loginQuery(r), core.ScopeRead)
+	}
 
 	all := map[string]func(*http.Request) any{}
 
@@ -74,7 +76,7 @@ func (s *server) oauthDocuments() map[string]func(*http.Request) any {
 func (s *server) registerClient(c *gin.Context) {
 	var m oauth.Metadata
 	if err := json.NewDecoder(http.MaxBytesReader(c.Writer, c.Request.Body, maxOAuthBody)).Decode(&m); err != nil {
-		s.oauthError(c, hub.Errorf(hub.Malformed, "send the client's metadata as JSON of at most %d KiB", maxOAuthBody>>10).WithCause(oauth.InvalidMetadata))
+		s.oauthError(c, core.Errorf(core.Malformed, "send the client's metadata as JSON of at most %d KiB", maxOAuthBody>>10).WithCause(oauth.InvalidMetadata))
 		return
 	}
 
@@ -95,7 +97,7 @@ func (s *server) oauthForm(answer func(*gin.Context, oauth.Credentials, url.Valu
 		r.Body = http.MaxBytesReader(c.Writer, r.Body, maxOAuthBody)
 
 		if r.ParseForm() != nil || len(r.PostForm) == 0 {
-			s.oauthError(c, hub.Errorf(hub.Malformed, "send application/x-www-form-urlencoded of at most %d KiB", maxOAuthBody>>10).WithCause(oauth.InvalidRequest))
+			s.oauthError(c, core.Errorf(core.Malformed, "send application/x-www-form-urlencoded of at most %d KiB", maxOAuthBody>>10).WithCause(oauth.InvalidRequest))
 			return
 		}
 
@@ -128,7 +130,7 @@ func clientCredentials(r *http.Request) oauth.Credentials {
 // oauthError responds in the format of RFC 6749 section 5.2.
 func (s *server) oauthError(c *gin.Context, err error) {
 	status, code, text := http.StatusBadRequest, oauth.CodeOf(err), err.Error()
-	e, _ := errors.AsType[*hub.Error](err)
+	e, _ := errors.AsType[*core.Error](err)
 
 	switch {
 	case code == oauth.InvalidClient:
@@ -137,7 +139,7 @@ func (s *server) oauthError(c *gin.Context, err error) {
 		if _, _, basic := c.Request.BasicAuth(); basic {
 			c.Header("WWW-Authenticate", `Basic realm="mcphub"`)
 		}
-	case hub.KindOf(err) == hub.RateLimited:
+	case core.KindOf(err) == core.RateLimited:
 		status, code = http.StatusTooManyRequests, "temporarily_unavailable"
 
 		c.Header("Retry-After", strconv.Itoa(seconds(e.RetryAfter)))
@@ -175,16 +177,16 @@ func (s *server) authorizeMCP(c *gin.Context) {
 	case hasBearer(c.Request):
 		s.challenge(c, err, `error="invalid_token", `)
 	case c.Request.URL.Query().Has("login"):
-		s.challenge(c, hub.Errorf(hub.Unauthenticated, "this URL requires a sign-in").WithHint("to use the hub without an account: %s/mcp", s.BaseURL), "")
+		s.challenge(c, core.Errorf(core.Unauthenticated, "this URL requires a sign-in").WithHint("to use the hub without an account: %s/mcp", s.BaseURL), "")
 	case err != nil: // a credential for a proxy
-		actor.Scopes, actor.RequestID = []hub.Scope{hub.ScopeRead}, requestIDOf(c)
+		actor.Scopes, actor.RequestID = []core.Scope{core.ScopeRead}, requestIDOf(c)
 		c.Request = c.Request.WithContext(context.WithValue(context.WithValue(ctx, keyActorErr, nil), keyActor, actor))
 	}
 }
 
 // challenge refuses a request to /mcp, and tells the client where to sign in.
 func (s *server) challenge(c *gin.Context, err error, params string) {
-	if hub.KindOf(err) == hub.Unauthenticated {
+	if core.KindOf(err) == core.Unauthenticated {
 		metadata := s.BaseURL + resourceMetadataPath + "/mcp" + loginQuery(c.Request)
 		c.Header("WWW-Authenticate", fmt.Sprintf(`Bearer %sresource_metadata=%q, scope="read"`, params, metadata))
 	}
@@ -193,14 +195,14 @@ func (s *server) challenge(c *gin.Context, err error, params string) {
 }
 
 // caller returns the actor for an Authorization header. A token that is restricted to /mcp is only valid there.
-func (s *server) caller(c *gin.Context, header string) (hub.Actor, error) {
+func (s *server) caller(c *gin.Context, header string) (core.Actor, error) {
 	if c.Request.URL.Path == "/mcp" && s.OAuth != nil {
 		return s.OAuth.MCPActor(c.Request.Context(), header, requestIDOf(c))
 	}
 
 	actor, err := s.Auth.Actor(c.Request.Context(), header, requestIDOf(c))
 	if only := actor.Login.Resource; only != "" && only != s.BaseURL+c.Request.URL.Path {
-		return hub.Actor{}, hub.Errorf(hub.Unauthenticated, "this token is only valid for %s", only)
+		return core.Actor{}, core.Errorf(core.Unauthenticated, "this token is only valid for %s", only)
 	}
 
 	return actor, err

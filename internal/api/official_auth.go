@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/trusted"
 	"github.com/mcphub/mcphub/internal/wire"
 )
@@ -62,7 +62,7 @@ func (s *server) officialLogin(ctx context.Context, method string, proof *regist
 		return s.Trusted.LoginDomain(ctx, trusted.Method(method), proof.Domain, proof.Timestamp, proof.Signature, id)
 	}
 
-	p := wire.NewProblem(hub.Errorf(hub.Conflict, "this hub does not support the login method %s", strings.ToValidUTF8(method, "")).
+	p := wire.NewProblem(core.Errorf(core.Conflict, "this hub does not support the login method %s", strings.ToValidUTF8(method, "")).
 		WithHint("create an API key with the publish scope and use it as the registry token"), id)
 	p.Status, p.Title = http.StatusNotImplemented, http.StatusText(http.StatusNotImplemented)
 
@@ -71,7 +71,7 @@ func (s *server) officialLogin(ctx context.Context, method string, proof *regist
 
 func (s *server) anonymousLogin() (*trusted.Token, error) {
 	if !s.AllowAnonymous {
-		return nil, hub.Errorf(hub.NotFound, "publishing requires an account").
+		return nil, core.Errorf(core.NotFound, "publishing requires an account").
 			WithHint("for development, start the hub with --allow-anonymous-publish")
 	}
 

@@ -12,7 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/danielgtaylor/huma/v2"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // optionalBool distinguishes false from missing.
@@ -69,7 +69,7 @@ type rawOut struct {
 }
 
 // newRaw returns a page of the official list. The cursor is empty on the last one.
-func newRaw(rows []hub.CatalogRow, next catalogCursor) *rawOut {
+func newRaw(rows []core.CatalogRow, next catalogCursor) *rawOut {
 	cursor := ""
 	if next.Name != "" || len(next.Found) > 0 {
 		cursor = encodeCursor(next)
@@ -105,7 +105,7 @@ func (s *server) officialList(ctx context.Context, in *officialListIn) (*rawOut,
 
 		last := rows[limit-1]
 		if pinned && limit == 1 {
-			last = hub.CatalogRow{Name: beforeAllNames}
+			last = core.CatalogRow{Name: beforeAllNames}
 		}
 
 		return newRaw(rows, catalogCursor{Name: last.Name, Version: last.Version, Search: q.Search, Since: micros(q.UpdatedSince), Only: q.Version, Deleted: q.IncludeDeleted}), nil
@@ -127,19 +127,19 @@ func (s *server) officialList(ctx context.Context, in *officialListIn) (*rawOut,
 
 // catalogQuery parses the parameters. The cursor provides the filters that the request omits. If only search results are
 // left, found has the IDs of their servers.
-func catalogQuery(in *officialListIn) (q hub.CatalogQuery, found []string, err error) {
-	q = hub.CatalogQuery{Limit: in.Limit, Search: in.Search, Version: in.Version, IncludeDeleted: in.IncludeDeleted.Value}
+func catalogQuery(in *officialListIn) (q core.CatalogQuery, found []string, err error) {
+	q = core.CatalogQuery{Limit: in.Limit, Search: in.Search, Version: in.Version, IncludeDeleted: in.IncludeDeleted.Value}
 	if in.UpdatedSince != "" {
 		since, err := time.Parse(time.RFC3339, in.UpdatedSince)
 		if err != nil {
-			return q, nil, hub.Errorf(hub.Malformed, "updated_since %q is not a valid RFC 3339 time", in.UpdatedSince).WithHint("example: 2026-08-07T13:15:04.280Z")
+			return q, nil, core.Errorf(core.Malformed, "updated_since %q is not a valid RFC 3339 time", in.UpdatedSince).WithHint("example: 2026-08-07T13:15:04.280Z")
 		}
 
 		q.UpdatedSince = since
 	}
 
 	if in.Search != "" && utf8.RuneCountInString(strings.TrimSpace(in.Search)) < 3 {
-		return q, nil, hub.Errorf(hub.Invalid, "search %q is shorter than 3 characters", in.Search).WithHint("use at least 3 characters of the name")
+		return q, nil, core.Errorf(core.Invalid, "search %q is shorter than 3 characters", in.Search).WithHint("use at least 3 characters of the name")
 	}
 
 	if in.Cursor != "" {
@@ -173,7 +173,7 @@ func catalogQuery(in *officialListIn) (q hub.CatalogQuery, found []string, err e
 
 	if !q.UpdatedSince.IsZero() {
 		if in.IncludeDeleted.Set && !in.IncludeDeleted.Value {
-			return q, nil, hub.Errorf(hub.Malformed, "include_deleted=false can't be combined with updated_since").
+			return q, nil, core.Errorf(core.Malformed, "include_deleted=false can't be combined with updated_since").
 				WithHint("remove include_deleted: mirrors need to see deleted versions")
 		}
 
@@ -184,7 +184,7 @@ func catalogQuery(in *officialListIn) (q hub.CatalogQuery, found []string, err e
 }
 
 // joinRows builds a list response from stored JSON.
-func joinRows(rows []hub.CatalogRow, next string) []byte {
+func joinRows(rows []core.CatalogRow, next string) []byte {
 	size := 64 + len(next)
 	for _, r := range rows {
 		size += len(r.ServerJSON) + len(r.Meta) + 24
@@ -230,10 +230,10 @@ type OfficialVersionsIn struct {
 }
 
 // officialName parses the name. Invalid names return "not found", as in the official registry.
-func officialName(s string) (hub.Name, error) {
-	name, err := hub.ParseMirrorName(s)
+func officialName(s string) (core.Name, error) {
+	name, err := core.ParseMirrorName(s)
 	if err != nil {
-		return "", hub.Errorf(hub.NotFound, "Server not found: %q is not a valid server name", s).WithCause(err)
+		return "", core.Errorf(core.NotFound, "Server not found: %q is not a valid server name", s).WithCause(err)
 	}
 
 	return name, nil
@@ -251,7 +251,7 @@ func (s *server) officialVersions(ctx context.Context, in *OfficialVersionsIn) (
 	}
 
 	if len(rows) == 0 {
-		return nil, hub.Errorf(hub.NotFound, "Server not found: %s", name)
+		return nil, core.Errorf(core.NotFound, "Server not found: %s", name)
 	}
 
 	return &rawOut{ContentType: "application/json", Body: joinRows(rows, "")}, nil
@@ -268,21 +268,21 @@ func (s *server) officialVersion(ctx context.Context, in *officialVersionIn) (*r
 		return nil, err
 	}
 
-	rows, err := s.Registry.Page(ctx, hub.CatalogQuery{Limit: 1, Name: name, Version: in.Version, IncludeDeleted: in.IncludeDeleted})
+	rows, err := s.Registry.Page(ctx, core.CatalogQuery{Limit: 1, Name: name, Version: in.Version, IncludeDeleted: in.IncludeDeleted})
 	if err != nil {
 		return nil, err
 	}
 
 	if len(rows) == 0 {
-		return nil, hub.Errorf(hub.NotFound, "Server not found: %s %s", name, in.Version)
+		return nil, core.Errorf(core.NotFound, "Server not found: %s %s", name, in.Version)
 	}
 
 	return &rawOut{ContentType: "application/json", Body: appendRow(nil, rows[0].ServerJSON, rows[0].Meta)}, nil
 }
 
 // officialItem renders a version that was just written.
-func officialItem(v *hub.Version, origin string) []byte {
-	return appendRow(nil, v.ServerJSON, hub.RenderMeta(v, origin))
+func officialItem(v *core.Version, origin string) []byte {
+	return appendRow(nil, v.ServerJSON, core.RenderMeta(v, origin))
 }
 
 // joinItems builds a JSON array of items.

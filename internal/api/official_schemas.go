@@ -1,12 +1,12 @@
 package api
 
 import (
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	apiv0 "github.com/modelcontextprotocol/registry/pkg/api/v0"
 )
 
 // These types only describe responses of the official API, which are joined from stored JSON. They differ from the
-// registry's own by the metadata of this hub, see hub.RenderMeta.
+// registry's own by the metadata of this hub, see core.RenderMeta.
 
 type serverResponse struct {
 	Server apiv0.ServerJSON `json:"server" doc:"The server.json of the version."`
@@ -19,12 +19,12 @@ type responseMeta struct {
 }
 
 type hubExtensions struct {
-	State           hub.State `json:"state" doc:"Status of the version, in more detail."`
-	Mirrored        bool      `json:"mirrored" doc:"Whether the version was imported from another catalog or registry."`
-	Origin          string    `json:"origin,omitempty" doc:"Catalog or registry that it was imported from." example:"docker/mcp-registry"`
-	FullDescription string    `json:"fullDescription,omitempty" doc:"The description, if server.json has a shortened one." example:"Runs SQL queries on PostgreSQL."`
-	Replacement     string    `json:"replacement,omitempty" doc:"The server to use instead." example:"@acme/sql"`
-	Bundle          string    `json:"bundle,omitempty" doc:"SHA-256 of the bundle, if there is one." example:"sha256:9f86d081884c7d65..."`
+	State           core.State `json:"state" doc:"Status of the version, in more detail."`
+	Mirrored        bool       `json:"mirrored" doc:"Whether the version was imported from another catalog or registry."`
+	Origin          string     `json:"origin,omitempty" doc:"Catalog or registry that it was imported from." example:"docker/mcp-registry"`
+	FullDescription string     `json:"fullDescription,omitempty" doc:"The description, if server.json has a shortened one." example:"Runs SQL queries on PostgreSQL."`
+	Replacement     string     `json:"replacement,omitempty" doc:"The server to use instead." example:"@acme/sql"`
+	Bundle          string     `json:"bundle,omitempty" doc:"SHA-256 of the bundle, if there is one." example:"sha256:9f86d081884c7d65..."`
 }
 
 type serverListResponse struct {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/search"
 )
 
@@ -24,7 +24,7 @@ const (
 
 // findsMore reports whether search results follow the name matches. Requests for changes or for one version number come
 // from programs that need exact matches.
-func findsMore(q hub.CatalogQuery) bool {
+func findsMore(q core.CatalogQuery) bool {
 	return q.Search != "" && q.UpdatedSince.IsZero() && (q.Version == "" || q.Version == "latest")
 }
 
@@ -33,8 +33,8 @@ const beforeAllNames = "!"
 
 // namedFirst returns a page of the list. If the search is the full name of a server that would not come first, pinned is true on
 // the first page, which starts with its latest version, and that row is left out later.
-func (s *server) namedFirst(ctx context.Context, q hub.CatalogQuery) (rows []hub.CatalogRow, pinned bool, err error) {
-	var named *hub.Server
+func (s *server) namedFirst(ctx context.Context, q core.CatalogQuery) (rows []core.CatalogRow, pinned bool, err error) {
+	var named *core.Server
 
 	if findsMore(q) {
 		if named, err = s.Search.Named(ctx, q.Search); err != nil {
@@ -47,7 +47,7 @@ func (s *server) namedFirst(ctx context.Context, q hub.CatalogQuery) (rows []hub
 		return rows, false, err
 	}
 
-	first, err := s.Registry.Page(ctx, hub.CatalogQuery{Limit: 1, Search: q.Search, Version: q.Version, IncludeDeleted: q.IncludeDeleted})
+	first, err := s.Registry.Page(ctx, core.CatalogQuery{Limit: 1, Search: q.Search, Version: q.Version, IncludeDeleted: q.IncludeDeleted})
 	if err != nil {
 		return nil, false, err
 	}
@@ -57,7 +57,7 @@ func (s *server) namedFirst(ctx context.Context, q hub.CatalogQuery) (rows []hub
 		return rows, false, err
 	}
 
-	rows = slices.DeleteFunc(rows, func(row hub.CatalogRow) bool { return row.Name == named.Name && row.Version == named.Latest.Version })
+	rows = slices.DeleteFunc(rows, func(row core.CatalogRow) bool { return row.Name == named.Name && row.Version == named.Latest.Version })
 	if q.AfterName != "" {
 		return rows, false, nil
 	}
@@ -95,7 +95,7 @@ func (s *server) find(ctx context.Context, text string) (ids []string, complete 
 }
 
 // foundPage appends the latest versions of servers to rows until the page is full.
-func (s *server) foundPage(ctx context.Context, rows []hub.CatalogRow, ids []string, limit int) (*rawOut, error) {
+func (s *server) foundPage(ctx context.Context, rows []core.CatalogRow, ids []string, limit int) (*rawOut, error) {
 	for len(rows) < limit && len(ids) > 0 { // some may have been withdrawn
 		n := min(limit-len(rows), len(ids))
 

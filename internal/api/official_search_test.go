@@ -15,7 +15,7 @@ import (
 	"github.com/mcphub/mcphub/internal/api"
 	"github.com/mcphub/mcphub/internal/backend/bleveindex"
 	"github.com/mcphub/mcphub/internal/backend/sqlstore"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/search"
 )
 
@@ -160,10 +160,10 @@ func pagesWhilePublishing(t *testing.T, limit int) {
 }
 
 // downIndex is an index that does not answer searches.
-type downIndex struct{ hub.Index }
+type downIndex struct{ core.Index }
 
-func (downIndex) Search(context.Context, hub.SearchQuery) (hub.SearchResult, error) {
-	return hub.SearchResult{}, hub.Errorf(hub.Unavailable, "the engine is down")
+func (downIndex) Search(context.Context, core.SearchQuery) (core.SearchResult, error) {
+	return core.SearchResult{}, core.Errorf(core.Unavailable, "the engine is down")
 }
 
 // TestOfficialSearchWithoutEngine: name matches do not need a search engine. Such responses are not cached.

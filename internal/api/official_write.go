@@ -7,8 +7,8 @@ import (
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/wire"
@@ -48,8 +48,8 @@ func (s *server) officialWrites(api huma.API, version string) {
 
 // asOfficial converts errors to the statuses of the official registry, which uses 400 for conflicts.
 func asOfficial(ctx context.Context, err error) error {
-	switch hub.KindOf(err) {
-	case hub.Exists, hub.Conflict, hub.Gone:
+	switch core.KindOf(err) {
+	case core.Exists, core.Conflict, core.Gone:
 		return &statusError{officialProblem(ctx, err)}
 	}
 
@@ -78,17 +78,17 @@ func (s *server) officialPublish(ctx context.Context, in *officialPublishIn) (*r
 	}
 
 	publish := func(again bool) (int, []byte, error) {
-		v, err := s.Registry.Publish(ctx, actor, registry.Publish{Format: hub.FormatServer, Manifest: in.RawBody, Retry: again,
+		v, err := s.Registry.Publish(ctx, actor, registry.Publish{Format: core.FormatServer, Manifest: in.RawBody, Retry: again,
 			Stage: in.Stage, Visibility: in.Visibility})
 		switch {
 		case err != nil:
 			return 0, nil, err
-		case v.State == hub.Rejected:
-			return 0, nil, hub.Errorf(hub.Invalid, "%s was rejected: %s", v.Name, v.Message)
-		case v.State == hub.InReview:
+		case v.State == core.Rejected:
+			return 0, nil, core.Errorf(core.Invalid, "%s was rejected: %s", v.Name, v.Message)
+		case v.State == core.InReview:
 			return 0, nil, s.inReview(v)
 		case v.State.Pending():
-			return 0, nil, hub.Errorf(hub.Unavailable, "%s %s was uploaded and is still being checked", v.Name, v.Version).WithHint("send the same request again in a minute")
+			return 0, nil, core.Errorf(core.Unavailable, "%s %s was uploaded and is still being checked", v.Name, v.Version).WithHint("send the same request again in a minute")
 		}
 
 		return http.StatusOK, officialItem(v, ""), nil
@@ -111,18 +111,18 @@ func (s *server) officialPublish(ctx context.Context, in *officialPublishIn) (*r
 // duplicate adds the words of the official registry to the error for a version that was published before. Release
 // workflows look for "duplicate version" in it to tell a repeated run from a failed one.
 func (s *server) duplicate(ctx context.Context, sj *apiv0.ServerJSON, err error) error {
-	if hub.KindOf(err) != hub.Exists {
+	if core.KindOf(err) != core.Exists {
 		return err
 	}
 
 	v, missing := s.Registry.Version(ctx, sj.Name, sj.Version)
-	if missing != nil && hub.KindOf(missing) != hub.Gone || v != nil && (v.Mirrored || v.Name != hub.Name(sj.Name)) {
+	if missing != nil && core.KindOf(missing) != core.Gone || v != nil && (v.Mirrored || v.Name != core.Name(sj.Name)) {
 		return err
 	}
 
-	out := hub.Errorf(hub.Exists, "invalid version: cannot publish duplicate version: %s", err.Error())
+	out := core.Errorf(core.Exists, "invalid version: cannot publish duplicate version: %s", err.Error())
 
-	var e *hub.Error
+	var e *core.Error
 	if errors.As(err, &e) {
 		out.Hint = e.Hint
 	}
@@ -131,21 +131,21 @@ func (s *server) duplicate(ctx context.Context, sj *apiv0.ServerJSON, err error)
 }
 
 type statusChange struct {
-	Status  hub.Status `json:"status" enum:"active,deprecated,deleted" doc:"The new status." example:"deprecated"`
-	Message *string    `json:"statusMessage,omitempty" maxLength:"500" doc:"Reason, shown to users. Not allowed with the status active." example:"use 2.0.0"`
+	Status  core.Status `json:"status" enum:"active,deprecated,deleted" doc:"The new status." example:"deprecated"`
+	Message *string     `json:"statusMessage,omitempty" maxLength:"500" doc:"Reason, shown to users. Not allowed with the status active." example:"use 2.0.0"`
 }
 
 // change converts the body to a state change.
 func (b statusChange) change() (registry.Change, error) {
 	to, ok := b.Status.StateOf()
 	if !ok {
-		return registry.Change{}, hub.Errorf(hub.Malformed, "status %q is not one of active, deprecated, deleted", b.Status)
+		return registry.Change{}, core.Errorf(core.Malformed, "status %q is not one of active, deprecated, deleted", b.Status)
 	}
 
 	c := registry.Change{To: to}
 	if b.Message != nil {
-		if to == hub.Published {
-			return c, hub.Errorf(hub.Malformed, "statusMessage is not allowed with status active")
+		if to == core.Published {
+			return c, core.Errorf(core.Malformed, "statusMessage is not allowed with status active")
 		}
 
 		c.Message = *b.Message
@@ -184,7 +184,7 @@ func (s *server) changeOfficial(ctx context.Context, name, version string, c reg
 	return &rawOut{ContentType: "application/json", Body: officialItem(v, s.origin(ctx, v))}, nil
 }
 
-func (s *server) origin(ctx context.Context, v *hub.Version) string {
+func (s *server) origin(ctx context.Context, v *core.Version) string {
 	if !v.Mirrored {
 		return ""
 	}
@@ -239,7 +239,7 @@ type officialDeleteIn struct {
 }
 
 func (s *server) officialDelete(ctx context.Context, in *officialDeleteIn) (*rawOut, error) {
-	return s.changeOfficial(ctx, in.Name, in.Version, registry.Change{To: hub.Yanked})
+	return s.changeOfficial(ctx, in.Name, in.Version, registry.Change{To: core.Yanked})
 }
 
 // officialEdit returns 501, the specified status for unsupported operations: published versions cannot change on this
@@ -249,7 +249,7 @@ func (s *server) officialEdit(ctx context.Context, _ *officialDeleteIn) (*rawOut
 		return nil, err
 	}
 
-	p := wire.NewProblem(hub.Errorf(hub.Conflict, "published versions can't be changed").WithHint("publish a new version"), contextRequestID(ctx))
+	p := wire.NewProblem(core.Errorf(core.Conflict, "published versions can't be changed").WithHint("publish a new version"), contextRequestID(ctx))
 	p.Status, p.Title = http.StatusNotImplemented, http.StatusText(http.StatusNotImplemented)
 
 	return nil, &statusError{p}
@@ -266,23 +266,23 @@ type validation struct {
 }
 
 type validationIssue struct {
-	Type      string       `json:"type" doc:"The check that found the issue." enum:"json,schema,semantic,linter"`
-	Path      string       `json:"path" doc:"Path in the server.json." example:"packages[0].version"`
-	Message   string       `json:"message" doc:"What is wrong." example:"version must not be a range"`
-	Severity  hub.Severity `json:"severity" doc:"Only errors prevent publishing."`
-	Reference string       `json:"reference" doc:"Stable name of the rule." example:"version-looks-like-range"`
+	Type      string        `json:"type" doc:"The check that found the issue." enum:"json,schema,semantic,linter"`
+	Path      string        `json:"path" doc:"Path in the server.json." example:"packages[0].version"`
+	Message   string        `json:"message" doc:"What is wrong." example:"version must not be a range"`
+	Severity  core.Severity `json:"severity" doc:"Only errors prevent publishing."`
+	Reference string        `json:"reference" doc:"Stable name of the rule." example:"version-looks-like-range"`
 }
 
 func (s *server) officialValidate(_ context.Context, in *officialValidateIn) (*jsonOut[validation], error) {
 	findings := manifest.CheckServerJSON(&in.Body)
 	if _, _, err := manifest.ParseServerJSON(in.RawBody); err != nil { // such as a duplicate key, which publishing refuses, too
-		findings = append(findings, manifest.Finding{Issue: hub.Issue{Message: err.Error(), Severity: hub.SeverityError, Code: "json"}, Reference: "invalid-json"})
+		findings = append(findings, manifest.Finding{Issue: core.Issue{Message: err.Error(), Severity: core.SeverityError, Code: "json"}, Reference: "invalid-json"})
 	}
 
 	out := &jsonOut[validation]{Body: validation{Valid: true, Issues: make([]validationIssue, 0, len(findings))}}
 	for _, f := range findings {
 		out.Body.Issues = append(out.Body.Issues, validationIssue{Type: f.Code, Path: f.Path, Message: f.Message, Severity: f.Severity, Reference: f.Reference})
-		if f.Severity == hub.SeverityError {
+		if f.Severity == core.SeverityError {
 			out.Body.Valid = false
 		}
 	}

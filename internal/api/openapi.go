@@ -10,7 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humagin"
 	"github.com/gin-gonic/gin"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // documentRoutes serves the OpenAPI document in versions 3.1 and 3.0. Each form is built on first use.
@@ -65,7 +65,7 @@ func (s *server) describeHub(doc *huma.OpenAPI) {
 
 	// The relative URL comes first, so that clients work with any host name of this hub.
 	doc.Servers = []*huma.Server{{URL: cmp.Or(s.Prefix, "/"), Description: "this hub"}}
-	if base, err := url.Parse(s.BaseURL); err == nil && !hub.Loopback(base.Hostname()) {
+	if base, err := url.Parse(s.BaseURL); err == nil && !core.Loopback(base.Hostname()) {
 		doc.Servers = append(doc.Servers, &huma.Server{URL: s.BaseURL, Description: "public address of this hub"})
 	}
 

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/api"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/download"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/trusted"
 )
 
@@ -154,7 +154,7 @@ func checkValue(t *testing.T, where string, s object, needsExample bool) {
 // TestExamplesWork: the examples of mcp.json and server.json are accepted as they are.
 func TestExamplesWork(t *testing.T) {
 	h := newHub(t, nil)
-	token := h.account("acme", hub.RoleUser, hub.ScopePublish)
+	token := h.account("acme", core.RoleUser, core.ScopePublish)
 	schemas := h.openAPI().at("components", "schemas")
 
 	manifest := schemas.at("PutServer", "properties", "manifest")["examples"].([]any)[0]

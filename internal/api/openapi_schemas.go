@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
@@ -22,15 +22,15 @@ type enum struct {
 }
 
 var enums = map[reflect.Type]enum{
-	reflect.TypeFor[hub.State](): {"VersionState", "Status of a version. It is being checked while it is submitted, validating, scanning, or in_review.",
-		[]any{hub.Published, hub.Submitted, hub.Validating, hub.Scanning, hub.InReview, hub.Rejected, hub.Deprecated, hub.Yanked, hub.Quarantined, hub.Unpublished}},
-	reflect.TypeFor[hub.Kind](): {"ErrorKind", "Stable error code.",
-		[]any{hub.NotFound, hub.Invalid, hub.Malformed, hub.Exists, hub.Conflict, hub.Unauthenticated, hub.Forbidden, hub.Gone, hub.TooLarge,
-			hub.RateLimited, hub.Unavailable, hub.Integrity, kindInternal}},
-	reflect.TypeFor[hub.Role]():           {"Role", "Role of an account.", []any{hub.RoleUser, hub.RoleAdmin}},
-	reflect.TypeFor[hub.Scope]():          {"Scope", "Permission of a credential.", []any{hub.ScopeRead, hub.ScopePublish, hub.ScopeAdmin}},
-	reflect.TypeFor[hub.CapabilityType](): {"CapabilityType", "What a server offers.", []any{hub.Tool, hub.Resource, hub.Prompt}},
-	reflect.TypeFor[hub.Severity]():       {"Severity", "How serious an issue is.", []any{hub.SeverityError, hub.SeverityWarning, hub.SeverityInfo}},
+	reflect.TypeFor[core.State](): {"VersionState", "Status of a version. It is being checked while it is submitted, validating, scanning, or in_review.",
+		[]any{core.Published, core.Submitted, core.Validating, core.Scanning, core.InReview, core.Rejected, core.Deprecated, core.Yanked, core.Quarantined, core.Unpublished}},
+	reflect.TypeFor[core.Kind](): {"ErrorKind", "Stable error code.",
+		[]any{core.NotFound, core.Invalid, core.Malformed, core.Exists, core.Conflict, core.Unauthenticated, core.Forbidden, core.Gone, core.TooLarge,
+			core.RateLimited, core.Unavailable, core.Integrity, kindInternal}},
+	reflect.TypeFor[core.Role]():           {"Role", "Role of an account.", []any{core.RoleUser, core.RoleAdmin}},
+	reflect.TypeFor[core.Scope]():          {"Scope", "Permission of a credential.", []any{core.ScopeRead, core.ScopePublish, core.ScopeAdmin}},
+	reflect.TypeFor[core.CapabilityType](): {"CapabilityType", "What a server offers.", []any{core.Tool, core.Resource, core.Prompt}},
+	reflect.TypeFor[core.Severity]():       {"Severity", "How serious an issue is.", []any{core.SeverityError, core.SeverityWarning, core.SeverityInfo}},
 }
 
 // untagged has descriptions and examples for the properties of types that are not made for this API: those of the

@@ -11,7 +11,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humagin"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/wire"
 )
 
@@ -134,7 +134,7 @@ func credentialError(op *huma.Operation, r *http.Request) error {
 			return nil
 		}
 
-		if _, err := actorOf(r.Context()); hub.KindOf(err) == hub.Unauthenticated {
+		if _, err := actorOf(r.Context()); core.KindOf(err) == core.Unauthenticated {
 			return err
 		}
 
@@ -144,7 +144,7 @@ func credentialError(op *huma.Operation, r *http.Request) error {
 	if r.Header.Get("Authorization") != "" {
 		actor, err := actorOf(r.Context())
 		if actor.Login.Application != "" && strings.HasPrefix(op.Path, "/api/v1/keys") { // a key would outlive the user's consent
-			return hub.Errorf(hub.Forbidden, "connected applications can't manage API keys").WithHint("sign in: mcpm login")
+			return core.Errorf(core.Forbidden, "connected applications can't manage API keys").WithHint("sign in: mcpm login")
 		}
 
 		return err
@@ -154,8 +154,8 @@ func credentialError(op *huma.Operation, r *http.Request) error {
 	case strings.HasPrefix(op.Path, "/v0"):
 		return nil // Bearer gives the status of the official registry
 	case op.Tags[0] == "publish":
-		return hub.Errorf(hub.Unauthenticated, "publishing requires an account").WithHint("sign in: mcpm login")
+		return core.Errorf(core.Unauthenticated, "publishing requires an account").WithHint("sign in: mcpm login")
 	}
 
-	return hub.Errorf(hub.Unauthenticated, "you are not signed in").WithHint("sign in: mcpm login")
+	return core.Errorf(core.Unauthenticated, "you are not signed in").WithHint("sign in: mcpm login")
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/mcphub/mcphub/internal/api"
 	"github.com/mcphub/mcphub/internal/auth"
 	"github.com/mcphub/mcphub/internal/backend/sqlstore"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/trusted"
 )
 
@@ -118,16 +118,16 @@ func (o *outside) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.Result(), nil
 }
 
-func (o *outside) Mail(context.Context, string, hub.Notice) {}
+func (o *outside) Mail(context.Context, string, core.Notice) {}
 
-func (o *outside) Notify(_ context.Context, accountID string, n hub.Notice) {
+func (o *outside) Notify(_ context.Context, accountID string, n core.Notice) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
 	o.notices = append(o.notices, accountID+": "+n.Subject)
 }
 
-func (o *outside) wantNotice(to hub.Actor, subject string) {
+func (o *outside) wantNotice(to core.Actor, subject string) {
 	o.t.Helper()
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -138,13 +138,13 @@ func (o *outside) wantNotice(to hub.Actor, subject string) {
 }
 
 // user creates an account, and returns the access token and the actor of a session with a password.
-func (o *outside) user(name string, role hub.Role) (string, hub.Actor) {
+func (o *outside) user(name string, role core.Role) (string, core.Actor) {
 	o.t.Helper()
 
 	ctx := o.t.Context()
-	a, err := o.auth.CreateAccount(ctx, hub.System("test"), auth.NewAccount{Name: name, Email: name + "@example.com", Password: "a long walk by the river", Role: role})
+	a, err := o.auth.CreateAccount(ctx, core.System("test"), auth.NewAccount{Name: name, Email: name + "@example.com", Password: "a long walk by the river", Role: role})
 	must(o.t, err)
-	session, err := o.auth.StartSession(ctx, a, hub.Login{Method: "password"}, nil, "")
+	session, err := o.auth.StartSession(ctx, a, core.Login{Method: "password"}, nil, "")
 	must(o.t, err)
 	actor, err := o.auth.Actor(ctx, "Bearer "+session.Access, "")
 	must(o.t, err)
@@ -159,7 +159,7 @@ func (o *outside) sign(i *ciIssuer, all ...claims) string {
 		maps.Copy(c, more)
 	}
 
-	return oidctest.SignIDToken(i.key, "k", oidc.ES256, string(hub.JSON(c)))
+	return oidctest.SignIDToken(i.key, "k", oidc.ES256, string(core.JSON(c)))
 }
 
 var actionsJob = claims{

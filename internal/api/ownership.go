@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/wire"
 )
@@ -69,39 +69,39 @@ func (s *server) ownershipRoutes(api huma.API) {
 
 	register(s, api, op("listShares", "GET /api/v1/shares", "List who has access to a server or namespace", "Members of the owner's organization are not listed."), reading(s.shares))
 	register(s, api, op("share", "PUT /api/v1/shares", "Share a server or namespace", "Gives a person or team any role but owner."),
-		changing(func(ctx context.Context, a hub.Actor, in *shareIn) error {
-			return r.Share(ctx, a, in.Target, in.Holder, hub.MemberRole(in.Body.Role))
+		changing(func(ctx context.Context, a core.Actor, in *shareIn) error {
+			return r.Share(ctx, a, in.Target, in.Holder, core.MemberRole(in.Body.Role))
 		}))
 	register(s, api, op("unshare", "DELETE /api/v1/shares", "Stop sharing a server or namespace", "The role ends immediately."),
-		changing(func(ctx context.Context, a hub.Actor, in *HolderRef) error {
+		changing(func(ctx context.Context, a core.Actor, in *HolderRef) error {
 			return r.Share(ctx, a, in.Target, in.Holder, "")
 		}))
 
 	register(s, api, op("setVisibility", "PUT /api/v1/servers/{id}/visibility", "Change who can see a server", "Applies to all its versions and images."),
-		changing(func(ctx context.Context, a hub.Actor, in *visibilityIn) error {
+		changing(func(ctx context.Context, a core.Actor, in *visibilityIn) error {
 			return r.SetVisibility(ctx, a, in.ID, in.Body.Visibility)
 		}))
 	register(s, api, op("moveServer", "POST /api/v1/servers/{id}/move", "Rename or transfer a server",
 		"The old name keeps leading to it. The owner of another namespace has to accept it first."),
-		reading(func(ctx context.Context, a hub.Actor, in *moveServerIn) (wire.Transfer, error) {
+		reading(func(ctx context.Context, a core.Actor, in *moveServerIn) (wire.Transfer, error) {
 			return transferOf(r.MoveServer(ctx, a, in.ID, in.Body.Name))
 		}))
 	register(s, api, op("transferNamespace", "POST /api/v1/namespaces/{namespace}/transfer", "Transfer a namespace",
 		"The person or organization with the name has to accept it first."),
-		reading(func(ctx context.Context, a hub.Actor, in *moveNamespaceIn) (wire.Transfer, error) {
+		reading(func(ctx context.Context, a core.Actor, in *moveNamespaceIn) (wire.Transfer, error) {
 			return transferOf(r.MoveNamespace(ctx, a, in.Namespace, in.Body.Name))
 		}))
 
 	register(s, api, op("listOffers", "GET /api/v1/offers", "List invitations and transfers", "Includes those of the organizations that you own."), reading(s.offers))
 	register(s, api, op("acceptOffer", "POST /api/v1/offers/{offer}/accept", "Accept an invitation or transfer", "It takes effect immediately."),
-		changing(func(ctx context.Context, a hub.Actor, in *offerIn) error { return r.Answer(ctx, a, in.Offer, true) }))
+		changing(func(ctx context.Context, a core.Actor, in *offerIn) error { return r.Answer(ctx, a, in.Offer, true) }))
 	register(s, api, op("declineOffer", "DELETE /api/v1/offers/{offer}", "Decline or withdraw an invitation or transfer", "Both sides can do this."),
-		changing(func(ctx context.Context, a hub.Actor, in *offerIn) error { return r.Answer(ctx, a, in.Offer, false) }))
+		changing(func(ctx context.Context, a core.Actor, in *offerIn) error { return r.Answer(ctx, a, in.Offer, false) }))
 
 	register(s, api, op("searchAuditLog", "GET /api/v1/audit", "Search the audit log", "Returns who changed what, when, and from where."), reading(s.auditLog))
 }
 
-func (s *server) shares(ctx context.Context, actor hub.Actor, in *TargetRef) (wire.MemberList, error) {
+func (s *server) shares(ctx context.Context, actor core.Actor, in *TargetRef) (wire.MemberList, error) {
 	shares, err := s.Registry.Shares(ctx, actor, in.Target)
 	out := wire.MemberList{Items: []wire.Member{}}
 
@@ -124,7 +124,7 @@ func transferOf(o *registry.Offer, err error) (wire.Transfer, error) {
 	return wire.Transfer{Offer: new(offerOf(*o))}, err
 }
 
-func (s *server) offers(ctx context.Context, actor hub.Actor, _ *struct{}) (wire.OfferList, error) {
+func (s *server) offers(ctx context.Context, actor core.Actor, _ *struct{}) (wire.OfferList, error) {
 	received, sent, err := s.Registry.Offers(ctx, actor)
 	out := wire.OfferList{Received: []wire.Offer{}, Sent: []wire.Offer{}}
 
@@ -139,8 +139,8 @@ func (s *server) offers(ctx context.Context, actor hub.Actor, _ *struct{}) (wire
 	return out, err
 }
 
-func (s *server) auditLog(ctx context.Context, actor hub.Actor, in *auditIn) (wire.AuditPage, error) {
-	events, err := s.Registry.AuditLog(ctx, actor, in.Of, hub.EventQuery{Text: in.Text, Since: in.Since, Until: in.Until, Before: in.Before, Limit: in.Limit})
+func (s *server) auditLog(ctx context.Context, actor core.Actor, in *auditIn) (wire.AuditPage, error) {
+	events, err := s.Registry.AuditLog(ctx, actor, in.Of, core.EventQuery{Text: in.Text, Since: in.Since, Until: in.Until, Before: in.Before, Limit: in.Limit})
 	out := wire.AuditPage{Events: make([]wire.AuditEvent, len(events))}
 
 	for i, e := range events {

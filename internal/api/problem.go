@@ -12,12 +12,12 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humagin"
 	"github.com/gin-gonic/gin"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/wire"
 )
 
 // kindInternal is the kind of errors whose cause is only logged.
-const kindInternal hub.Kind = "internal"
+const kindInternal core.Kind = "internal"
 
 // statusError adapts a Problem for Huma.
 type statusError struct{ *wire.Problem }
@@ -59,9 +59,9 @@ func newStatusError(requestID string, status int, msg string, errs []error) *sta
 
 	switch {
 	case status == http.StatusUnsupportedMediaType:
-		p.Kind, p.Hint = hub.Malformed, "send JSON with Content-Type: application/json"
+		p.Kind, p.Hint = core.Malformed, "send JSON with Content-Type: application/json"
 	case p.Kind == "" && status < 500:
-		p.Kind = hub.Malformed
+		p.Kind = core.Malformed
 	case p.Kind == "":
 		p.Kind = kindInternal
 	}
@@ -129,7 +129,7 @@ func (s *server) fail(ctx context.Context, requestID string, err error) error {
 
 // logFailure logs an error that is not the fault of the client.
 func (s *server) logFailure(ctx context.Context, requestID string, err error) {
-	if wire.Status(hub.KindOf(err)) >= 500 && !errors.Is(err, context.Canceled) {
+	if wire.Status(core.KindOf(err)) >= 500 && !errors.Is(err, context.Canceled) {
 		s.Log.ErrorContext(ctx, "request failed", "request_id", requestID, "error", err, "cause", errors.Unwrap(err))
 	}
 }

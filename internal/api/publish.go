@@ -16,8 +16,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humagin"
 	"github.com/google/uuid"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/wire"
 )
@@ -91,8 +91,8 @@ func (s *server) nameOf(ctx context.Context, ref string) (string, error) {
 
 // PublishOptions are the parameters of all operations that publish.
 type PublishOptions struct {
-	Stage      bool           `query:"stage" doc:"Make the version wait until a maintainer approves it."`
-	Visibility hub.Visibility `query:"visibility" enum:"public,internal,private" doc:"Who can see a new server. Default: the setting of its namespace."`
+	Stage      bool            `query:"stage" doc:"Make the version wait until a maintainer approves it."`
+	Visibility core.Visibility `query:"visibility" enum:"public,internal,private" doc:"Who can see a new server. Default: the setting of its namespace."`
 }
 
 // fingerprint returns the options as part of the digest of a request, or "" for the defaults.
@@ -101,12 +101,12 @@ func (o PublishOptions) fingerprint() string {
 		return ""
 	}
 
-	return string(hub.JSON(o))
+	return string(core.JSON(o))
 }
 
 // inReview is the response of operations that can only describe published versions.
-func (s *server) inReview(v *hub.Version) error {
-	return hub.Errorf(hub.Conflict, "%s %s was uploaded and waits for approval at %s%s", v.Name, v.Version, s.BaseURL, registry.ReviewPath(v.ID)).
+func (s *server) inReview(v *core.Version) error {
+	return core.Errorf(core.Conflict, "%s %s was uploaded and waits for approval at %s%s", v.Name, v.Version, s.BaseURL, registry.ReviewPath(v.ID)).
 		WithHint("it is published when it is approved; do not upload it again")
 }
 
@@ -129,13 +129,13 @@ func (s *server) putServer(ctx context.Context, in *putServerIn) (*jsonOut[wire.
 			return nil, err
 		}
 
-		v, err := s.Registry.Publish(ctx, actor, registry.Publish{Format: hub.FormatMCP, Manifest: b.Manifest, Name: name, Retry: true,
+		v, err := s.Registry.Publish(ctx, actor, registry.Publish{Format: core.FormatMCP, Manifest: b.Manifest, Name: name, Retry: true,
 			Stage: in.Stage, Visibility: in.Visibility})
 		if err != nil {
 			return nil, err
 		}
 
-		if v.State == hub.InReview {
+		if v.State == core.InReview {
 			return nil, s.inReview(v)
 		}
 	}
@@ -147,7 +147,7 @@ func (s *server) putServer(ctx context.Context, in *putServerIn) (*jsonOut[wire.
 			return nil, err
 		}
 	} else if len(b.Manifest) == 0 {
-		return nil, hub.Errorf(hub.Invalid, "the request is empty").WithHint("send a manifest or the fields to change")
+		return nil, core.Errorf(core.Invalid, "the request is empty").WithHint("send a manifest or the fields to change")
 	}
 
 	return s.getServer(ctx, &in.ServerRef)
@@ -240,7 +240,7 @@ func (s *server) postVersion(ctx context.Context, in *postVersionIn) (*publicati
 		return nil, err
 	}
 	// the stored response may say "published" for a version that was unpublished since
-	if _, err := s.Registry.Version(ctx, stripAt(done.Name), done.Version.Version); in.Key != "" && hub.KindOf(err) == hub.Gone {
+	if _, err := s.Registry.Version(ctx, stripAt(done.Name), done.Version.Version); in.Key != "" && core.KindOf(err) == core.Gone {
 		return nil, err
 	}
 
@@ -253,7 +253,7 @@ func (s *server) postVersion(ctx context.Context, in *postVersionIn) (*publicati
 func readForm(contentType string, body io.Reader) (*registry.Publish, error) {
 	kind, params, err := mime.ParseMediaType(contentType)
 	if err != nil || kind != "multipart/form-data" || params["boundary"] == "" {
-		return nil, hub.Errorf(hub.Malformed, "expected multipart/form-data, got %q", contentType).
+		return nil, core.Errorf(core.Malformed, "expected multipart/form-data, got %q", contentType).
 			WithHint("send the parts manifest and bundle")
 	}
 
@@ -261,7 +261,7 @@ func readForm(contentType string, body io.Reader) (*registry.Publish, error) {
 
 	part, err := form.NextPart()
 	if err != nil || part.FormName() != "manifest" {
-		return nil, hub.Errorf(hub.Malformed, "the first part of the form must be manifest").WithHint("send manifest first, bundle second").WithCause(err)
+		return nil, core.Errorf(core.Malformed, "the first part of the form must be manifest").WithHint("send manifest first, bundle second").WithCause(err)
 	}
 
 	manifest, err := io.ReadAll(io.LimitReader(part, maxManifest+1))
@@ -270,10 +270,10 @@ func readForm(contentType string, body io.Reader) (*registry.Publish, error) {
 	}
 
 	if len(manifest) > maxManifest {
-		return nil, hub.Errorf(hub.TooLarge, "the manifest is larger than %d bytes", maxManifest)
+		return nil, core.Errorf(core.TooLarge, "the manifest is larger than %d bytes", maxManifest)
 	}
 
-	p := &registry.Publish{Format: hub.FormatMCP, Manifest: manifest}
+	p := &registry.Publish{Format: core.FormatMCP, Manifest: manifest}
 
 	part, err = form.NextPart()
 	if errors.Is(err, io.EOF) {
@@ -285,7 +285,7 @@ func readForm(contentType string, body io.Reader) (*registry.Publish, error) {
 	}
 
 	if part.FormName() != "bundle" {
-		return nil, hub.Errorf(hub.Malformed, "the second part of the form must be bundle, not %q", part.FormName())
+		return nil, core.Errorf(core.Malformed, "the second part of the form must be bundle, not %q", part.FormName())
 	}
 
 	p.Bundle = part
@@ -295,7 +295,7 @@ func readForm(contentType string, body io.Reader) (*registry.Publish, error) {
 }
 
 func brokenBody(err error) error {
-	return hub.Errorf(hub.Malformed, "the upload was incomplete").WithHint("try again").WithCause(err)
+	return core.Errorf(core.Malformed, "the upload was incomplete").WithHint("try again").WithCause(err)
 }
 
 // contentDigest parses the sha-256 of a Content-Digest header (RFC 9530 section 2) to "sha256:<hex>".
@@ -316,7 +316,7 @@ func contentDigest(header string) (string, error) {
 		}
 	}
 
-	return "", hub.Errorf(hub.Malformed, "Content-Digest %q has no sha-256 value", header).WithHint("use the format sha-256=:BASE64:")
+	return "", core.Errorf(core.Malformed, "Content-Digest %q has no sha-256 value", header).WithHint("use the format sha-256=:BASE64:")
 }
 
 func (s *server) publication(ctx context.Context, in *VersionRef) (*jsonOut[wire.Publication], error) {
@@ -332,7 +332,7 @@ func (s *server) publication(ctx context.Context, in *VersionRef) (*jsonOut[wire
 
 	if current, err := s.Registry.CurrentName(ctx, strings.TrimPrefix(name, "@")); err != nil {
 		return nil, err
-	} else if actor.May(hub.MayStage, current) { // others must not learn the new name
+	} else if actor.May(core.MayStage, current) { // others must not learn the new name
 		name = current
 	}
 
@@ -347,7 +347,7 @@ func (s *server) publication(ctx context.Context, in *VersionRef) (*jsonOut[wire
 	}
 
 	for _, e := range events {
-		state := hub.State(strings.TrimPrefix(e.Action, "version."))
+		state := core.State(strings.TrimPrefix(e.Action, "version."))
 		out.Body.Stages = append(out.Body.Stages, wire.Stage{State: state, At: e.At.UTC(), Reason: e.Reason})
 	}
 
@@ -355,11 +355,11 @@ func (s *server) publication(ctx context.Context, in *VersionRef) (*jsonOut[wire
 }
 
 // publicationOf describes a version for its publishers.
-func (s *server) publicationOf(ctx context.Context, v *hub.Version) (wire.Publication, error) {
+func (s *server) publicationOf(ctx context.Context, v *core.Version) (wire.Publication, error) {
 	origin, hold, err := s.Registry.Submission(ctx, v)
 
 	out := wire.Publication{Version: wire.NewVersion(v), Build: (*wire.Build)(origin.Build)}
-	if hold != nil && v.State == hub.InReview {
+	if hold != nil && v.State == core.InReview {
 		out.Review = &wire.Review{URL: s.BaseURL + registry.ReviewPath(v.ID), Maintainer: hold.Staged, Administrator: hold.Resembles != "", Security: hold.Flagged}
 	}
 
@@ -380,14 +380,14 @@ func (s *server) deleteVersion(ctx context.Context, in *deleteIn) (*jsonOut[wire
 		return nil, err
 	}
 
-	change := registry.Change{To: hub.Deprecated, Message: in.Message, Replacement: in.Replacement}
+	change := registry.Change{To: core.Deprecated, Message: in.Message, Replacement: in.Replacement}
 	switch {
 	case in.Yank && in.Unpublish:
-		return nil, hub.Errorf(hub.Invalid, "yank and unpublish can't be combined").WithHint("use one of them")
+		return nil, core.Errorf(core.Invalid, "yank and unpublish can't be combined").WithHint("use one of them")
 	case in.Yank:
-		change.To = hub.Yanked
+		change.To = core.Yanked
 	case in.Unpublish:
-		change.To = hub.Unpublished
+		change.To = core.Unpublished
 	}
 
 	v, err := s.Registry.ChangeState(ctx, actor, in.ID, in.Version, change)

@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/trusted"
 	"github.com/mcphub/mcphub/internal/wire"
 )
@@ -28,7 +28,7 @@ func (s *server) publisherRoutes(api huma.API) {
 
 	register(s, api, op("getPublishing", "GET /api/v1/publishing", "Get the publishing features of this hub",
 		"Call this before you stage or publish privately: older hubs return 404, and ignore those parameters."),
-		constant(wire.Publishing{Staging: true, Visibilities: hub.Visibilities, Audience: s.BaseURL}))
+		constant(wire.Publishing{Staging: true, Visibilities: core.Visibilities, Audience: s.BaseURL}))
 
 	if s.Trusted == nil {
 		return
@@ -107,7 +107,7 @@ func (s *server) addPublisher(ctx context.Context, in *addPublisherIn) (*jsonOut
 
 	b := in.Body
 
-	p, err := s.Trusted.AddPublisher(ctx, actor, trusted.Publisher{Server: hub.Name(b.Server), Issuer: trusted.Issuer{URL: b.Issuer}, Repository: b.Repository,
+	p, err := s.Trusted.AddPublisher(ctx, actor, trusted.Publisher{Server: core.Name(b.Server), Issuer: trusted.Issuer{URL: b.Issuer}, Repository: b.Repository,
 		RepositoryID: b.RepositoryID, OwnerID: b.OwnerID, Workflow: b.Workflow, Environment: b.Environment, Claims: b.Claims, StageOnly: b.StageOnly})
 	if err != nil {
 		return nil, err

@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/trusted"
 	"github.com/mcphub/mcphub/internal/wire"
 )
@@ -31,7 +31,7 @@ type PublishingRef struct {
 }
 
 // rulesAfter makes a change, and returns the rules of the namespace.
-func (s *server) rulesAfter(ctx context.Context, namespace string, change func(hub.Actor) error) (*jsonOut[wire.PublishingRules], error) {
+func (s *server) rulesAfter(ctx context.Context, namespace string, change func(core.Actor) error) (*jsonOut[wire.PublishingRules], error) {
 	actor, err := actorOf(ctx)
 	if err != nil {
 		return nil, err
@@ -60,7 +60,7 @@ func issuers(list []trusted.Issuer) []wire.Issuer {
 }
 
 func (s *server) getRules(ctx context.Context, in *PublishingRef) (*jsonOut[wire.PublishingRules], error) {
-	return s.rulesAfter(ctx, in.Namespace, func(hub.Actor) error { return nil })
+	return s.rulesAfter(ctx, in.Namespace, func(core.Actor) error { return nil })
 }
 
 type setStagingIn struct {
@@ -69,7 +69,7 @@ type setStagingIn struct {
 }
 
 func (s *server) setStaging(ctx context.Context, in *setStagingIn) (*jsonOut[wire.PublishingRules], error) {
-	return s.rulesAfter(ctx, in.Namespace, func(actor hub.Actor) error {
+	return s.rulesAfter(ctx, in.Namespace, func(actor core.Actor) error {
 		return s.Registry.RequireStaging(ctx, actor, in.Namespace, in.Body.Required)
 	})
 }
@@ -80,7 +80,7 @@ type addIssuerIn struct {
 }
 
 func (s *server) addIssuer(ctx context.Context, in *addIssuerIn) (*jsonOut[wire.PublishingRules], error) {
-	return s.rulesAfter(ctx, in.Namespace, func(actor hub.Actor) error {
+	return s.rulesAfter(ctx, in.Namespace, func(actor core.Actor) error {
 		return s.Trusted.AddIssuer(ctx, actor, in.Namespace, trusted.Issuer{Kind: trusted.Kind(in.Body.Kind), URL: in.Body.URL})
 	})
 }
@@ -91,5 +91,5 @@ type removeIssuerIn struct {
 }
 
 func (s *server) removeIssuer(ctx context.Context, in *removeIssuerIn) (*jsonOut[wire.PublishingRules], error) {
-	return s.rulesAfter(ctx, in.Namespace, func(actor hub.Actor) error { return s.Trusted.RemoveIssuer(ctx, actor, in.Namespace, in.URL) })
+	return s.rulesAfter(ctx, in.Namespace, func(actor core.Actor) error { return s.Trusted.RemoveIssuer(ctx, actor, in.Namespace, in.URL) })
 }

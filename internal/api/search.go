@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/search"
 	"github.com/mcphub/mcphub/internal/wire"
 )
@@ -13,11 +13,11 @@ import (
 type searchIn struct {
 	Query string `query:"q" doc:"Search text, which can include filters. Long texts are cut off." maxLength:"1000" example:"query a postgres database lang:python"`
 	Filters
-	Sort   hub.SearchSort `query:"sort" enum:"installs,updated,score,name" doc:"Default: relevance."`
-	Facets string         `query:"facets" doc:"Facets to count, separated by commas, or all." maxLength:"300" example:"package,transport,license"`
-	Exact  bool           `query:"exact" doc:"Turn off spelling correction."`
-	Limit  int            `query:"limit" minimum:"1" maximum:"100" default:"20" doc:"Maximum number of servers on a page."`
-	Cursor string         `query:"cursor" doc:"nextCursor of the previous page. It includes all parameters except limit and facets."`
+	Sort   core.SearchSort `query:"sort" enum:"installs,updated,score,name" doc:"Default: relevance."`
+	Facets string          `query:"facets" doc:"Facets to count, separated by commas, or all." maxLength:"300" example:"package,transport,license"`
+	Exact  bool            `query:"exact" doc:"Turn off spelling correction."`
+	Limit  int             `query:"limit" minimum:"1" maximum:"100" default:"20" doc:"Maximum number of servers on a page."`
+	Cursor string          `query:"cursor" doc:"nextCursor of the previous page. It includes all parameters except limit and facets."`
 }
 
 type searchOut struct {
@@ -33,8 +33,8 @@ func (s *server) search(ctx context.Context, in *searchIn) (*searchOut, error) {
 			return nil, err
 		}
 
-		if q.Offset < 0 || q.Offset > hub.MaxSearch {
-			return nil, hub.Errorf(hub.Malformed, "invalid cursor").WithHint("start the search again without a cursor")
+		if q.Offset < 0 || q.Offset > core.MaxSearch {
+			return nil, core.Errorf(core.Malformed, "invalid cursor").WithHint("start the search again without a cursor")
 		}
 	}
 
@@ -55,7 +55,7 @@ func (s *server) search(ctx context.Context, in *searchIn) (*searchOut, error) {
 		body.Servers[i] = wire.SearchHit{Server: wire.NewServer(r.Server), Why: r.Why, Also: listings(r.Also)}
 	}
 
-	for _, f := range hub.Facets {
+	for _, f := range core.Facets {
 		if len(page.Filter[f]) > 0 {
 			body.Filters = append(body.Filters, wire.Filter{Name: string(f), Values: page.Filter[f]})
 		}
@@ -65,7 +65,7 @@ func (s *server) search(ctx context.Context, in *searchIn) (*searchOut, error) {
 		}
 	}
 
-	if q.Offset += len(page.Results); page.Next && len(page.Results) > 0 && q.Offset < hub.MaxSearch {
+	if q.Offset += len(page.Results); page.Next && len(page.Results) > 0 && q.Offset < core.MaxSearch {
 		q.After = page.Results[len(page.Results)-1].Server.ID
 		body.NextCursor = encodeCursor(q)
 	}
@@ -78,7 +78,7 @@ func (s *server) search(ctx context.Context, in *searchIn) (*searchOut, error) {
 	return out, nil
 }
 
-func listings(list []*hub.Server) []wire.Listing {
+func listings(list []*core.Server) []wire.Listing {
 	var out []wire.Listing
 	for _, srv := range list {
 		out = append(out, wire.Listing{Name: srv.Name.String(), Origin: srv.Origin})
@@ -87,7 +87,7 @@ func listings(list []*hub.Server) []wire.Listing {
 	return out
 }
 
-func facet(f hub.Facet, page *search.Page) wire.Facet {
+func facet(f core.Facet, page *search.Page) wire.Facet {
 	out := wire.Facet{Name: string(f), Values: []wire.FacetValue{}}
 	for _, c := range page.Facets[f] {
 		out.Values = append(out.Values, wire.FacetValue{Value: c.Value, Count: c.Count, Selected: slices.Contains(page.Filter[f], c.Value)})

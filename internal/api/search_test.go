@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // until repeats a request until the response is as expected, because the index follows within a second.
@@ -26,7 +26,7 @@ func until(t *testing.T, what string, ok func() bool) {
 func filled(t *testing.T) *hubUnderTest {
 	t.Helper()
 	h := newHub(t, nil)
-	token := h.account("acme", hub.RoleUser, hub.ScopePublish)
+	token := h.account("acme", core.RoleUser, core.ScopePublish)
 
 	for i, s := range []string{
 		`"name": "@acme/postgres", "title": "Postgres", "license": "MIT", "description": "Runs SQL", "servers": {"main": {"command": "npx", "args": ["-y", "@acme/postgres@1.0.0"], "capabilities": {"tools": [{"name": "run_query", "description": "Runs a statement", "schema": {"type": "object", "properties": {"statement": {"type": "string"}}}}]}}}`,

@@ -6,7 +6,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/api"
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/pquerna/otp/totp"
 )
 
@@ -16,7 +16,7 @@ func TestLoginWithCode(t *testing.T) {
 	h := newHub(t, func(c *api.Config) { config = *c })
 	hash, err := auth.HashPassword(t.Context(), "1234567890")
 	must(t, err)
-	must(t, h.store.CreateAccount(t.Context(), &hub.Account{ID: hub.NewID(), Name: "old", Email: "old@example.com", PasswordHash: hash, Role: hub.RoleUser}, hub.Event{}))
+	must(t, h.store.CreateAccount(t.Context(), &core.Account{ID: core.NewID(), Name: "old", Email: "old@example.com", PasswordHash: hash, Role: core.RoleUser}, core.Event{}))
 
 	login := func(code string, status int) map[string]any {
 		return h.do("POST", "/api/v1/auth/login", "", map[string]any{"user": "old", "password": "1234567890", "code": code}).want(t, status).json(t)

@@ -7,7 +7,7 @@ import (
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/scan/imported"
 	"github.com/mcphub/mcphub/internal/security"
@@ -51,7 +51,7 @@ func (s *server) securityRoutes(api huma.API) {
 func scanning[I, O any](s *server, fn func(context.Context, *I) (*O, error)) func(context.Context, *I) (*O, error) {
 	return func(ctx context.Context, in *I) (*O, error) {
 		if s.Security == nil {
-			return nil, hub.Errorf(hub.NotFound, "this hub has no security service")
+			return nil, core.Errorf(core.NotFound, "this hub has no security service")
 		}
 
 		return fn(ctx, in)
@@ -73,7 +73,7 @@ func (s *server) getSecurity(ctx context.Context, in *SecurityRef) (*jsonOut[wir
 	return s.securityOf(ctx, v)
 }
 
-func (s *server) securityOf(ctx context.Context, v *hub.Version) (*jsonOut[wire.Security], error) {
+func (s *server) securityOf(ctx context.Context, v *core.Version) (*jsonOut[wire.Security], error) {
 	st, err := s.Security.Status(ctx, v)
 	if err != nil {
 		return nil, err
@@ -132,7 +132,7 @@ func (s *server) requestScan(ctx context.Context, in *scanIn) (*jsonOut[wire.Sec
 	}
 
 	if a := s.Limiter.Allow(ctx, "scan:"+actor.AccountID, security.RequestRate); !a.OK && !actor.Admin() {
-		return nil, hub.Errorf(hub.RateLimited, "too many requests for scans").WithHint("try again in %d seconds", max(1, seconds(a.Retry)))
+		return nil, core.Errorf(core.RateLimited, "too many requests for scans").WithHint("try again in %d seconds", max(1, seconds(a.Retry)))
 	}
 
 	v, err := s.Security.Request(ctx, actor, in.Body.Server, in.Body.Version)
@@ -163,7 +163,7 @@ func (s *server) importReport(ctx context.Context, in *importIn) (*jsonOut[wire.
 }
 
 // securityLines sums up the scan of a version for assistants.
-func (s *server) securityLines(ctx context.Context, v *hub.Version) ([]string, error) {
+func (s *server) securityLines(ctx context.Context, v *core.Version) ([]string, error) {
 	if s.Security == nil {
 		return []string{"Security score: " + scan.NotScanned}, nil
 	}

@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/wire"
 )
 
@@ -82,7 +82,7 @@ func (s *server) getServer(ctx context.Context, in *ServerRef) (*jsonOut[wire.Se
 		out.Body.LatestVersion = &detail
 
 		return out, s.addProvenance(ctx, &detail, v, nil)
-	case hub.KindOf(err) != hub.Gone:
+	case core.KindOf(err) != core.Gone:
 		return nil, err
 	}
 
@@ -159,14 +159,14 @@ func (s *server) serverCapabilities(ctx context.Context, in *serverCapabilitiesI
 }
 
 type capabilitiesIn struct {
-	Type   hub.CapabilityType `query:"type" enum:"tool,resource,prompt" doc:"Only capabilities of this type."`
-	Prefix string             `query:"prefix" maxLength:"100" doc:"Only names that start with this text." example:"query"`
-	Limit  int                `query:"limit" minimum:"1" maximum:"500" default:"100" doc:"Maximum number of names on a page."`
-	Cursor string             `query:"cursor" doc:"nextCursor of the previous page. It includes the filters."`
+	Type   core.CapabilityType `query:"type" enum:"tool,resource,prompt" doc:"Only capabilities of this type."`
+	Prefix string              `query:"prefix" maxLength:"100" doc:"Only names that start with this text." example:"query"`
+	Limit  int                 `query:"limit" minimum:"1" maximum:"500" default:"100" doc:"Maximum number of names on a page."`
+	Cursor string              `query:"cursor" doc:"nextCursor of the previous page. It includes the filters."`
 }
 
 func (s *server) capabilities(ctx context.Context, in *capabilitiesIn) (*jsonOut[wire.CapabilityList], error) {
-	q := hub.CapabilityQuery{Type: in.Type, Prefix: in.Prefix, Limit: in.Limit + 1}
+	q := core.CapabilityQuery{Type: in.Type, Prefix: in.Prefix, Limit: in.Limit + 1}
 	if in.Cursor != "" {
 		var cur capabilityCursor
 		if err := decodeCursor(in.Cursor, &cur); err != nil {

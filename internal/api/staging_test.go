@@ -5,12 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
-func afterPasskey(a hub.Actor, ago time.Duration) hub.Actor {
-	a.Login.Factor, a.Login.At = hub.PasskeyFactor, time.Now().Add(-ago)
+func afterPasskey(a core.Actor, ago time.Duration) core.Actor {
+	a.Login.Factor, a.Login.At = core.PasskeyFactor, time.Now().Add(-ago)
 	return a
 }
 
@@ -29,7 +29,7 @@ func (o *outside) held(token, name, version string) string {
 // TestStagedByCI: the first version of a stage-only publisher is invisible until a maintainer approves it with a passkey.
 func TestStagedByCI(t *testing.T) {
 	o := newOutside(t, false)
-	owner, actor := o.user("acme", hub.RoleUser)
+	owner, actor := o.user("acme", core.RoleUser)
 	o.trust(owner, claims{"stageOnly": true})
 
 	job := o.exchange("@acme/weather", o.sign(o.actions, actionsJob), 200)
@@ -48,23 +48,23 @@ func TestStagedByCI(t *testing.T) {
 	key := afterPasskey(actor, 0)
 	key.KeyID = "a key"
 
-	for rule, a := range map[string]hub.Actor{"a password": actor, "an old confirmation": afterPasskey(actor, time.Hour), "a key": key} {
+	for rule, a := range map[string]core.Actor{"a password": actor, "an old confirmation": afterPasskey(actor, time.Hour), "a key": key} {
 		if _, err := o.registry.Approve(t.Context(), a, id); !errors.Is(err, registry.ErrConfirmPasskey) {
 			t.Errorf("%s: %v", rule, err)
 		}
 	}
 
-	member := afterPasskey(hub.Actor{AccountID: "m", Name: "member", Scopes: []hub.Scope{hub.ScopePublish}, Grants: []hub.Grant{{Target: "acme", Role: hub.Publisher}}}, 0)
-	if _, err := o.registry.Approve(t.Context(), member, id); hub.KindOf(err) != hub.NotFound {
+	member := afterPasskey(core.Actor{AccountID: "m", Name: "member", Scopes: []core.Scope{core.ScopePublish}, Grants: []core.Grant{{Target: "acme", Role: core.Publisher}}}, 0)
+	if _, err := o.registry.Approve(t.Context(), member, id); core.KindOf(err) != core.NotFound {
 		t.Errorf("a publisher approves: %v", err)
 	}
 
-	member.Grants[0].Role = hub.Maintainer
+	member.Grants[0].Role = core.Maintainer
 	_, err := o.registry.Approve(t.Context(), member, id)
 	must(t, err)
 	o.do("GET", "/v0.1/servers/acme%2Fweather/versions/latest", "", nil).want(t, 200)
 
-	if _, err := o.registry.Reject(t.Context(), member, id, ""); hub.KindOf(err) != hub.NotFound {
+	if _, err := o.registry.Reject(t.Context(), member, id, ""); core.KindOf(err) != core.NotFound {
 		t.Errorf("a second decision: %v", err)
 	}
 }
@@ -72,8 +72,8 @@ func TestStagedByCI(t *testing.T) {
 // TestStagingRequired: no operation and no credential avoids the rule, and only a passkey ends it.
 func TestStagingRequired(t *testing.T) {
 	o := newOutside(t, false)
-	owner, actor := o.user("acme", hub.RoleUser)
-	boss, _ := o.user("boss", hub.RoleAdmin)
+	owner, actor := o.user("acme", core.RoleUser)
+	boss, _ := o.user("boss", core.RoleAdmin)
 
 	o.do("POST", "/v0.1/publish?stage=true", owner, serverJSON("acme/weather", "0.9.0")).want(t, 400)
 	o.held(owner, "acme/weather", "0.9.0")
@@ -104,15 +104,15 @@ func TestStagingRequired(t *testing.T) {
 // TestStagingOutlastsMoves: renaming an account keeps its rule, and a transfer releases no version.
 func TestStagingOutlastsMoves(t *testing.T) {
 	o := newOutside(t, false)
-	owner, actor := o.user("acme", hub.RoleUser)
-	other, _ := o.user("other", hub.RoleUser)
+	owner, actor := o.user("acme", core.RoleUser)
+	other, _ := o.user("other", core.RoleUser)
 
 	o.release(owner, "acme/weather", "1.0.0", 200)
 	must(t, o.registry.RequireStaging(t.Context(), actor, "acme", true))
 	must(t, o.registry.RenameAccount(t.Context(), actor, "acme", "apex"))
 	o.release(owner, "apex/weather", "1.1.0", 400)
 
-	_, err := o.registry.MoveServer(t.Context(), afterPasskey(hub.System(""), 0), "apex/weather", "@other/weather")
+	_, err := o.registry.MoveServer(t.Context(), afterPasskey(core.System(""), 0), "apex/weather", "@other/weather")
 	must(t, err)
 	o.held(other, "other/weather", "1.1.0")
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/gin-gonic/gin"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/notary"
 	"github.com/mcphub/mcphub/internal/trust"
 	"github.com/mcphub/mcphub/internal/wire"
@@ -45,7 +45,7 @@ func (s *server) trustRoutes(api huma.API) {
 		"Sets the rules for its uploads, and for what its members install. Requires the permission manage.", http.StatusConflict)), notarized(s, s.setPolicy))
 }
 
-func noNotary() error { return hub.Errorf(hub.NotFound, "this hub has no transparency log") }
+func noNotary() error { return core.Errorf(core.NotFound, "this hub has no transparency log") }
 
 // notarized makes a handler that needs the notary.
 func notarized[I, O any](s *server, fn func(context.Context, *I) (O, error)) func(context.Context, *I) (*jsonOut[O], error) {
@@ -131,7 +131,7 @@ func (s *server) getProof(ctx context.Context, in *proofIn) (*wire.Proof, error)
 }
 
 // prove returns the proof of a version, and the policies that apply to the caller.
-func (s *server) prove(ctx context.Context, v *hub.Version, q ProofParams) (*wire.Proof, []wire.HubPolicy, error) {
+func (s *server) prove(ctx context.Context, v *core.Version, q ProofParams) (*wire.Proof, []wire.HubPolicy, error) {
 	policies, err := s.policiesFor(ctx, v.Name)
 	if err != nil {
 		return nil, nil, err
@@ -146,13 +146,13 @@ func (s *server) prove(ctx context.Context, v *hub.Version, q ProofParams) (*wir
 }
 
 // policiesFor returns the policies that apply when the caller installs a server.
-func (s *server) policiesFor(ctx context.Context, name hub.Name) ([]wire.HubPolicy, error) {
+func (s *server) policiesFor(ctx context.Context, name core.Name) ([]wire.HubPolicy, error) {
 	if s.Notary == nil {
 		return nil, nil
 	}
 
 	actor, err := actorOf(ctx)
-	if err != nil && hub.KindOf(err) != hub.Unauthenticated { // public servers can be installed with an expired key
+	if err != nil && core.KindOf(err) != core.Unauthenticated { // public servers can be installed with an expired key
 		return nil, err
 	}
 
@@ -160,7 +160,7 @@ func (s *server) policiesFor(ctx context.Context, name hub.Name) ([]wire.HubPoli
 }
 
 // addProvenance completes a version with where it comes from, and with its proof unless q is nil.
-func (s *server) addProvenance(ctx context.Context, d *wire.VersionDetail, v *hub.Version, q *ProofParams) (err error) {
+func (s *server) addProvenance(ctx context.Context, d *wire.VersionDetail, v *core.Version, q *ProofParams) (err error) {
 	if s.Notary == nil {
 		return nil
 	}

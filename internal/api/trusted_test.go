@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/safehttp"
 	"github.com/mcphub/mcphub/internal/trusted"
 )
@@ -16,7 +16,7 @@ import (
 // TestTrustedGitHub: a workflow publishes a server that does not exist yet, with either format of the subject.
 func TestTrustedGitHub(t *testing.T) {
 	o := newOutside(t, false)
-	owner, actor := o.user("acme", hub.RoleUser)
+	owner, actor := o.user("acme", core.RoleUser)
 	o.github.HandleFunc("GET /repos/acme/weather", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"id": 74, "owner": {"id": 65}}`) })
 	id := o.trust(owner, claims{"repositoryId": "", "ownerId": ""})
 	o.wantNotice(actor, "New trusted publisher for @acme/weather")
@@ -50,7 +50,7 @@ func TestTrustedGitHub(t *testing.T) {
 	job, err := o.auth.Actor(t.Context(), "Bearer "+token, "")
 	must(t, err)
 
-	if _, err := o.store.TokenByID(t.Context(), job.KeyID, time.Now().Add(trusted.JobTTL)); hub.KindOf(err) != hub.NotFound || !strings.HasPrefix(job.AccountID, "external:") {
+	if _, err := o.store.TokenByID(t.Context(), job.KeyID, time.Now().Add(trusted.JobTTL)); core.KindOf(err) != core.NotFound || !strings.HasPrefix(job.AccountID, "external:") {
 		t.Errorf("the token of %s outlives its 15 minutes: %v", job.AccountID, err)
 	}
 
@@ -61,8 +61,8 @@ func TestTrustedGitHub(t *testing.T) {
 
 func TestTrustedRefusals(t *testing.T) {
 	o := newOutside(t, false)
-	owner, _ := o.user("acme", hub.RoleUser)
-	other, _ := o.user("other", hub.RoleUser)
+	owner, _ := o.user("acme", core.RoleUser)
+	other, _ := o.user("other", core.RoleUser)
 	id := o.trust(owner, nil)
 
 	for status, jobs := range map[int][]claims{
@@ -100,8 +100,8 @@ func TestTrustedRefusals(t *testing.T) {
 // TestTrustedOwnIssuers: a namespace adds a self-managed GitLab and another issuer, which other namespaces cannot use.
 func TestTrustedOwnIssuers(t *testing.T) {
 	o := newOutside(t, false)
-	owner, actor := o.user("acme", hub.RoleUser)
-	other, _ := o.user("other", hub.RoleUser)
+	owner, actor := o.user("acme", core.RoleUser)
+	other, _ := o.user("other", core.RoleUser)
 	gitlab, plain := newCIIssuer(t), newCIIssuer(t)
 
 	o.do("POST", "/api/v1/namespaces/acme/issuers", other, claims{"kind": "gitlab", "url": gitlab.url}).want(t, 403)
@@ -136,7 +136,7 @@ func TestTrustedOwnIssuers(t *testing.T) {
 	guarded := o.trusted.Config
 	guarded.UserHTTP = safehttp.NewClient(safehttp.Options{})
 
-	if err := trusted.New(guarded).AddIssuer(t.Context(), actor, "acme", trusted.Issuer{Kind: trusted.Generic, URL: plain.url}); hub.KindOf(err) != hub.Invalid {
+	if err := trusted.New(guarded).AddIssuer(t.Context(), actor, "acme", trusted.Issuer{Kind: trusted.Generic, URL: plain.url}); core.KindOf(err) != core.Invalid {
 		t.Errorf("an issuer at a private address: %v", err)
 	}
 }
@@ -144,10 +144,10 @@ func TestTrustedOwnIssuers(t *testing.T) {
 // TestTrustedFollowsOwner: a publisher outlasts a rename, also under the old name, but no transfer.
 func TestTrustedFollowsOwner(t *testing.T) {
 	o := newOutside(t, false)
-	owner, _ := o.user("acme", hub.RoleUser)
-	o.user("other", hub.RoleUser)
-	boss, _ := o.user("boss", hub.RoleAdmin)
-	ctx, system := t.Context(), hub.System("")
+	owner, _ := o.user("acme", core.RoleUser)
+	o.user("other", core.RoleUser)
+	boss, _ := o.user("boss", core.RoleAdmin)
+	ctx, system := t.Context(), core.System("")
 
 	must(t, o.registry.ClaimNamespace(ctx, system, "example.acme", "acme"))
 	o.trust(boss, nil)

@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/api"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 )
 
 func mcpJSON(name, version string) string {
@@ -91,7 +91,7 @@ func (h *hubUnderTest) settled(name, version, token string) map[string]any {
 
 	for range 200 {
 		m := h.do("GET", "/api/v1/servers/"+url.PathEscape(name)+"/versions/"+version+"/publication", token, nil).want(h.t, 200).json(h.t)
-		if s := hub.State(m["state"].(string)); !s.Pending() {
+		if s := core.State(m["state"].(string)); !s.Pending() {
 			return m
 		}
 
@@ -105,7 +105,7 @@ func (h *hubUnderTest) settled(name, version, token string) map[string]any {
 
 func TestPublishWithBundle(t *testing.T) {
 	h := newHub(t, nil)
-	token := h.account("acme", hub.RoleUser, hub.ScopePublish)
+	token := h.account("acme", core.RoleUser, core.ScopePublish)
 	manifest := mcpJSON("@acme/weather", "1.0.0")
 	archive := targz(t, map[string]string{"mcp.json": manifest, "bin/weather": "#!/bin/sh\n", "README.md": "# Weather"})
 	h.publish("@acme/weather", token, manifest, nil, "").want(t, 422) // it starts its own file
@@ -158,7 +158,7 @@ func TestPublishWithBundle(t *testing.T) {
 
 func TestPublishRejectsBadBundles(t *testing.T) {
 	h := newHub(t, nil)
-	token := h.account("acme", hub.RoleUser, hub.ScopePublish)
+	token := h.account("acme", core.RoleUser, core.ScopePublish)
 
 	manifest := mcpJSON("@acme/weather", "1.0.0")
 	for rule, files := range map[string]map[string]string{
@@ -190,7 +190,7 @@ func TestPublishRejectsBadBundles(t *testing.T) {
 
 func TestIdempotencyKey(t *testing.T) {
 	h := newHub(t, nil)
-	token := h.account("acme", hub.RoleUser, hub.ScopePublish)
+	token := h.account("acme", core.RoleUser, core.ScopePublish)
 	manifest := mcpJSON("@acme/weather", "1.0.0")
 	archive := targz(t, map[string]string{"mcp.json": manifest, "bin/weather": "x"})
 	one := h.publish("@acme/weather", token, manifest, archive, contentDigest(archive), "Idempotency-Key", "abc").want(t, 202)
@@ -208,8 +208,8 @@ func TestIdempotencyKey(t *testing.T) {
 
 func TestWithdraw(t *testing.T) {
 	h := newHub(t, nil)
-	token := h.account("acme", hub.RoleUser, hub.ScopePublish)
-	reader := h.account("reader", hub.RoleUser, hub.ScopeRead)
+	token := h.account("acme", core.RoleUser, core.ScopePublish)
+	reader := h.account("reader", core.RoleUser, core.ScopeRead)
 
 	for _, v := range []string{"1.0.0", "1.1.0", "1.2.0"} {
 		manifest := mcpJSON("@acme/weather", v)
@@ -251,7 +251,7 @@ func TestWithdraw(t *testing.T) {
 
 func TestAccounts(t *testing.T) {
 	h := newHub(t, nil)
-	h.account("acme", hub.RoleUser, hub.ScopePublish)
+	h.account("acme", core.RoleUser, core.ScopePublish)
 	h.do("POST", "/api/v1/auth/login", "", map[string]any{"user": "acme", "password": "wrong horse"}).want(t, 401)
 	h.do("POST", "/api/v1/auth/login", "", map[string]any{"user": "nobody", "password": "wrong horse"}).want(t, 401)
 	s := h.do("POST", "/api/v1/auth/login", "", map[string]any{"user": "ACME@example.com", "password": "correct horse battery"}).want(t, 200).json(t)

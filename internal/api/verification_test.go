@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/trusted"
 	publisher "github.com/modelcontextprotocol/registry/cmd/publisher/auth"
 )
@@ -66,8 +66,8 @@ func (o *outside) verify(token, namespace string, claim claims, status int) {
 // TestVerifyDomain: an account verifies a domain, and then mcp-publisher signs in with the key that it had at that time.
 func TestVerifyDomain(t *testing.T) {
 	o := newOutside(t, false)
-	owner, _ := o.user("acme", hub.RoleUser)
-	other, _ := o.user("other", hub.RoleUser)
+	owner, _ := o.user("acme", core.RoleUser)
+	other, _ := o.user("other", core.RoleUser)
 
 	for _, c := range []struct {
 		method, namespace, where string
@@ -114,7 +114,7 @@ func TestVerifyDomain(t *testing.T) {
 // TestOpenLoginSparesOwners: a domain gives no rights to a namespace that an account owns, even below it.
 func TestOpenLoginSparesOwners(t *testing.T) {
 	o := newOutside(t, true)
-	o.user("acme", hub.RoleUser)
+	o.user("acme", core.RoleUser)
 
 	signer, record := domainKey(t, publisher.AlgorithmEd25519, 1)
 	o.put("acme.example", record)
@@ -123,7 +123,7 @@ func TestOpenLoginSparesOwners(t *testing.T) {
 	before := o.login(publisher.NewDNSProvider(o.server.URL, "acme.example", signer), 200)
 	o.release(before, "example.acme/weather", "1.0.0", 200)
 
-	must(t, o.registry.ClaimNamespace(t.Context(), hub.System(""), "example.acme.team", "acme"))
+	must(t, o.registry.ClaimNamespace(t.Context(), core.System(""), "example.acme.team", "acme"))
 	o.release(before, "example.acme.team/db", "1.0.0", 401)
 
 	after := o.login(publisher.NewDNSProvider(o.server.URL, "acme.example", signer), 200)
@@ -154,7 +154,7 @@ func (o *outside) githubUsers() {
 func TestVerifyGitHub(t *testing.T) {
 	o := newOutside(t, false)
 	o.githubUsers()
-	owner, _ := o.user("acme", hub.RoleUser)
+	owner, _ := o.user("acme", core.RoleUser)
 	claim := claims{"method": "github", "githubToken": "Octocat.1"}
 
 	o.login(publisher.NewGitHubATProvider(o.server.URL, "Octocat.1"), 403)
@@ -185,7 +185,7 @@ func TestVerifyGitHub(t *testing.T) {
 func TestOpenLoginBindsGitHubID(t *testing.T) {
 	o := newOutside(t, true)
 	o.githubUsers()
-	owner, _ := o.user("acme", hub.RoleUser)
+	owner, _ := o.user("acme", core.RoleUser)
 
 	o.release(o.login(publisher.NewGitHubATProvider(o.server.URL, "Mona.2"), 200), "io.github.Mona/weather", "1.0.0", 200)
 	o.login(publisher.NewGitHubATProvider(o.server.URL, "mona.3"), 403)

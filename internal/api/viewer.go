@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/gin-gonic/gin"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
@@ -16,7 +16,7 @@ func (s *server) withViewer(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		rest, ok := strings.CutPrefix(r.URL.Path, registry.RegistryURLPrefix)
 		if !ok || s.HealthOnly {
-			next.ServeHTTP(w, r.WithContext(hub.SeeingPublic(r.Context())))
+			next.ServeHTTP(w, r.WithContext(core.SeeingPublic(r.Context())))
 			return
 		}
 
@@ -25,10 +25,10 @@ func (s *server) withViewer(next http.Handler) http.Handler {
 		viewer, listing, err := s.Registry.ViewerOfURL(r.Context(), secret)
 		if reads := r.Method == http.MethodGet || r.Method == http.MethodHead || r.Method == http.MethodOptions; err == nil &&
 			(!reads || !strings.HasPrefix(path, "v0.1/servers") && !strings.HasPrefix(path, "v0/servers")) {
-			err = hub.Errorf(hub.NotFound, "a registry URL only serves GET /v0.1/servers and the paths below it")
+			err = core.Errorf(core.NotFound, "a registry URL only serves GET /v0.1/servers and the paths below it")
 		}
 
-		ctx := context.WithValue(hub.WithViewer(r.Context(), viewer), registryURLKey{}, registryURL{listing, err})
+		ctx := context.WithValue(core.WithViewer(r.Context(), viewer), registryURLKey{}, registryURL{listing, err})
 		r = r.Clone(ctx)
 		r.Header.Del("Authorization") // meant for another registry
 
@@ -63,7 +63,7 @@ func (s *server) view(c *gin.Context) {
 
 	if u, ok := ctx.Value(registryURLKey{}).(registryURL); ok && u.err != nil {
 		s.problem(c, u.err)
-	} else if actor, ok := ctx.Value(keyActor).(hub.Actor); ok {
-		c.Request = c.Request.WithContext(hub.WithViewer(ctx, actor.Viewer()))
+	} else if actor, ok := ctx.Value(keyActor).(core.Actor); ok {
+		c.Request = c.Request.WithContext(core.WithViewer(ctx, actor.Viewer()))
 	}
 }

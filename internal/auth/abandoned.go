@@ -6,7 +6,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Resolver looks up DNS records, like net.Resolver.
@@ -27,10 +27,10 @@ const (
 // CheckEmailDomains marks addresses at abandoned domains as unverified, so that a new owner of the domain cannot reset
 // passwords. Call it often: it does the work once a day, on one of the hubs that share a database.
 func (s *Service) CheckEmailDomains(ctx context.Context, dns Resolver) error {
-	runs := hub.Table[bool]{Store: s.store, Kind: "email domain check"}
+	runs := core.Table[bool]{Store: s.store, Kind: "email domain check"}
 
-	err := runs.Save(ctx, &hub.Row[bool]{Key: "last", ExpiresAt: s.now().Add(domainCheckEvery)}, hub.Event{})
-	if hub.KindOf(err) == hub.Exists {
+	err := runs.Save(ctx, &core.Row[bool]{Key: "last", ExpiresAt: s.now().Add(domainCheckEvery)}, core.Event{})
+	if core.KindOf(err) == core.Exists {
 		return nil
 	}
 
@@ -43,7 +43,7 @@ func (s *Service) CheckEmailDomains(ctx context.Context, dns Resolver) error {
 		return err
 	}
 
-	byDomain := map[string][]*hub.Account{}
+	byDomain := map[string][]*core.Account{}
 
 	for _, a := range accounts {
 		if domain := domainOf(a.Email); domain != "" {
@@ -64,8 +64,8 @@ func (s *Service) CheckEmailDomains(ctx context.Context, dns Resolver) error {
 	return errors.Join(failures...)
 }
 
-func (s *Service) checkDomain(ctx context.Context, dns Resolver, domain string, users []*hub.Account) error {
-	missing := hub.Table[time.Time]{Store: s.store, Kind: "missing email domain"}
+func (s *Service) checkDomain(ctx context.Context, dns Resolver, domain string, users []*core.Account) error {
+	missing := core.Table[time.Time]{Store: s.store, Kind: "missing email domain"}
 
 	exists, err := receivesMail(ctx, dns, domain)
 	if err != nil {
@@ -74,15 +74,15 @@ func (s *Service) checkDomain(ctx context.Context, dns Resolver, domain string, 
 
 	since, err := missing.Get(ctx, domain)
 
-	switch first := hub.KindOf(err) == hub.NotFound; {
+	switch first := core.KindOf(err) == core.NotFound; {
 	case first && exists:
 		return nil
 	case first:
-		return missing.Save(ctx, &hub.Row[time.Time]{Key: domain, Value: s.now(), ExpiresAt: s.now().AddDate(0, 1, 0)}, hub.Event{})
+		return missing.Save(ctx, &core.Row[time.Time]{Key: domain, Value: s.now(), ExpiresAt: s.now().AddDate(0, 1, 0)}, core.Event{})
 	case err != nil:
 		return err
 	case exists:
-		return missing.Delete(ctx, since, hub.Event{})
+		return missing.Delete(ctx, since, core.Event{})
 	case s.now().Sub(since.Value) < abandonedAfter:
 		return nil
 	}
@@ -122,10 +122,10 @@ func receivesMail(ctx context.Context, dns Resolver, domain string) (bool, error
 	return err == nil, err
 }
 
-func (s *Service) unverify(ctx context.Context, a *hub.Account) error {
+func (s *Service) unverify(ctx context.Context, a *core.Account) error {
 	row, err := s.unverified().Get(ctx, a.ID)
-	if hub.KindOf(err) == hub.NotFound {
-		row, err = &hub.Row[string]{Key: a.ID, Owner: a.ID}, nil
+	if core.KindOf(err) == core.NotFound {
+		row, err = &core.Row[string]{Key: a.ID, Owner: a.ID}, nil
 	}
 
 	if err != nil || row.Value == a.Email {
@@ -134,7 +134,7 @@ func (s *Service) unverify(ctx context.Context, a *hub.Account) error {
 
 	row.Value = a.Email
 
-	ev := hub.System("email domain check").Event(ActionEmailUnverified, a.ID, a.Name)
+	ev := core.System("email domain check").Event(ActionEmailUnverified, a.ID, a.Name)
 	ev.Reason = "the domain " + domainOf(a.Email) + " no longer receives email"
 	s.log().WarnContext(ctx, "an email address is no longer verified", "account", a.Name, "reason", ev.Reason)
 

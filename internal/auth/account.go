@@ -7,31 +7,31 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // NewAccount has the data for a new account.
 type NewAccount struct {
 	Name, Email, Password string
-	Role                  hub.Role
+	Role                  core.Role
 }
 
 // CreateAccount validates and stores a new account. The caller checks permissions.
-func (s *Service) CreateAccount(ctx context.Context, actor hub.Actor, n NewAccount) (*hub.Account, error) {
+func (s *Service) CreateAccount(ctx context.Context, actor core.Actor, n NewAccount) (*core.Account, error) {
 	a, err := s.prepare(ctx, n)
 	if err != nil {
 		return nil, err
 	}
 
-	return a, s.store.CreateAccount(ctx, a, s.event(hub.ActionAccountCreated, actor.AccountID, actor.Name, a.ID, a.Name, actor.RequestID))
+	return a, s.store.CreateAccount(ctx, a, s.event(core.ActionAccountCreated, actor.AccountID, actor.Name, a.ID, a.Name, actor.RequestID))
 }
 
 // prepare validates the data for a new account. Its error has an issue for each invalid field.
-func (s *Service) prepare(ctx context.Context, n NewAccount) (*hub.Account, error) {
+func (s *Service) prepare(ctx context.Context, n NewAccount) (*core.Account, error) {
 	name, nameErr := validName(n)
 
 	hash, err := s.newPasswordHash(ctx, n.Password)
-	if err != nil && hub.KindOf(err) != hub.Invalid {
+	if err != nil && core.KindOf(err) != core.Invalid {
 		return nil, err
 	}
 
@@ -40,19 +40,19 @@ func (s *Service) prepare(ctx context.Context, n NewAccount) (*hub.Account, erro
 	}
 
 	if n.Role == "" {
-		n.Role = hub.RoleUser
+		n.Role = core.RoleUser
 	}
 
-	return &hub.Account{ID: hub.NewID(), Name: name, Email: strings.ToLower(n.Email), PasswordHash: hash, Role: n.Role, CreatedAt: s.now()}, nil
+	return &core.Account{ID: core.NewID(), Name: name, Email: strings.ToLower(n.Email), PasswordHash: hash, Role: n.Role, CreatedAt: s.now()}, nil
 }
 
 func validName(n NewAccount) (string, error) {
-	name, err := hub.ParseAccountName(n.Name, true)
+	name, err := core.ParseAccountName(n.Name, true)
 	if err != nil {
-		return "", invalid("name", "invalid username %q: use 2 to %d characters from a-z, 0-9 and single hyphens", n.Name, hub.MaxScope)
+		return "", invalid("name", "invalid username %q: use 2 to %d characters from a-z, 0-9 and single hyphens", n.Name, core.MaxScope)
 	}
 
-	if _, err := hub.ParseAccountName(name, n.Role == hub.RoleAdmin); err != nil {
+	if _, err := core.ParseAccountName(name, n.Role == core.RoleAdmin); err != nil {
 		return "", invalid("name", "the username %q is reserved", name).WithHint("choose another username")
 	}
 
@@ -69,17 +69,17 @@ func validEmail(email string) error {
 }
 
 // invalid is an error about one field of a form.
-func invalid(field, format string, args ...any) *hub.Error {
-	e := hub.Errorf(hub.Invalid, format, args...)
-	return e.WithIssues([]hub.Issue{{Path: field, Message: e.Message, Severity: hub.SeverityError}})
+func invalid(field, format string, args ...any) *core.Error {
+	e := core.Errorf(core.Invalid, format, args...)
+	return e.WithIssues([]core.Issue{{Path: field, Message: e.Message, Severity: core.SeverityError}})
 }
 
 // join returns the first error, with the issues of all.
 func join(errs ...error) error {
-	var all *hub.Error
+	var all *core.Error
 
 	for _, err := range errs {
-		e := new(hub.Error)
+		e := new(core.Error)
 		if !errors.As(err, &e) {
 			continue
 		}
@@ -105,13 +105,13 @@ func join(errs ...error) error {
 const ActionPasswordReset = "account.password_reset"
 
 // SetPassword sets an account's password and ends its sessions.
-func (s *Service) SetPassword(ctx context.Context, actor hub.Actor, a *hub.Account, password string) error {
+func (s *Service) SetPassword(ctx context.Context, actor core.Actor, a *core.Account, password string) error {
 	hash, err := s.newPasswordHash(ctx, password)
 	if err != nil {
 		return err
 	}
 
-	if err := s.storePassword(ctx, a, hash, actor.Event(hub.ActionAccountUpdated, a.ID, a.Name)); err != nil {
+	if err := s.storePassword(ctx, a, hash, actor.Event(core.ActionAccountUpdated, a.ID, a.Name)); err != nil {
 		return err
 	}
 
@@ -121,7 +121,7 @@ func (s *Service) SetPassword(ctx context.Context, actor hub.Actor, a *hub.Accou
 }
 
 // storePassword reads the account again, so that it does not undo what changed while the password was hashed.
-func (s *Service) storePassword(ctx context.Context, a *hub.Account, hash string, ev hub.Event) error {
+func (s *Service) storePassword(ctx context.Context, a *core.Account, hash string, ev core.Event) error {
 	current, err := s.store.Account(ctx, a.ID)
 	if err != nil {
 		return err
@@ -129,7 +129,7 @@ func (s *Service) storePassword(ctx context.Context, a *hub.Account, hash string
 
 	*a = *current
 	a.PasswordHash = hash
-	ev.After = hub.JSON(map[string]string{"password": "changed"})
+	ev.After = core.JSON(map[string]string{"password": "changed"})
 
 	return s.store.UpdateAccount(ctx, a, ev)
 }
@@ -137,9 +137,9 @@ func (s *Service) storePassword(ctx context.Context, a *hub.Account, hash string
 // ChangePassword changes the actor's password, ends all sessions, and starts a new one. It fails with Invalid if old is
 // incorrect or the new password violates the rules. It fails with Forbidden for API keys and applications, so that a leaked
 // token cannot take over the account. Accounts with a second factor or without a password need a recent confirmation.
-func (s *Service) ChangePassword(ctx context.Context, actor hub.Actor, old, password string) (*Session, error) {
+func (s *Service) ChangePassword(ctx context.Context, actor core.Actor, old, password string) (*Session, error) {
 	if actor.KeyID != "" {
-		return nil, hub.Errorf(hub.Forbidden, "API keys can't change the password").WithHint("sign in with your password")
+		return nil, core.Errorf(core.Forbidden, "API keys can't change the password").WithHint("sign in with your password")
 	}
 
 	a, err := s.PasswordOwner(ctx, actor)
@@ -151,7 +151,7 @@ func (s *Service) ChangePassword(ctx context.Context, actor hub.Actor, old, pass
 		_, err = s.CheckPassword(ctx, a.ID, old)
 	}
 
-	if hub.KindOf(err) == hub.Unauthenticated {
+	if core.KindOf(err) == core.Unauthenticated {
 		return nil, invalid("old", "the current password is incorrect").WithCause(errWrongSecret)
 	}
 
@@ -167,7 +167,7 @@ func (s *Service) ChangePassword(ctx context.Context, actor hub.Actor, old, pass
 }
 
 // PasswordOwner returns the account of an actor who may use ChangePassword now.
-func (s *Service) PasswordOwner(ctx context.Context, actor hub.Actor) (*hub.Account, error) {
+func (s *Service) PasswordOwner(ctx context.Context, actor core.Actor) (*core.Account, error) {
 	a, err := s.ownAccount(ctx, actor)
 	if err != nil {
 		return nil, err
@@ -177,7 +177,7 @@ func (s *Service) PasswordOwner(ctx context.Context, actor hub.Actor) (*hub.Acco
 		return nil, err
 	}
 
-	hasFactor, err := s.lacksFactor(ctx, a, hub.Login{})
+	hasFactor, err := s.lacksFactor(ctx, a, core.Login{})
 	if err == nil && (hasFactor || a.PasswordHash == "") {
 		return s.ConfirmedAccount(ctx, actor)
 	}
@@ -186,9 +186,9 @@ func (s *Service) PasswordOwner(ctx context.Context, actor hub.Actor) (*hub.Acco
 }
 
 // SetDisabled disables or enables an account. Disabling it revokes all its sessions and keys.
-func (s *Service) SetDisabled(ctx context.Context, actor hub.Actor, a *hub.Account, disabled bool) error {
-	ev := actor.Event(hub.ActionAccountUpdated, a.ID, a.Name)
-	ev.Before, ev.After = hub.JSON(map[string]bool{"disabled": a.Disabled}), hub.JSON(map[string]bool{"disabled": disabled})
+func (s *Service) SetDisabled(ctx context.Context, actor core.Actor, a *core.Account, disabled bool) error {
+	ev := actor.Event(core.ActionAccountUpdated, a.ID, a.Name)
+	ev.Before, ev.After = core.JSON(map[string]bool{"disabled": a.Disabled}), core.JSON(map[string]bool{"disabled": disabled})
 
 	changed := a.Disabled != disabled
 	a.Disabled = disabled
@@ -216,8 +216,8 @@ func (s *Service) SetupToken(ctx context.Context) (string, error) {
 	secret := newSecret(setupPrefix)
 	now := s.now()
 
-	return secret, s.store.CreateToken(ctx, &hub.Token{ID: hub.NewID(), Kind: hub.TokenSetup, Name: "first administrator",
-		Hash: hashSecret(secret), Prefix: secret[:10], CreatedAt: now, ExpiresAt: now.Add(SetupTTL)}, hub.Event{})
+	return secret, s.store.CreateToken(ctx, &core.Token{ID: core.NewID(), Kind: core.TokenSetup, Name: "first administrator",
+		Hash: hashSecret(secret), Prefix: secret[:10], CreatedAt: now, ExpiresAt: now.Add(SetupTTL)}, core.Event{})
 }
 
 // CheckSetup returns a Gone error unless secret is valid for creating the first administrator.
@@ -232,7 +232,7 @@ func (s *Service) CheckSetup(ctx context.Context, secret string) error {
 	}
 
 	t, err := s.store.TokenByHash(ctx, hashSecret(secret), s.now())
-	if hub.KindOf(err) == hub.NotFound || (err == nil && t.Kind != hub.TokenSetup) {
+	if core.KindOf(err) == core.NotFound || (err == nil && t.Kind != core.TokenSetup) {
 		return linkGone()
 	}
 
@@ -240,19 +240,19 @@ func (s *Service) CheckSetup(ctx context.Context, secret string) error {
 }
 
 func linkGone() error {
-	return hub.Errorf(hub.Gone, "this setup link was already used or has expired, or the hub already has an administrator").
+	return core.Errorf(core.Gone, "this setup link was already used or has expired, or the hub already has an administrator").
 		WithHint("create an administrator on the server: mcphub admin user add NAME --email ADDRESS --admin")
 }
 
 // Setup creates the first administrator. It uses up the link before it stores the account, so that the link cannot be
 // used twice at the same time, but after validation, so that invalid input does not use it up. It runs once at a time:
 // each start of the hub creates a new link.
-func (s *Service) Setup(ctx context.Context, secret string, n NewAccount, requestID string) (*hub.Account, error) {
+func (s *Service) Setup(ctx context.Context, secret string, n NewAccount, requestID string) (*core.Account, error) {
 	if err := s.CheckSetup(ctx, secret); err != nil {
 		return nil, err
 	}
 
-	n.Role = hub.RoleAdmin
+	n.Role = core.RoleAdmin
 
 	a, err := s.prepare(ctx, n)
 	if err != nil {
@@ -269,16 +269,16 @@ func (s *Service) Setup(ctx context.Context, secret string, n NewAccount, reques
 	for _, ref := range []string{a.Name, a.Email} {
 		_, err := s.store.Account(ctx, ref)
 		if err == nil {
-			return nil, hub.Errorf(hub.Exists, "an account with the username or email address %q already exists", ref).WithHint("choose another one")
+			return nil, core.Errorf(core.Exists, "an account with the username or email address %q already exists", ref).WithHint("choose another one")
 		}
 
-		if hub.KindOf(err) != hub.NotFound {
+		if core.KindOf(err) != core.NotFound {
 			return nil, err
 		}
 	}
 
 	_, err = s.store.Spend(ctx, hashSecret(secret), s.now())
-	if k := hub.KindOf(err); k == hub.Conflict || k == hub.NotFound {
+	if k := core.KindOf(err); k == core.Conflict || k == core.NotFound {
 		return nil, linkGone() // another hub on this database was faster
 	}
 
@@ -286,7 +286,7 @@ func (s *Service) Setup(ctx context.Context, secret string, n NewAccount, reques
 		return nil, err
 	}
 
-	return a, s.store.CreateAccount(ctx, a, s.event(hub.ActionAccountCreated, "", "setup link", a.ID, a.Name, requestID))
+	return a, s.store.CreateAccount(ctx, a, s.event(core.ActionAccountCreated, "", "setup link", a.ID, a.Name, requestID))
 }
 
 func (s *Service) needsAdmin(ctx context.Context) (bool, error) {
@@ -296,7 +296,7 @@ func (s *Service) needsAdmin(ctx context.Context) (bool, error) {
 	}
 
 	for _, a := range all {
-		if a.Role == hub.RoleAdmin && !a.Disabled {
+		if a.Role == core.RoleAdmin && !a.Disabled {
 			return false, nil
 		}
 	}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/descope/virtualwebauthn"
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/pquerna/otp/totp"
 )
 
@@ -24,13 +24,13 @@ const mailedHubURL = "https://hub.example.com"
 type mailed struct {
 	*fixture
 	mu   sync.Mutex
-	sent map[string][]hub.Notice
+	sent map[string][]core.Notice
 }
 
 func newMailed(t *testing.T, o auth.Options) *mailed {
 	t.Helper()
 
-	m := &mailed{fixture: newFixture(t), sent: map[string][]hub.Notice{}}
+	m := &mailed{fixture: newFixture(t), sent: map[string][]core.Notice{}}
 	m.configure(o)
 
 	return m
@@ -41,7 +41,7 @@ func (m *mailed) configure(o auth.Options) {
 	must(m.t, m.auth.Configure(o))
 }
 
-func (m *mailed) Mail(_ context.Context, address string, n hub.Notice) {
+func (m *mailed) Mail(_ context.Context, address string, n core.Notice) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
@@ -66,15 +66,15 @@ func (m *mailed) token(address string) (token string) {
 func (m *mailed) received(address, subject string) {
 	m.t.Helper()
 
-	if !slices.ContainsFunc(m.sent[address], func(n hub.Notice) bool { return n.Subject == subject }) {
+	if !slices.ContainsFunc(m.sent[address], func(n core.Notice) bool { return n.Subject == subject }) {
 		m.t.Errorf("%s did not get %q: %v", address, subject, m.sent[address])
 	}
 }
 
-func (m *mailed) fails(rule string, err error, kind hub.Kind) {
+func (m *mailed) fails(rule string, err error, kind core.Kind) {
 	m.t.Helper()
 
-	if hub.KindOf(err) != kind {
+	if core.KindOf(err) != kind {
 		m.t.Errorf("%s: %v, want %s", rule, err, kind)
 	}
 }
@@ -162,7 +162,7 @@ func (m *mailed) loginWithPasskey(k softKey) (*auth.Session, error) {
 
 // user creates an account and signs in.
 func (m *mailed) user(name string) *auth.Session {
-	m.account(name, hub.RoleUser)
+	m.account(name, core.RoleUser)
 	s, _ := m.login(name)
 
 	return s
@@ -171,19 +171,19 @@ func (m *mailed) user(name string) *auth.Session {
 func errorOf[T any](_ T, err error) error { return err }
 
 // inParallel runs fn n times at once, and counts the results by kind; "ok" is success.
-func inParallel(n int, fn func() error) map[hub.Kind]int {
+func inParallel(n int, fn func() error) map[core.Kind]int {
 	var (
 		wg sync.WaitGroup
 		mu sync.Mutex
 	)
 
-	kinds := map[hub.Kind]int{}
+	kinds := map[core.Kind]int{}
 
 	for range n {
 		wg.Go(func() {
-			kind := hub.Kind("ok")
+			kind := core.Kind("ok")
 			if err := fn(); err != nil {
-				kind = hub.KindOf(err)
+				kind = core.KindOf(err)
 			}
 
 			mu.Lock()

@@ -8,13 +8,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Limits of failed attempts. The one for an account is higher, so that others cannot easily lock out its owner.
 var (
-	networkFailures = hub.Rate{Limit: 10, Window: time.Minute}
-	accountFailures = hub.Rate{Limit: 100, Window: time.Minute}
+	networkFailures = core.Rate{Limit: 10, Window: time.Minute}
+	accountFailures = core.Rate{Limit: 100, Window: time.Minute}
 )
 
 // errWrongSecret is the cause of errors that count as a failed attempt.
@@ -22,9 +22,9 @@ var errWrongSecret = errors.New("wrong secret")
 
 // Attempt is a request that presents a password, a code, a passkey, or a link.
 type Attempt struct {
-	Limiter hub.Limiter // nil for no limit
-	Network string      // of the client
-	User    string      // as typed; "" if the request names none
+	Limiter core.Limiter // nil for no limit
+	Network string       // of the client
+	User    string       // as typed; "" if the request names none
 }
 
 // Try runs check unless too many attempts have failed, and counts it only if the secret was wrong. Attempts from one network or
@@ -37,7 +37,7 @@ func (s *Service) Try(ctx context.Context, a Attempt, check func() error) error 
 
 	type limit struct {
 		key   string
-		rate  hub.Rate
+		rate  core.Rate
 		turns *turns
 	}
 
@@ -53,7 +53,7 @@ func (s *Service) Try(ctx context.Context, a Attempt, check func() error) error 
 		case turn <- struct{}{}:
 			defer func() { <-turn }()
 		case <-ctx.Done():
-			return hub.Errorf(hub.Unavailable, "too many sign-ins at the same time").WithHint("try again in a few seconds").WithCause(ctx.Err())
+			return core.Errorf(core.Unavailable, "too many sign-ins at the same time").WithHint("try again in a few seconds").WithCause(ctx.Err())
 		}
 
 		if allowance := a.Limiter.Peek(ctx, l.key, l.rate); !allowance.OK {
@@ -74,7 +74,7 @@ func (s *Service) Try(ctx context.Context, a Attempt, check func() error) error 
 func tooMany(what string, wait time.Duration) error {
 	seconds := max(1, (wait+time.Second-1)/time.Second)
 
-	e := hub.Errorf(hub.RateLimited, "too many %s", what).WithHint("try again in %d seconds", int(seconds))
+	e := core.Errorf(core.RateLimited, "too many %s", what).WithHint("try again in %d seconds", int(seconds))
 	e.RetryAfter = seconds * time.Second
 
 	return e
@@ -101,8 +101,8 @@ func (t *turns) of(key string) chan struct{} {
 
 // Limits of email that a visitor can cause. All requests count, since counting only some would reveal accounts.
 var (
-	networkMail = hub.Rate{Limit: 100, Window: time.Hour}
-	addressMail = hub.Rate{Limit: 5, Window: time.Hour}
+	networkMail = core.Rate{Limit: 100, Window: time.Hour}
+	addressMail = core.Rate{Limit: 5, Window: time.Hour}
 )
 
 // MayMail fails with RateLimited if too much email was requested by the network, or for the address in User.

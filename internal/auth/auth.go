@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/go-webauthn/webauthn/webauthn"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"golang.org/x/sync/errgroup"
 )
 
@@ -26,14 +26,14 @@ const AnonymousNamespace = "io.modelcontextprotocol.anonymous"
 
 // Store is the part of the store that this package uses.
 type Store interface {
-	hub.Accounts
-	hub.Namespaces
-	hub.Tokens
-	hub.Sessions
-	hub.Records
-	hub.Settings
-	hub.Events
-	hub.Renames
+	core.Accounts
+	core.Namespaces
+	core.Tokens
+	core.Sessions
+	core.Records
+	core.Settings
+	core.Events
+	core.Renames
 }
 
 // Service authenticates requests.
@@ -46,7 +46,7 @@ type Service struct {
 	looks  looks      // for passwords that were stored with a byte order mark
 
 	rights       Rights // nil for none
-	guestCheck   func(ctx context.Context, guestID string, grants []hub.Grant) error
+	guestCheck   func(ctx context.Context, guestID string, grants []core.Grant) error
 	options      Options
 	relyingParty *webauthn.WebAuthn // nil if passkeys do not work
 	networkTurns turns
@@ -66,14 +66,14 @@ func New(ctx context.Context, store Store, now func() time.Time) (*Service, erro
 // Actor returns the actor for an Authorization header ("Bearer" in any case, with an access token or API key). Without
 // a header, the actor is anonymous. It fails with Unauthenticated if the credential is invalid or expired, or the
 // account is disabled.
-func (s *Service) Actor(ctx context.Context, header, requestID string) (hub.Actor, error) {
+func (s *Service) Actor(ctx context.Context, header, requestID string) (core.Actor, error) {
 	if header == "" {
-		return hub.Actor{Scopes: []hub.Scope{hub.ScopeRead}, RequestID: requestID}, nil
+		return core.Actor{Scopes: []core.Scope{core.ScopeRead}, RequestID: requestID}, nil
 	}
 
 	kind, secret, ok := strings.Cut(header, " ")
 	if !ok || !strings.EqualFold(kind, "Bearer") || strings.TrimSpace(secret) == "" {
-		return hub.Actor{}, hub.Errorf(hub.Unauthenticated, "invalid Authorization header").
+		return core.Actor{}, core.Errorf(core.Unauthenticated, "invalid Authorization header").
 			WithHint("use: Authorization: Bearer TOKEN, with an access token or an API key")
 	}
 
@@ -85,19 +85,19 @@ func (s *Service) Actor(ctx context.Context, header, requestID string) (hub.Acto
 	return s.tokenActor(ctx, secret, requestID)
 }
 
-func (s *Service) tokenActor(ctx context.Context, text, requestID string) (hub.Actor, error) {
+func (s *Service) tokenActor(ctx context.Context, text, requestID string) (core.Actor, error) {
 	c, err := s.signer.verify(text)
 	if err != nil {
-		return hub.Actor{}, err
+		return core.Actor{}, err
 	}
 
 	if c.Method == "none" {
-		return hub.Actor{AccountID: "anonymous", Name: "anonymous", Role: hub.RoleUser, RequestID: requestID,
-			Scopes: []hub.Scope{hub.ScopePublish}, Namespaces: []string{AnonymousNamespace}}, nil
+		return core.Actor{AccountID: "anonymous", Name: "anonymous", Role: core.RoleUser, RequestID: requestID,
+			Scopes: []core.Scope{core.ScopePublish}, Namespaces: []string{AnonymousNamespace}}, nil
 	}
 
 	var (
-		t       *hub.Token
+		t       *core.Token
 		session errgroup.Group
 	)
 
@@ -114,15 +114,15 @@ func (s *Service) tokenActor(ctx context.Context, text, requestID string) (hub.A
 	err = session.Wait()
 
 	if accountErr != nil {
-		return hub.Actor{}, accountErr
+		return core.Actor{}, accountErr
 	}
 
-	if hub.KindOf(err) == hub.NotFound {
-		return hub.Actor{}, hub.Errorf(hub.Unauthenticated, "this session has ended").WithHint("sign in again: mcpm login")
+	if core.KindOf(err) == core.NotFound {
+		return core.Actor{}, core.Errorf(core.Unauthenticated, "this session has ended").WithHint("sign in again: mcpm login")
 	}
 
 	if err != nil {
-		return hub.Actor{}, err
+		return core.Actor{}, err
 	}
 
 	if t != nil {
@@ -133,17 +133,17 @@ func (s *Service) tokenActor(ctx context.Context, text, requestID string) (hub.A
 }
 
 // ViewerOf returns what an account can see today. It fails with Unauthenticated if the account is disabled or gone.
-func (s *Service) ViewerOf(ctx context.Context, accountID string) (hub.Viewer, error) {
+func (s *Service) ViewerOf(ctx context.Context, accountID string) (core.Viewer, error) {
 	a, err := s.ActorOf(ctx, accountID)
 
 	return a.Viewer(), err
 }
 
 // accountActor reads an account and its roles at the same time, since every request with a credential waits for both.
-func (s *Service) accountActor(ctx context.Context, id, requestID string) (hub.Actor, error) {
+func (s *Service) accountActor(ctx context.Context, id, requestID string) (core.Actor, error) {
 	var (
 		spaces []string
-		grants []hub.Grant
+		grants []core.Grant
 		roles  errgroup.Group
 	)
 
@@ -155,15 +155,15 @@ func (s *Service) accountActor(ctx context.Context, id, requestID string) (hub.A
 	acc, err := s.store.Account(ctx, id)
 	err = cmp.Or(err, roles.Wait())
 
-	if hub.KindOf(err) == hub.NotFound || (err == nil && (acc.Disabled || acc.ID != id)) {
-		return hub.Actor{}, hub.Errorf(hub.Unauthenticated, "this account is disabled or was deleted").WithHint("ask an administrator of this hub")
+	if core.KindOf(err) == core.NotFound || (err == nil && (acc.Disabled || acc.ID != id)) {
+		return core.Actor{}, core.Errorf(core.Unauthenticated, "this account is disabled or was deleted").WithHint("ask an administrator of this hub")
 	}
 
 	if err != nil {
-		return hub.Actor{}, err
+		return core.Actor{}, err
 	}
 
-	return hub.Actor{AccountID: acc.ID, Name: acc.Name, Role: acc.Role, Namespaces: spaces, Grants: grants, RequestID: requestID}, nil
+	return core.Actor{AccountID: acc.ID, Name: acc.Name, Role: acc.Role, Namespaces: spaces, Grants: grants, RequestID: requestID}, nil
 }
 
 // RegistryToken returns a token for the official registry API that can only publish to AnonymousNamespace.
@@ -178,13 +178,13 @@ func (s *Service) RegistryToken() (token string, expires time.Time, err error) {
 }
 
 // Account returns the account of a signed-in actor. It fails with Unauthenticated for anonymous requests.
-func (s *Service) Account(ctx context.Context, actor hub.Actor) (*hub.Account, error) {
+func (s *Service) Account(ctx context.Context, actor core.Actor) (*core.Account, error) {
 	if actor.Anonymous() || actor.AccountID == "anonymous" {
-		return nil, hub.Errorf(hub.Unauthenticated, "you are not signed in").WithHint("sign in: mcpm login")
+		return nil, core.Errorf(core.Unauthenticated, "you are not signed in").WithHint("sign in: mcpm login")
 	}
 
 	return s.store.Account(ctx, actor.AccountID)
 }
-func (s *Service) event(action, actor, actorName, subject, name, requestID string) hub.Event {
-	return hub.Event{At: s.now(), Actor: actor, ActorName: actorName, Action: action, Subject: subject, Name: name, RequestID: requestID}
+func (s *Service) event(action, actor, actorName, subject, name, requestID string) core.Event {
+	return core.Event{At: s.now(), Actor: actor, ActorName: actorName, Action: action, Subject: subject, Name: name, RequestID: requestID}
 }

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/pquerna/otp"
 	"github.com/pquerna/otp/hotp"
 	"github.com/pquerna/otp/totp"
@@ -31,10 +31,10 @@ type TOTPSetup struct {
 	State string // for EnableTOTP
 }
 
-func totpPurpose(actor hub.Actor) string { return "add totp " + actor.SessionID }
+func totpPurpose(actor core.Actor) string { return "add totp " + actor.SessionID }
 
 // BeginTOTP creates the secret for an authenticator app, or returns that of an earlier state.
-func (s *Service) BeginTOTP(ctx context.Context, actor hub.Actor, state string) (*TOTPSetup, error) {
+func (s *Service) BeginTOTP(ctx context.Context, actor core.Actor, state string) (*TOTPSetup, error) {
 	a, err := s.FactorOwner(ctx, actor)
 	if err != nil {
 		return nil, err
@@ -59,7 +59,7 @@ func (s *Service) BeginTOTP(ctx context.Context, actor hub.Actor, state string) 
 }
 
 // EnableTOTP adds or replaces the authenticator app if the code is correct. It returns recovery codes with the first factor.
-func (s *Service) EnableTOTP(ctx context.Context, actor hub.Actor, state, code string) ([]string, error) {
+func (s *Service) EnableTOTP(ctx context.Context, actor core.Actor, state, code string) ([]string, error) {
 	a, err := s.FactorOwner(ctx, actor)
 	if err != nil {
 		return nil, err
@@ -84,7 +84,7 @@ func (s *Service) EnableTOTP(ctx context.Context, actor hub.Actor, state, code s
 		return nil, err
 	}
 
-	codes, err := s.enroll(ctx, actor, hub.SecondFactor, func(f *factors) (hub.Event, error) {
+	codes, err := s.enroll(ctx, actor, core.SecondFactor, func(f *factors) (core.Event, error) {
 		f.TOTP, f.Step = key.Secret(), step
 		return actor.Event(ActionTOTPAdded, a.ID, a.Name), nil
 	})
@@ -96,15 +96,15 @@ func (s *Service) EnableTOTP(ctx context.Context, actor hub.Actor, state, code s
 }
 
 // RemoveTOTP removes the authenticator app.
-func (s *Service) RemoveTOTP(ctx context.Context, actor hub.Actor) error {
+func (s *Service) RemoveTOTP(ctx context.Context, actor core.Actor) error {
 	a, err := s.FactorOwner(ctx, actor)
 	if err != nil {
 		return err
 	}
 
-	err = s.withdraw(ctx, actor, func(f *factors) (hub.Event, error) {
+	err = s.withdraw(ctx, actor, func(f *factors) (core.Event, error) {
 		if f.TOTP == "" {
-			return hub.Event{}, hub.Errorf(hub.NotFound, "your account has no authenticator app")
+			return core.Event{}, core.Errorf(core.NotFound, "your account has no authenticator app")
 		}
 
 		f.TOTP, f.Step = "", 0
@@ -119,7 +119,7 @@ func (s *Service) RemoveTOTP(ctx context.Context, actor hub.Actor) error {
 }
 
 // NewRecoveryCodes replaces the recovery codes.
-func (s *Service) NewRecoveryCodes(ctx context.Context, actor hub.Actor) ([]string, error) {
+func (s *Service) NewRecoveryCodes(ctx context.Context, actor core.Actor) ([]string, error) {
 	a, err := s.FactorOwner(ctx, actor)
 	if err != nil {
 		return nil, err
@@ -127,9 +127,9 @@ func (s *Service) NewRecoveryCodes(ctx context.Context, actor hub.Actor) ([]stri
 
 	codes, hashes := newRecoveryCodes()
 
-	err = s.updateFactors(ctx, a.ID, func(f *factors) (hub.Event, error) {
-		if f.strongest() == hub.OneFactor {
-			return hub.Event{}, hub.Errorf(hub.Conflict, "recovery codes require a second factor").WithHint("add a passkey or an authenticator app")
+	err = s.updateFactors(ctx, a.ID, func(f *factors) (core.Event, error) {
+		if f.strongest() == core.OneFactor {
+			return core.Event{}, core.Errorf(core.Conflict, "recovery codes require a second factor").WithHint("add a passkey or an authenticator app")
 		}
 
 		f.Recovery = hashes
@@ -174,7 +174,7 @@ func stepOf(secret, code string, now time.Time) int64 {
 
 // useCode uses up a code of the authenticator app or a recovery code, and raises l to it. The result is known only after it is
 // stored, so parallel guesses all count.
-func (s *Service) useCode(ctx context.Context, a *hub.Account, code string, l *hub.Login, requestID string) error {
+func (s *Service) useCode(ctx context.Context, a *core.Account, code string, l *core.Login, requestID string) error {
 	var (
 		correct bool
 		action  string
@@ -183,13 +183,13 @@ func (s *Service) useCode(ctx context.Context, a *hub.Account, code string, l *h
 
 	code = plainCode(code)
 
-	err := s.updateFactors(ctx, a.ID, func(f *factors) (hub.Event, error) {
+	err := s.updateFactors(ctx, a.ID, func(f *factors) (core.Event, error) {
 		if s.now().Sub(f.FailedSince) >= wrongCodesFor {
 			f.Failures, f.FailedSince = 0, s.now()
 		}
 
 		if f.Failures >= maxWrongCodes {
-			return hub.Event{}, tooMany("incorrect codes", f.FailedSince.Add(wrongCodesFor).Sub(s.now()))
+			return core.Event{}, tooMany("incorrect codes", f.FailedSince.Add(wrongCodesFor).Sub(s.now()))
 		}
 
 		correct, action = f.take(code, s.now())
@@ -203,17 +203,17 @@ func (s *Service) useCode(ctx context.Context, a *hub.Account, code string, l *h
 
 	switch action {
 	case ActionRecoveryCodeUsed:
-		s.alert(ctx, a, "A recovery code was used", fmt.Sprintf("A recovery code was used for your account. You have %s left.", hub.Plural(left, "code")))
+		s.alert(ctx, a, "A recovery code was used", fmt.Sprintf("A recovery code was used for your account. You have %s left.", core.Plural(left, "code")))
 	case ActionCodesLocked:
 		s.alert(ctx, a, "Too many incorrect codes", "Codes for your account are blocked for up to an hour. If these attempts were not yours, change your password.")
 	}
 
 	if !correct {
-		return hub.Errorf(hub.Unauthenticated, "the code is incorrect or was already used").
+		return core.Errorf(core.Unauthenticated, "the code is incorrect or was already used").
 			WithHint("enter the next code of your authenticator app, or a recovery code").WithCause(errWrongSecret)
 	}
 
-	l.Factor, l.At, l.Recovery = hub.SecondFactor, s.now(), action == ActionRecoveryCodeUsed
+	l.Factor, l.At, l.Recovery = core.SecondFactor, s.now(), action == ActionRecoveryCodeUsed
 
 	return nil
 }

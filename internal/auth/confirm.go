@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // ActionSessionConfirmed is the event of a user who proves again who they are.
@@ -26,10 +26,10 @@ type Proof struct {
 
 // ownAccount returns the account of a user's own session. API keys and applications are refused, so that a leaked token cannot
 // take over the account.
-func (s *Service) ownAccount(ctx context.Context, actor hub.Actor) (*hub.Account, error) {
+func (s *Service) ownAccount(ctx context.Context, actor core.Actor) (*core.Account, error) {
 	a, err := s.Account(ctx, actor)
 	if err == nil && !actor.InPerson() {
-		return nil, hub.Errorf(hub.Forbidden, "API keys and applications can't access the security settings of an account").WithHint("sign in on the site")
+		return nil, core.Errorf(core.Forbidden, "API keys and applications can't access the security settings of an account").WithHint("sign in on the site")
 	}
 
 	return a, err
@@ -37,17 +37,17 @@ func (s *Service) ownAccount(ctx context.Context, actor hub.Actor) (*hub.Account
 
 // ConfirmedAccount returns the account of a user who has just proved who they are, with a second factor if they have one.
 // Otherwise the cause of the error is ErrConfirm.
-func (s *Service) ConfirmedAccount(ctx context.Context, actor hub.Actor) (*hub.Account, error) {
+func (s *Service) ConfirmedAccount(ctx context.Context, actor core.Actor) (*core.Account, error) {
 	return s.confirmed(ctx, actor, false)
 }
 
 // FactorOwner is ConfirmedAccount for changes to second factors. An account with a passkey must use it, or a recovery code:
 // otherwise a phished code would be enough to add another passkey. The cause of that error is ErrConfirmPasskey.
-func (s *Service) FactorOwner(ctx context.Context, actor hub.Actor) (*hub.Account, error) {
+func (s *Service) FactorOwner(ctx context.Context, actor core.Actor) (*core.Account, error) {
 	return s.confirmed(ctx, actor, true)
 }
 
-func (s *Service) confirmed(ctx context.Context, actor hub.Actor, strongest bool) (*hub.Account, error) {
+func (s *Service) confirmed(ctx context.Context, actor core.Actor, strongest bool) (*core.Account, error) {
 	a, err := s.ownAccount(ctx, actor)
 	if err != nil {
 		return nil, err
@@ -58,24 +58,24 @@ func (s *Service) confirmed(ctx context.Context, actor hub.Actor, strongest bool
 		return nil, err
 	}
 
-	least, cause := min(f.Strongest, hub.SecondFactor), ErrConfirm
-	if strongest && f.Strongest == hub.PasskeyFactor {
+	least, cause := min(f.Strongest, core.SecondFactor), ErrConfirm
+	if strongest && f.Strongest == core.PasskeyFactor {
 		if cause = ErrConfirmPasskey; !actor.Login.Recovery {
-			least = hub.PasskeyFactor
+			least = core.PasskeyFactor
 		}
 	}
 
 	if !actor.Confirmed(least, s.now()) {
-		return nil, hub.Errorf(hub.Forbidden, "this change requires a recent sign-in").WithHint("confirm at %s/login/confirm", s.options.BaseURL).WithCause(cause)
+		return nil, core.Errorf(core.Forbidden, "this change requires a recent sign-in").WithHint("confirm at %s/login/confirm", s.options.BaseURL).WithCause(cause)
 	}
 
 	return a, nil
 }
 
-func confirmPurpose(actor hub.Actor) string { return "confirm " + actor.SessionID }
+func confirmPurpose(actor core.Actor) string { return "confirm " + actor.SessionID }
 
 // ConfirmChallenge returns the challenge for Confirm, or nil if the actor has no passkey.
-func (s *Service) ConfirmChallenge(ctx context.Context, actor hub.Actor) (*Challenge, error) {
+func (s *Service) ConfirmChallenge(ctx context.Context, actor core.Actor) (*Challenge, error) {
 	a, err := s.ownAccount(ctx, actor)
 	if err != nil {
 		return nil, err
@@ -86,7 +86,7 @@ func (s *Service) ConfirmChallenge(ctx context.Context, actor hub.Actor) (*Chall
 
 // Confirm records in the actor's session that they have just proved who they are, and with which factor. A password counts only
 // for accounts without a second factor.
-func (s *Service) Confirm(ctx context.Context, actor hub.Actor, p Proof) error {
+func (s *Service) Confirm(ctx context.Context, actor core.Actor, p Proof) error {
 	a, err := s.ownAccount(ctx, actor)
 	if err != nil {
 		return err
@@ -98,8 +98,8 @@ func (s *Service) Confirm(ctx context.Context, actor hub.Actor, p Proof) error {
 	}
 
 	l := actor.Login
-	if f.Strongest == hub.OneFactor {
-		l.Factor, l.At, l.Recovery = hub.OneFactor, s.now(), false
+	if f.Strongest == core.OneFactor {
+		l.Factor, l.At, l.Recovery = core.OneFactor, s.now(), false
 		_, err = s.CheckPassword(ctx, a.ID, p.Password)
 	} else {
 		err = s.useFactor(ctx, a, confirmPurpose(actor), p, &l, actor.RequestID)
@@ -110,7 +110,7 @@ func (s *Service) Confirm(ctx context.Context, actor hub.Actor, p Proof) error {
 	}
 
 	ev := actor.Event(ActionSessionConfirmed, a.ID, a.Name)
-	ev.Before, ev.After = hub.JSON(actor.Login), hub.JSON(l)
+	ev.Before, ev.After = core.JSON(actor.Login), core.JSON(l)
 
 	if err := s.store.WriteRecords(ctx, ev); err != nil {
 		return err
@@ -120,7 +120,7 @@ func (s *Service) Confirm(ctx context.Context, actor hub.Actor, p Proof) error {
 }
 
 // useFactor checks a passkey or a code, and sets l to it.
-func (s *Service) useFactor(ctx context.Context, a *hub.Account, purpose string, p Proof, l *hub.Login, requestID string) error {
+func (s *Service) useFactor(ctx context.Context, a *core.Account, purpose string, p Proof, l *core.Login, requestID string) error {
 	if p.Passkey == "" {
 		if p.Code == "" {
 			return codeRequired()
@@ -133,7 +133,7 @@ func (s *Service) useFactor(ctx context.Context, a *hub.Account, purpose string,
 		return err
 	}
 
-	l.Factor, l.At, l.Recovery = hub.PasskeyFactor, s.now(), false
+	l.Factor, l.At, l.Recovery = core.PasskeyFactor, s.now(), false
 
 	return nil
 }

@@ -1,5 +1,5 @@
 // Package auth authenticates callers. It checks passwords and secrets, issues and verifies tokens, and converts an
-// Authorization header to a hub.Actor. internal/registry checks the actor's permissions.
+// Authorization header to a core.Actor. internal/registry checks the actor's permissions.
 //
 // There are three credentials: access tokens (EdDSA JWT, valid for minutes), refresh tokens (valid for days and one
 // use; a second use revokes the login), and API keys ("mcph_...", valid until revoked). Refresh tokens and keys are

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // EmailTTL is the lifetime of the link that verifies an address.
@@ -28,14 +28,14 @@ type emailLink struct {
 
 // unverified has the address of an account, by its ID, that may have a new owner. All other addresses were verified by a link,
 // an identity provider, or an administrator.
-func (s *Service) unverified() hub.Table[string] {
-	return hub.Table[string]{Store: s.store, Kind: "unverified email"}
+func (s *Service) unverified() core.Table[string] {
+	return core.Table[string]{Store: s.store, Kind: "unverified email"}
 }
 
 // EmailVerified reports whether an account has an address that is known to belong to its user.
-func (s *Service) EmailVerified(ctx context.Context, a *hub.Account) (bool, error) {
+func (s *Service) EmailVerified(ctx context.Context, a *core.Account) (bool, error) {
 	row, err := s.unverified().Get(ctx, a.ID)
-	if err != nil && hub.KindOf(err) != hub.NotFound {
+	if err != nil && core.KindOf(err) != core.NotFound {
 		return false, err
 	}
 
@@ -44,7 +44,7 @@ func (s *Service) EmailVerified(ctx context.Context, a *hub.Account) (bool, erro
 
 // RequestEmail sends a link that makes an address the verified address of the actor's account. The result does not show whether
 // another account has it.
-func (s *Service) RequestEmail(ctx context.Context, actor hub.Actor, email string) error {
+func (s *Service) RequestEmail(ctx context.Context, actor core.Actor, email string) error {
 	a, err := s.ConfirmedAccount(ctx, actor)
 	if err != nil {
 		return err
@@ -57,14 +57,14 @@ func (s *Service) RequestEmail(ctx context.Context, actor hub.Actor, email strin
 	email = strings.ToLower(email)
 	link := s.options.BaseURL + "/account/email/verify?token=" + s.seal(emailPurpose, EmailTTL, emailLink{Holder: holderOf(a), Email: email})
 
-	s.Mail(ctx, email, hub.Notice{Subject: "Verify your email address", Text: fmt.Sprintf(
+	s.Mail(ctx, email, core.Notice{Subject: "Verify your email address", Text: fmt.Sprintf(
 		"To use this address for the account %s, open this link within 24 hours:\n\n%s\n\nIf you did not request this, ignore this email.\n", a.Name, link)})
 
 	return nil
 }
 
 // CheckEmail returns the address that a link of the actor's account is for. It fails with Gone if the link no longer works.
-func (s *Service) CheckEmail(ctx context.Context, actor hub.Actor, token string) (string, error) {
+func (s *Service) CheckEmail(ctx context.Context, actor core.Actor, token string) (string, error) {
 	t, _, err := s.openEmail(ctx, actor, token)
 	if err != nil {
 		return "", err
@@ -75,7 +75,7 @@ func (s *Service) CheckEmail(ctx context.Context, actor hub.Actor, token string)
 
 // openEmail requires a session of the account, so that the recipient of a link cannot be tricked into verifying their address
 // for another user.
-func (s *Service) openEmail(ctx context.Context, actor hub.Actor, token string) (*ticket[emailLink], *hub.Account, error) {
+func (s *Service) openEmail(ctx context.Context, actor core.Actor, token string) (*ticket[emailLink], *core.Account, error) {
 	if _, err := s.ownAccount(ctx, actor); err != nil {
 		return nil, nil, err
 	}
@@ -86,7 +86,7 @@ func (s *Service) openEmail(ctx context.Context, actor hub.Actor, token string) 
 	}
 
 	if t.Value.Holder.Account != actor.AccountID {
-		return nil, nil, hub.Errorf(hub.Forbidden, "this link is for another account").WithHint("sign in to the account that the email names")
+		return nil, nil, core.Errorf(core.Forbidden, "this link is for another account").WithHint("sign in to the account that the email names")
 	}
 
 	a, err := s.holderAccount(ctx, t.Value.Holder)
@@ -95,7 +95,7 @@ func (s *Service) openEmail(ctx context.Context, actor hub.Actor, token string) 
 }
 
 // VerifyEmail sets the address of a link, and tells the previous one. It fails with Exists if another account has the address.
-func (s *Service) VerifyEmail(ctx context.Context, actor hub.Actor, token string) error {
+func (s *Service) VerifyEmail(ctx context.Context, actor core.Actor, token string) error {
 	t, a, err := s.openEmail(ctx, actor, token)
 	if err != nil {
 		return err
@@ -114,7 +114,7 @@ func (s *Service) VerifyEmail(ctx context.Context, actor hub.Actor, token string
 		a.Email = t.Value.Email
 
 		ev := actor.Event(ActionEmailChanged, a.ID, a.Name)
-		ev.Before, ev.After = hub.JSON(map[string]string{"email": old}), hub.JSON(map[string]string{"email": a.Email})
+		ev.Before, ev.After = core.JSON(map[string]string{"email": old}), core.JSON(map[string]string{"email": a.Email})
 
 		if err := s.store.UpdateAccount(ctx, a, ev); err != nil {
 			return err
@@ -126,7 +126,7 @@ func (s *Service) VerifyEmail(ctx context.Context, actor hub.Actor, token string
 	}
 
 	_, err = s.unverified().Take(ctx, a.ID, actor.Event(ActionEmailVerified, a.ID, a.Name))
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return nil
 	}
 

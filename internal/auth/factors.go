@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Events of second factors.
@@ -30,23 +30,23 @@ type factors struct {
 	FailedSince time.Time `json:"failedSince,omitzero"`
 }
 
-func (f *factors) strongest() hub.Factor {
+func (f *factors) strongest() core.Factor {
 	switch {
 	case len(f.Passkeys) > 0:
-		return hub.PasskeyFactor
+		return core.PasskeyFactor
 	case f.TOTP != "":
-		return hub.SecondFactor
+		return core.SecondFactor
 	}
 
-	return hub.OneFactor
+	return core.OneFactor
 }
 
 // Factors describes the second factors of an account, without secrets.
 type Factors struct {
-	Strongest     hub.Factor `json:"-"`
-	Passkeys      []Passkey  `json:"passkeys"`
-	TOTP          bool       `json:"authenticatorApp"`
-	RecoveryCodes int        `json:"recoveryCodesLeft"`
+	Strongest     core.Factor `json:"-"`
+	Passkeys      []Passkey   `json:"passkeys"`
+	TOTP          bool        `json:"authenticatorApp"`
+	RecoveryCodes int         `json:"recoveryCodesLeft"`
 }
 
 // FactorsOf returns the second factors of an account.
@@ -64,14 +64,14 @@ func (s *Service) FactorsOf(ctx context.Context, accountID string) (Factors, err
 	return f, nil
 }
 
-func (s *Service) factorsTable() hub.Table[factors] {
-	return hub.Table[factors]{Store: s.store, Kind: "second factors"}
+func (s *Service) factorsTable() core.Table[factors] {
+	return core.Table[factors]{Store: s.store, Kind: "second factors"}
 }
 
-func (s *Service) factorsRow(ctx context.Context, accountID string) (*hub.Row[factors], error) {
+func (s *Service) factorsRow(ctx context.Context, accountID string) (*core.Row[factors], error) {
 	row, err := s.factorsTable().Get(ctx, accountID)
-	if hub.KindOf(err) == hub.NotFound {
-		return &hub.Row[factors]{Key: accountID, Owner: accountID}, nil
+	if core.KindOf(err) == core.NotFound {
+		return &core.Row[factors]{Key: accountID, Owner: accountID}, nil
 	}
 
 	return row, err
@@ -81,7 +81,7 @@ func (s *Service) factorsRow(ctx context.Context, accountID string) (*hub.Row[fa
 const maxRetries = 20
 
 // updateFactors stores what change does to the factors of an account, with the event that it returns.
-func (s *Service) updateFactors(ctx context.Context, accountID string, change func(*factors) (hub.Event, error)) error {
+func (s *Service) updateFactors(ctx context.Context, accountID string, change func(*factors) (core.Event, error)) error {
 	for try := 0; ; try++ {
 		row, err := s.factorsRow(ctx, accountID)
 		if err != nil {
@@ -93,12 +93,12 @@ func (s *Service) updateFactors(ctx context.Context, accountID string, change fu
 			return err
 		}
 
-		if row.Value.strongest() == hub.OneFactor {
+		if row.Value.strongest() == core.OneFactor {
 			row.Value.Recovery = nil
 		}
 
 		err = s.factorsTable().Save(ctx, row, ev)
-		if kind := hub.KindOf(err); try == maxRetries || (kind != hub.Conflict && kind != hub.Exists) {
+		if kind := core.KindOf(err); try == maxRetries || (kind != core.Conflict && kind != core.Exists) {
 			return err
 		}
 	}
@@ -106,9 +106,9 @@ func (s *Service) updateFactors(ctx context.Context, accountID string, change fu
 
 // enroll adds a factor that the actor has just used, and raises their session to it. With the first factor, it returns recovery
 // codes and ends the other sessions, which began without one.
-func (s *Service) enroll(ctx context.Context, actor hub.Actor, factor hub.Factor, add func(*factors) (hub.Event, error)) (codes []string, err error) {
-	err = s.updateFactors(ctx, actor.AccountID, func(f *factors) (hub.Event, error) {
-		if codes = nil; f.strongest() == hub.OneFactor {
+func (s *Service) enroll(ctx context.Context, actor core.Actor, factor core.Factor, add func(*factors) (core.Event, error)) (codes []string, err error) {
+	err = s.updateFactors(ctx, actor.AccountID, func(f *factors) (core.Event, error) {
+		if codes = nil; f.strongest() == core.OneFactor {
 			codes, f.Recovery = newRecoveryCodes()
 		}
 
@@ -133,10 +133,10 @@ func (s *Service) enroll(ctx context.Context, actor hub.Actor, factor hub.Factor
 
 // withdraw removes a factor. It ends the other sessions, which may have begun with a lost device, and lowers the actor's
 // session to the factors that are left.
-func (s *Service) withdraw(ctx context.Context, actor hub.Actor, remove func(*factors) (hub.Event, error)) error {
-	var left hub.Factor
+func (s *Service) withdraw(ctx context.Context, actor core.Actor, remove func(*factors) (core.Event, error)) error {
+	var left core.Factor
 
-	err := s.updateFactors(ctx, actor.AccountID, func(f *factors) (hub.Event, error) {
+	err := s.updateFactors(ctx, actor.AccountID, func(f *factors) (core.Event, error) {
 		ev, err := remove(f)
 		left = f.strongest()
 
@@ -157,17 +157,17 @@ func (s *Service) withdraw(ctx context.Context, actor hub.Actor, remove func(*fa
 }
 
 // ResetMFA removes all second factors of an account and ends its sessions. The caller checks permissions.
-func (s *Service) ResetMFA(ctx context.Context, actor hub.Actor, a *hub.Account) error {
+func (s *Service) ResetMFA(ctx context.Context, actor core.Actor, a *core.Account) error {
 	before, err := s.FactorsOf(ctx, a.ID)
 	if err != nil {
 		return err
 	}
 
-	err = s.updateFactors(ctx, a.ID, func(f *factors) (hub.Event, error) {
+	err = s.updateFactors(ctx, a.ID, func(f *factors) (core.Event, error) {
 		*f = factors{}
 
 		ev := actor.Event(ActionMFAReset, a.ID, a.Name)
-		ev.Before = hub.JSON(before)
+		ev.Before = core.JSON(before)
 
 		return ev, nil
 	})
@@ -177,5 +177,5 @@ func (s *Service) ResetMFA(ctx context.Context, actor hub.Actor, a *hub.Account)
 
 	s.alert(ctx, a, "Your two-factor authentication was reset", "An administrator removed your passkeys, authenticator app, and recovery codes.")
 
-	return s.endSessions(ctx, actor, a.ID, func(*hub.Token) bool { return true })
+	return s.endSessions(ctx, actor, a.ID, func(*core.Token) bool { return true })
 }

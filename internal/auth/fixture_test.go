@@ -10,7 +10,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/auth"
 	"github.com/mcphub/mcphub/internal/backend/sqlstore"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const goodPassword = "correct horse battery"
@@ -66,9 +66,9 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func (f *fixture) account(name string, role hub.Role) *hub.Account {
+func (f *fixture) account(name string, role core.Role) *core.Account {
 	f.t.Helper()
-	a, err := f.auth.CreateAccount(f.t.Context(), hub.System("test"),
+	a, err := f.auth.CreateAccount(f.t.Context(), core.System("test"),
 		auth.NewAccount{Name: name, Email: name + "@example.com", Password: goodPassword, Role: role})
 	must(f.t, err)
 
@@ -76,7 +76,7 @@ func (f *fixture) account(name string, role hub.Role) *hub.Account {
 }
 
 // login signs in and returns the session and its actor.
-func (f *fixture) login(name string) (*auth.Session, hub.Actor) {
+func (f *fixture) login(name string) (*auth.Session, core.Actor) {
 	f.t.Helper()
 	s, err := f.auth.Login(f.t.Context(), name, goodPassword, "test")
 	must(f.t, err)
@@ -84,7 +84,7 @@ func (f *fixture) login(name string) (*auth.Session, hub.Actor) {
 	return s, f.actor(s.Access)
 }
 
-func (f *fixture) actor(secret string) hub.Actor {
+func (f *fixture) actor(secret string) core.Actor {
 	f.t.Helper()
 	a, err := f.auth.Actor(f.t.Context(), "Bearer "+secret, "test")
 	must(f.t, err)
@@ -93,13 +93,13 @@ func (f *fixture) actor(secret string) hub.Actor {
 }
 
 // refused fails unless err has the kind and the exact message.
-func refused(t *testing.T, rule string, err error, kind hub.Kind, message string) {
+func refused(t *testing.T, rule string, err error, kind core.Kind, message string) {
 	t.Helper()
 
 	switch {
 	case err == nil:
 		t.Errorf("%s: allowed", rule)
-	case hub.KindOf(err) != kind || err.Error() != message:
-		t.Errorf("%s: %s %q, want %s %q", rule, hub.KindOf(err), err, kind, message)
+	case core.KindOf(err) != kind || err.Error() != message:
+		t.Errorf("%s: %s %q, want %s %q", rule, core.KindOf(err), err, kind, message)
 	}
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 	"github.com/google/uuid"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // ImageTTL is the lifetime of a token for container images. Each request checks the account's permissions again, and
@@ -27,15 +27,15 @@ type ImageAccess struct {
 // imageClaims are the claims of that protocol, and the scopes of the original credential.
 type imageClaims struct {
 	jwt.RegisteredClaims
-	Scopes  []hub.Scope   `json:"scopes,omitempty"`
+	Scopes  []core.Scope  `json:"scopes,omitempty"`
 	KeyID   string        `json:"key,omitempty"`
 	Session string        `json:"sid,omitempty"`
-	Factor  hub.Factor    `json:"factor,omitempty"`
+	Factor  core.Factor   `json:"factor,omitempty"`
 	Access  []ImageAccess `json:"access"`
 }
 
 // ImageToken returns an image token with the granted permissions for a service. The actor may be anonymous.
-func (s *Service) ImageToken(actor hub.Actor, service string, access []ImageAccess) (token string, expires time.Time, err error) {
+func (s *Service) ImageToken(actor core.Actor, service string, access []ImageAccess) (token string, expires time.Time, err error) {
 	now := s.now()
 	expires = now.Add(ImageTTL).Truncate(time.Second)
 
@@ -56,19 +56,19 @@ func (s *Service) ImageToken(actor hub.Actor, service string, access []ImageAcce
 // ImageActor verifies a token of ImageToken for the same service, and returns the current account and the permissions.
 // It fails with Unauthenticated if the token is invalid or expired, the account is disabled, or the API key was
 // revoked.
-func (s *Service) ImageActor(ctx context.Context, token, service, requestID string) (hub.Actor, []ImageAccess, error) {
+func (s *Service) ImageActor(ctx context.Context, token, service, requestID string) (core.Actor, []ImageAccess, error) {
 	c := &imageClaims{}
 
 	_, err := jwt.ParseWithClaims(token, c, func(*jwt.Token) (any, error) { return s.signer.key.Public(), nil },
 		jwt.WithValidMethods([]string{"EdDSA"}), jwt.WithIssuer(imageIssuer), jwt.WithAudience(service),
 		jwt.WithExpirationRequired(), jwt.WithTimeFunc(s.now))
 	if err != nil {
-		return hub.Actor{}, nil, hub.Errorf(hub.Unauthenticated, "the registry token is invalid or expired").
+		return core.Actor{}, nil, core.Errorf(core.Unauthenticated, "the registry token is invalid or expired").
 			WithHint("sign in again: docker login").WithCause(err)
 	}
 
 	if c.Subject == "" {
-		return hub.Actor{Scopes: []hub.Scope{hub.ScopeRead}, RequestID: requestID}, c.Access, nil
+		return core.Actor{Scopes: []core.Scope{core.ScopeRead}, RequestID: requestID}, c.Access, nil
 	}
 
 	if c.KeyID != "" {
@@ -77,16 +77,16 @@ func (s *Service) ImageActor(ctx context.Context, token, service, requestID stri
 	}
 
 	if c.Session != "" {
-		if _, err := s.store.Session(ctx, c.Session, s.now()); hub.KindOf(err) == hub.NotFound {
-			return hub.Actor{}, nil, hub.Errorf(hub.Unauthenticated, "the session of this token has ended").WithHint("sign in again: docker login")
+		if _, err := s.store.Session(ctx, c.Session, s.now()); core.KindOf(err) == core.NotFound {
+			return core.Actor{}, nil, core.Errorf(core.Unauthenticated, "the session of this token has ended").WithHint("sign in again: docker login")
 		} else if err != nil {
-			return hub.Actor{}, nil, err
+			return core.Actor{}, nil, err
 		}
 	}
 
 	a, err := s.accountActor(ctx, c.Subject, requestID)
 	if err != nil {
-		return hub.Actor{}, nil, err
+		return core.Actor{}, nil, err
 	}
 
 	a.Scopes, a.Login.Factor = c.Scopes, c.Factor
@@ -95,15 +95,15 @@ func (s *Service) ImageActor(ctx context.Context, token, service, requestID stri
 }
 
 // imageKeyActor returns the actor of the key that an image token was issued for, with the limits of that key.
-func (s *Service) imageKeyActor(ctx context.Context, id, requestID string) (hub.Actor, error) {
+func (s *Service) imageKeyActor(ctx context.Context, id, requestID string) (core.Actor, error) {
 	t, err := s.store.TokenByID(ctx, id, s.now())
-	if hub.KindOf(err) == hub.NotFound {
-		return hub.Actor{}, hub.Errorf(hub.Unauthenticated, "the API key of this token was revoked or has expired").
+	if core.KindOf(err) == core.NotFound {
+		return core.Actor{}, core.Errorf(core.Unauthenticated, "the API key of this token was revoked or has expired").
 			WithHint("sign in with another API key: docker login")
 	}
 
 	if err != nil {
-		return hub.Actor{}, err
+		return core.Actor{}, err
 	}
 
 	return s.holderOf(ctx, t, requestID)

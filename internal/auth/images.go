@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Secret reports whether a password of HTTP Basic is an API key or an access token (a JWT starts with "eyJ" and has
@@ -15,7 +15,7 @@ func Secret(password string) bool {
 
 // Basic returns the actor for HTTP Basic credentials. The password is an API key or the access token of a session, with
 // any username, or the password of the account with that username or email address. It fails with Unauthenticated.
-func (s *Service) Basic(ctx context.Context, user, password, requestID string) (hub.Actor, error) {
+func (s *Service) Basic(ctx context.Context, user, password, requestID string) (core.Actor, error) {
 	if strings.HasPrefix(password, KeyPrefix) {
 		return s.keyActor(ctx, password, requestID)
 	}
@@ -26,21 +26,21 @@ func (s *Service) Basic(ctx context.Context, user, password, requestID string) (
 
 	acc, err := s.CheckPassword(ctx, user, password)
 	if err != nil {
-		return hub.Actor{}, err
+		return core.Actor{}, err
 	}
 
-	missing, err := s.lacksFactor(ctx, acc, hub.Login{})
+	missing, err := s.lacksFactor(ctx, acc, core.Login{})
 	if err != nil {
-		return hub.Actor{}, err
+		return core.Actor{}, err
 	}
 
 	if missing {
-		return hub.Actor{}, hub.Errorf(hub.Unauthenticated, "this account has a second factor, so its password does not work here").
+		return core.Actor{}, core.Errorf(core.Unauthenticated, "this account has a second factor, so its password does not work here").
 			WithHint("use an API key as the password")
 	}
 
 	a, err := s.accountActor(ctx, acc.ID, requestID)
-	a.Scopes = s.sessionScopes(acc, hub.Login{})
+	a.Scopes = s.sessionScopes(acc, core.Login{})
 
 	return a, err
 }

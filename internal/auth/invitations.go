@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // InvitationTTL is the lifetime of an invitation to sign up.
@@ -31,8 +31,8 @@ type Invitation struct {
 	ByAdmin bool   `json:"byAdmin,omitempty"`
 }
 
-func (s *Service) invitations() hub.Table[Invitation] {
-	return hub.Table[Invitation]{Store: s.store, Kind: "sign-up invitation"}
+func (s *Service) invitations() core.Table[Invitation] {
+	return core.Table[Invitation]{Store: s.store, Kind: "sign-up invitation"}
 }
 
 // Invite emails an invitation to sign up, after which the user lands on the local path next. The caller checks that the actor
@@ -40,7 +40,7 @@ func (s *Service) invitations() hub.Table[Invitation] {
 //
 // The returned link can be shown to the actor. An administrator's link creates the account directly. Other links lead to the
 // form that asks for the email again, so that the actor cannot claim the address.
-func (s *Service) Invite(ctx context.Context, actor hub.Actor, address, next string) (link string, err error) {
+func (s *Service) Invite(ctx context.Context, actor core.Actor, address, next string) (link string, err error) {
 	if err := validEmail(address); err != nil {
 		return "", err
 	}
@@ -75,11 +75,11 @@ func (s *Service) Invite(ctx context.Context, actor hub.Actor, address, next str
 	}
 
 	inviter := actor.Name
-	if actor.AccountID == hub.System("").AccountID {
+	if actor.AccountID == core.System("").AccountID {
 		inviter = "An administrator"
 	}
 
-	s.Mail(ctx, address, hub.Notice{Subject: "You are invited to mcphub", Text: fmt.Sprintf(
+	s.Mail(ctx, address, core.Notice{Subject: "You are invited to mcphub", Text: fmt.Sprintf(
 		"%s invited you to %s. To create your account, open this link within 7 days:\n\n%s\n", inviter, s.options.BaseURL, link)})
 
 	if actor.Admin() || s.options.ProvidersOnly {
@@ -89,12 +89,12 @@ func (s *Service) Invite(ctx context.Context, actor hub.Actor, address, next str
 	return s.options.BaseURL + "/signup?" + url.Values{"email": {address}, "next": {next}}.Encode(), nil
 }
 
-func (s *Service) mayInvite(ctx context.Context, actor hub.Actor, address string) error {
+func (s *Service) mayInvite(ctx context.Context, actor core.Actor, address string) error {
 	if actor.Admin() {
 		switch a, err := s.store.Account(ctx, address); {
 		case err == nil:
-			return hub.Errorf(hub.Exists, "%s already belongs to the account %s", address, a.Name)
-		case hub.KindOf(err) != hub.NotFound:
+			return core.Errorf(core.Exists, "%s already belongs to the account %s", address, a.Name)
+		case core.KindOf(err) != core.NotFound:
 			return err
 		}
 
@@ -111,21 +111,21 @@ func (s *Service) mayInvite(ctx context.Context, actor hub.Actor, address string
 
 	open, err := s.invitations().List(ctx, actor.AccountID)
 	if err == nil && len(open) >= maxInvitations {
-		return hub.Errorf(hub.Conflict, "you have %d open invitations", len(open)).WithHint("wait until some are accepted or expire")
+		return core.Errorf(core.Conflict, "you have %d open invitations", len(open)).WithHint("wait until some are accepted or expire")
 	}
 
 	return err
 }
 
 // Invitations lists the open invitations for an administrator.
-func (s *Service) Invitations(ctx context.Context, actor hub.Actor) ([]*hub.Row[Invitation], error) {
+func (s *Service) Invitations(ctx context.Context, actor core.Actor) ([]*core.Row[Invitation], error) {
 	if !actor.Admin() {
 		return nil, adminsOnly()
 	}
 
 	rows, err := s.invitations().List(ctx, "")
 
-	rows = slices.DeleteFunc(rows, func(row *hub.Row[Invitation]) bool {
+	rows = slices.DeleteFunc(rows, func(row *core.Row[Invitation]) bool {
 		open, failed := s.inForce(ctx, row)
 		err = cmp.Or(err, failed)
 
@@ -136,13 +136,13 @@ func (s *Service) Invitations(ctx context.Context, actor hub.Actor) ([]*hub.Row[
 }
 
 // RevokeInvitation deletes the invitation of an address, if there is one. Only administrators can.
-func (s *Service) RevokeInvitation(ctx context.Context, actor hub.Actor, address string) error {
+func (s *Service) RevokeInvitation(ctx context.Context, actor core.Actor, address string) error {
 	if !actor.Admin() {
 		return adminsOnly()
 	}
 
 	_, err := s.invitations().Take(ctx, address, actor.Event(ActionInvitationRevoked, actor.AccountID, address))
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return nil
 	}
 
@@ -150,5 +150,5 @@ func (s *Service) RevokeInvitation(ctx context.Context, actor hub.Actor, address
 }
 
 func adminsOnly() error {
-	return hub.Errorf(hub.Forbidden, "only administrators can do this").WithHint("ask an administrator of this hub")
+	return core.Errorf(core.Forbidden, "only administrators can do this").WithHint("ask an administrator of this hub")
 }

@@ -10,12 +10,12 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 	"github.com/google/uuid"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const (
 	issuer     = "mcphub"
-	signingKey = "auth.signing_key" // key of the hub.Settings entry with the Ed25519 seed
+	signingKey = "auth.signing_key" // key of the core.Settings entry with the Ed25519 seed
 )
 
 // Permission is a permission in a token of the official registry API.
@@ -28,7 +28,7 @@ type Permission struct {
 type claims struct {
 	jwt.RegisteredClaims
 	Name        string       `json:"name,omitempty"`
-	Scopes      []hub.Scope  `json:"scopes,omitempty"`
+	Scopes      []core.Scope `json:"scopes,omitempty"`
 	Session     string       `json:"sid,omitempty"`
 	Method      string       `json:"auth_method,omitempty"`
 	MethodSub   string       `json:"auth_method_sub,omitempty"`
@@ -50,7 +50,7 @@ type signer struct {
 const maxKnown = 1000
 
 // newSigner reads the hub's signing key, or creates it at the first start. Hubs on the same database share it.
-func newSigner(ctx context.Context, settings hub.Settings, now func() time.Time) (*signer, error) {
+func newSigner(ctx context.Context, settings core.Settings, now func() time.Time) (*signer, error) {
 	seed := make([]byte, ed25519.SeedSize)
 	rand.Read(seed)
 
@@ -60,7 +60,7 @@ func newSigner(ctx context.Context, settings hub.Settings, now func() time.Time)
 	}
 
 	if len(seed) != ed25519.SeedSize {
-		return nil, hub.Errorf(hub.Integrity, "the stored signing key has %d bytes, not %d", len(seed), ed25519.SeedSize).
+		return nil, core.Errorf(core.Integrity, "the stored signing key has %d bytes, not %d", len(seed), ed25519.SeedSize).
 			WithHint("restore the database from a backup")
 	}
 
@@ -96,7 +96,7 @@ func (s *signer) verify(text string) (*claims, error) {
 	_, err := jwt.ParseWithClaims(text, c, func(*jwt.Token) (any, error) { return s.key.Public(), nil },
 		jwt.WithValidMethods([]string{"EdDSA"}), jwt.WithIssuer(issuer), jwt.WithExpirationRequired(), jwt.WithTimeFunc(s.now))
 	if err != nil {
-		return nil, hub.Errorf(hub.Unauthenticated, "the access token is invalid or expired").
+		return nil, core.Errorf(core.Unauthenticated, "the access token is invalid or expired").
 			WithHint("sign in again: mcpm login").WithCause(err)
 	}
 

@@ -5,23 +5,23 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // maxLimits is how many targets or addresses a key can have.
 const maxLimits = 50
 
 // parseLimit validates a limit as a user wrote it, and returns its stored form, or nil if it limits nothing.
-func parseLimit(in hub.Limit) (*hub.Limit, error) {
+func parseLimit(in core.Limit) (*core.Limit, error) {
 	if len(in.Targets)+len(in.Actions)+len(in.Addresses) == 0 {
 		return nil, nil
 	}
 
 	if n := max(len(in.Targets), len(in.Addresses)); n > maxLimits {
-		return nil, hub.Errorf(hub.Invalid, "a key can have up to %d servers, namespaces, or addresses, not %d", maxLimits, n)
+		return nil, core.Errorf(core.Invalid, "a key can have up to %d servers, namespaces, or addresses, not %d", maxLimits, n)
 	}
 
-	out := &hub.Limit{}
+	out := &core.Limit{}
 
 	for _, text := range in.Targets {
 		target, err := parseTarget(text)
@@ -33,8 +33,8 @@ func parseLimit(in hub.Limit) (*hub.Limit, error) {
 	}
 
 	for _, p := range in.Actions {
-		if !slices.Contains(hub.Permissions, p) {
-			return nil, hub.Errorf(hub.Invalid, "unknown action %.40q: use read, stage, publish, maintain, manage or audit", p)
+		if !slices.Contains(core.Permissions, p) {
+			return nil, core.Errorf(core.Invalid, "unknown action %.40q: use read, stage, publish, maintain, manage or audit", p)
 		}
 
 		if !slices.Contains(out.Actions, p) {
@@ -45,7 +45,7 @@ func parseLimit(in hub.Limit) (*hub.Limit, error) {
 	for _, text := range in.Addresses {
 		network, err := parseNetwork(text)
 		if err != nil {
-			return nil, hub.Errorf(hub.Invalid, "%.60q is not an IP address or a network such as 192.0.2.0/24", text)
+			return nil, core.Errorf(core.Invalid, "%.60q is not an IP address or a network such as 192.0.2.0/24", text)
 		}
 
 		out.Addresses = append(out.Addresses, network.String())
@@ -57,10 +57,10 @@ func parseLimit(in hub.Limit) (*hub.Limit, error) {
 // parseTarget parses "@acme", "@acme/*", or "@acme/db".
 func parseTarget(text string) (string, error) {
 	if text = strings.TrimSuffix(text, "/*"); !strings.Contains(text, "/") {
-		return hub.ParseScope(text)
+		return core.ParseScope(text)
 	}
 
-	name, err := hub.ParseMirrorName(text)
+	name, err := core.ParseMirrorName(text)
 
 	return string(name), err
 }
@@ -76,7 +76,7 @@ func parseNetwork(text string) (netip.Prefix, error) {
 }
 
 // allowsAddress reports whether a key with a limit, which may be nil, can be used from an address.
-func allowsAddress(l *hub.Limit, address string) bool {
+func allowsAddress(l *core.Limit, address string) bool {
 	if l == nil || len(l.Addresses) == 0 {
 		return true
 	}

@@ -5,34 +5,34 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // TestKeyScopes: a key never has more scopes than its creator.
 func TestKeyScopes(t *testing.T) {
 	f := newFixture(t)
-	f.account("acme", hub.RoleUser)
-	f.account("boss", hub.RoleAdmin)
+	f.account("acme", core.RoleUser)
+	f.account("boss", core.RoleAdmin)
 	_, user := f.login("acme")
 	_, admin := f.login("boss")
 	reader := user
 
-	reader.Scopes = []hub.Scope{hub.ScopeRead}
+	reader.Scopes = []core.Scope{core.ScopeRead}
 	for _, c := range []struct {
 		rule    string
-		actor   hub.Actor
-		scopes  []hub.Scope
-		kind    hub.Kind
+		actor   core.Actor
+		scopes  []core.Scope
+		kind    core.Kind
 		message string
 	}{
-		{"a user's key may publish", user, []hub.Scope{hub.ScopePublish}, "", ""},
+		{"a user's key may publish", user, []core.Scope{core.ScopePublish}, "", ""},
 		{"no scopes means read", user, nil, "", ""},
-		{"a user's key is no administrator", user, []hub.Scope{hub.ScopeAdmin}, hub.Forbidden, `you can't grant the scope "admin" because you don't have it`},
-		{"one of several is too much", user, []hub.Scope{hub.ScopeRead, hub.ScopeAdmin}, hub.Forbidden, `you can't grant the scope "admin" because you don't have it`},
-		{"a reader's key reads", reader, []hub.Scope{hub.ScopePublish}, hub.Forbidden, `you can't grant the scope "publish" because you don't have it`},
-		{"an administrator gives all", admin, []hub.Scope{hub.ScopeAdmin}, "", ""},
-		{"an unknown scope", admin, []hub.Scope{"root"}, hub.Invalid, `unknown scope "root": use read, publish or admin`},
-		{"anonymous", hub.Actor{Scopes: hub.Scopes}, nil, hub.Unauthenticated, "API keys require an account"},
+		{"a user's key is no administrator", user, []core.Scope{core.ScopeAdmin}, core.Forbidden, `you can't grant the scope "admin" because you don't have it`},
+		{"one of several is too much", user, []core.Scope{core.ScopeRead, core.ScopeAdmin}, core.Forbidden, `you can't grant the scope "admin" because you don't have it`},
+		{"a reader's key reads", reader, []core.Scope{core.ScopePublish}, core.Forbidden, `you can't grant the scope "publish" because you don't have it`},
+		{"an administrator gives all", admin, []core.Scope{core.ScopeAdmin}, "", ""},
+		{"an unknown scope", admin, []core.Scope{"root"}, core.Invalid, `unknown scope "root": use read, publish or admin`},
+		{"anonymous", core.Actor{Scopes: core.Scopes}, nil, core.Unauthenticated, "API keys require an account"},
 	} {
 		k, secret, err := f.auth.NewKey(t.Context(), c.actor, "ci", c.scopes, 0)
 		if c.kind != "" {
@@ -51,7 +51,7 @@ func TestKeyScopes(t *testing.T) {
 
 		want := c.scopes
 		if want == nil {
-			want = []hub.Scope{hub.ScopeRead}
+			want = []core.Scope{core.ScopeRead}
 		}
 
 		if len(got.Scopes) != len(want) || got.Scopes[0] != want[0] || got.KeyID != k.ID || got.AccountID != c.actor.AccountID {
@@ -63,36 +63,36 @@ func TestKeyScopes(t *testing.T) {
 // TestKeyCannotBreed: a leaked key cannot create other keys, unless it is an administrator's key with the scope admin.
 func TestKeyCannotBreed(t *testing.T) {
 	f := newFixture(t)
-	f.account("acme", hub.RoleUser)
-	f.account("boss", hub.RoleAdmin)
+	f.account("acme", core.RoleUser)
+	f.account("boss", core.RoleAdmin)
 
 	for rule, c := range map[string]struct {
 		account string
-		scope   hub.Scope
+		scope   core.Scope
 		breeds  bool
 	}{
-		"a user's": {"acme", hub.ScopePublish, false}, "an administrator's for publishing": {"boss", hub.ScopePublish, false}, "an administrator's": {"boss", hub.ScopeAdmin, true},
+		"a user's": {"acme", core.ScopePublish, false}, "an administrator's for publishing": {"boss", core.ScopePublish, false}, "an administrator's": {"boss", core.ScopeAdmin, true},
 	} {
 		_, maker := f.login(c.account)
-		_, secret, err := f.auth.NewKey(t.Context(), maker, "first", []hub.Scope{c.scope}, 0)
+		_, secret, err := f.auth.NewKey(t.Context(), maker, "first", []core.Scope{c.scope}, 0)
 		must(t, err)
 
-		_, _, err = f.auth.NewKey(t.Context(), f.actor(secret), "second", []hub.Scope{hub.ScopeRead}, 0)
+		_, _, err = f.auth.NewKey(t.Context(), f.actor(secret), "second", []core.Scope{core.ScopeRead}, 0)
 		if c.breeds {
 			must(t, err)
 		} else {
-			refused(t, rule, err, hub.Forbidden, "API keys can't create other API keys")
+			refused(t, rule, err, core.Forbidden, "API keys can't create other API keys")
 		}
 
 		_, err = f.auth.ChangePassword(t.Context(), f.actor(secret), goodPassword, "another good one")
-		refused(t, rule, err, hub.Forbidden, "API keys can't change the password")
+		refused(t, rule, err, core.Forbidden, "API keys can't change the password")
 	}
 }
 
 // TestKeyIsKeptAsHash: the secret is shown once, and is neither in lists nor in the database.
 func TestKeyIsKeptAsHash(t *testing.T) {
 	f := newFixture(t)
-	f.account("acme", hub.RoleUser)
+	f.account("acme", core.RoleUser)
 	_, user := f.login("acme")
 	k, secret, err := f.auth.NewKey(t.Context(), user, "ci", nil, 0)
 	must(t, err)
@@ -111,8 +111,8 @@ func TestKeyIsKeptAsHash(t *testing.T) {
 
 func TestKeyExpiresAndIsRevoked(t *testing.T) {
 	f := newFixture(t)
-	a := f.account("acme", hub.RoleUser)
-	f.account("other", hub.RoleUser)
+	a := f.account("acme", core.RoleUser)
+	f.account("other", core.RoleUser)
 	_, user := f.login("acme")
 	_, other := f.login("other")
 	_, brief, err := f.auth.NewKey(t.Context(), user, "brief", nil, time.Hour)
@@ -123,7 +123,7 @@ func TestKeyExpiresAndIsRevoked(t *testing.T) {
 	f.actor(brief)
 	f.clock.add(time.Second)
 	_, err = f.auth.Actor(t.Context(), "Bearer "+brief, "test")
-	refused(t, "after its hour", err, hub.Unauthenticated, badKey)
+	refused(t, "after its hour", err, core.Unauthenticated, badKey)
 	f.clock.add(10 * 365 * 24 * time.Hour)
 	f.actor(forever)
 
@@ -131,30 +131,30 @@ func TestKeyExpiresAndIsRevoked(t *testing.T) {
 		t.Errorf("an expired key is listed: %v %v", keys, err)
 	}
 
-	if err := f.auth.RevokeKey(t.Context(), other, k.ID); hub.KindOf(err) != hub.NotFound {
+	if err := f.auth.RevokeKey(t.Context(), other, k.ID); core.KindOf(err) != core.NotFound {
 		t.Errorf("somebody else revokes it: %v", err)
 	}
 
-	refused(t, "anonymous revokes", f.auth.RevokeKey(t.Context(), hub.Actor{}, k.ID), hub.Unauthenticated, "API keys require an account")
+	refused(t, "anonymous revokes", f.auth.RevokeKey(t.Context(), core.Actor{}, k.ID), core.Unauthenticated, "API keys require an account")
 	f.actor(forever)
 	must(t, f.auth.RevokeKey(t.Context(), user, k.ID))
 	_, err = f.auth.Actor(t.Context(), "Bearer "+forever, "test")
-	refused(t, "revoked", err, hub.Unauthenticated, badKey)
+	refused(t, "revoked", err, core.Unauthenticated, badKey)
 
 	_, last, err := f.auth.NewKey(t.Context(), user, "last", nil, 0)
 	must(t, err)
-	must(t, f.auth.SetDisabled(t.Context(), hub.System("test"), a, true))
-	must(t, f.auth.SetDisabled(t.Context(), hub.System("test"), a, false))
+	must(t, f.auth.SetDisabled(t.Context(), core.System("test"), a, true))
+	must(t, f.auth.SetDisabled(t.Context(), core.System("test"), a, false))
 	_, err = f.auth.Actor(t.Context(), "Bearer "+last, "test")
-	refused(t, "the account was disabled in between", err, hub.Unauthenticated, badKey)
-	_, err = f.auth.Keys(t.Context(), hub.Actor{})
-	refused(t, "anonymous lists", err, hub.Unauthenticated, "API keys require an account")
+	refused(t, "the account was disabled in between", err, core.Unauthenticated, badKey)
+	_, err = f.auth.Keys(t.Context(), core.Actor{})
+	refused(t, "anonymous lists", err, core.Unauthenticated, "API keys require an account")
 }
 
 // TestLastUse: the last use of a key is stored, at most once a minute.
 func TestLastUse(t *testing.T) {
 	f := newFixture(t)
-	f.account("acme", hub.RoleUser)
+	f.account("acme", core.RoleUser)
 	_, user := f.login("acme")
 	_, secret, err := f.auth.NewKey(t.Context(), user, "ci", nil, 0)
 	must(t, err)

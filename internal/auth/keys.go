@@ -7,27 +7,27 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
-func (s *Service) keyActor(ctx context.Context, secret, requestID string) (hub.Actor, error) {
+func (s *Service) keyActor(ctx context.Context, secret, requestID string) (core.Actor, error) {
 	if mistyped(secret) {
-		return hub.Actor{}, hub.Errorf(hub.Unauthenticated, "the checksum of the API key is wrong").WithHint("copy the key again")
+		return core.Actor{}, core.Errorf(core.Unauthenticated, "the checksum of the API key is wrong").WithHint("copy the key again")
 	}
 
 	t, err := s.store.TokenByHash(ctx, hashSecret(secret), s.now())
-	if hub.KindOf(err) == hub.NotFound || (err == nil && t.Kind != hub.TokenAPIKey && t.Kind != hub.TokenGuest) {
-		return hub.Actor{}, hub.Errorf(hub.Unauthenticated, "the API key is invalid, revoked or expired").
+	if core.KindOf(err) == core.NotFound || (err == nil && t.Kind != core.TokenAPIKey && t.Kind != core.TokenGuest) {
+		return core.Actor{}, core.Errorf(core.Unauthenticated, "the API key is invalid, revoked or expired").
 			WithHint("create a new API key on your account page")
 	}
 
 	if err != nil {
-		return hub.Actor{}, err
+		return core.Actor{}, err
 	}
 
 	a, err := s.holderOf(ctx, t, requestID)
 	if err != nil {
-		return hub.Actor{}, err
+		return core.Actor{}, err
 	}
 
 	if s.now().Sub(t.LastUsed) >= time.Minute {
@@ -42,22 +42,22 @@ func (s *Service) keyActor(ctx context.Context, secret, requestID string) (hub.A
 }
 
 // holderOf returns the actor of a valid API key or guest token.
-func (s *Service) holderOf(ctx context.Context, t *hub.Token, requestID string) (a hub.Actor, err error) {
-	if address := hub.ClientOf(ctx).Address; !allowsAddress(t.Limit, address) {
-		return a, hub.Errorf(hub.Unauthenticated, "this API key can't be used from the address %q", address).
+func (s *Service) holderOf(ctx context.Context, t *core.Token, requestID string) (a core.Actor, err error) {
+	if address := core.ClientOf(ctx).Address; !allowsAddress(t.Limit, address) {
+		return a, core.Errorf(core.Unauthenticated, "this API key can't be used from the address %q", address).
 			WithHint("create an API key that allows this address")
 	}
 
 	if t.Guest != nil {
-		if err := s.GuestInForce(ctx, t.Guest.ID, t.Guest.Grants); hub.KindOf(err) == hub.Forbidden {
-			return a, hub.Errorf(hub.Unauthenticated, "this token has ended: %v", err).WithHint("ask an owner of the server")
+		if err := s.GuestInForce(ctx, t.Guest.ID, t.Guest.Grants); core.KindOf(err) == core.Forbidden {
+			return a, core.Errorf(core.Unauthenticated, "this token has ended: %v", err).WithHint("ask an owner of the server")
 		} else if err != nil {
 			return a, err
 		}
 
-		a = hub.Actor{AccountID: t.Guest.ID, Name: t.Name, Role: hub.RoleUser, Grants: t.Guest.Grants, RequestID: requestID}
+		a = core.Actor{AccountID: t.Guest.ID, Name: t.Name, Role: core.RoleUser, Grants: t.Guest.Grants, RequestID: requestID}
 	} else if a, err = s.accountActor(ctx, t.AccountID, requestID); err != nil {
-		return hub.Actor{}, err
+		return core.Actor{}, err
 	}
 
 	a.Scopes, a.KeyID, a.Limit, a.Build = t.Scopes, t.ID, t.Limit, t.Build
@@ -65,7 +65,7 @@ func (s *Service) holderOf(ctx context.Context, t *hub.Token, requestID string) 
 	if t.Guest == nil && t.Limit != nil && len(t.Limit.Targets) > 0 {
 		limit := *t.Limit
 		if limit.Targets, err = s.store.CurrentNames(ctx, limit.Targets...); err != nil {
-			return hub.Actor{}, err
+			return core.Actor{}, err
 		}
 
 		a.Limit = &limit
@@ -77,27 +77,27 @@ func (s *Service) holderOf(ctx context.Context, t *hub.Token, requestID string) 
 // KeyRequest describes a new API key.
 type KeyRequest struct {
 	Name   string
-	Scopes []hub.Scope   // default: what the actions of Limit need, or read
+	Scopes []core.Scope  // default: what the actions of Limit need, or read
 	TTL    time.Duration // 0 for no expiration
-	Limit  hub.Limit
+	Limit  core.Limit
 }
 
 // NewKey is CreateKey for a key without limits.
-func (s *Service) NewKey(ctx context.Context, actor hub.Actor, name string, scopes []hub.Scope, ttl time.Duration) (*hub.Token, string, error) {
+func (s *Service) NewKey(ctx context.Context, actor core.Actor, name string, scopes []core.Scope, ttl time.Duration) (*core.Token, string, error) {
 	return s.CreateKey(ctx, actor, KeyRequest{Name: name, Scopes: scopes, TTL: ttl})
 }
 
 // CreateKey creates an API key for the actor's account. Its scopes must be a subset of the actor's. The secret is only
 // returned once. It fails with Forbidden for applications, and for keys that have limits or lack the admin scope, so that
 // a leaked key cannot create others.
-func (s *Service) CreateKey(ctx context.Context, actor hub.Actor, r KeyRequest) (*hub.Token, string, error) {
+func (s *Service) CreateKey(ctx context.Context, actor core.Actor, r KeyRequest) (*core.Token, string, error) {
 	switch {
 	case actor.Anonymous() || actor.AccountID == "anonymous":
-		return nil, "", hub.Errorf(hub.Unauthenticated, "API keys require an account").WithHint("sign in: mcpm login")
+		return nil, "", core.Errorf(core.Unauthenticated, "API keys require an account").WithHint("sign in: mcpm login")
 	case actor.KeyID != "" && (!actor.Admin() || actor.Limit != nil):
-		return nil, "", hub.Errorf(hub.Forbidden, "API keys can't create other API keys").WithHint("sign in with your password: mcpm login")
+		return nil, "", core.Errorf(core.Forbidden, "API keys can't create other API keys").WithHint("sign in with your password: mcpm login")
 	case actor.Login.Application != "" && !actor.Admin():
-		return nil, "", hub.Errorf(hub.Forbidden, "connected applications can't create API keys").WithHint("create the key on your account page")
+		return nil, "", core.Errorf(core.Forbidden, "connected applications can't create API keys").WithHint("create the key on your account page")
 	}
 
 	limit, err := parseLimit(r.Limit)
@@ -114,54 +114,54 @@ func (s *Service) CreateKey(ctx context.Context, actor hub.Actor, r KeyRequest) 
 		return nil, "", err
 	}
 
-	t := &hub.Token{AccountID: actor.AccountID, Name: r.Name, Scopes: scopes, TokenDetails: hub.TokenDetails{Limit: limit}}
+	t := &core.Token{AccountID: actor.AccountID, Name: r.Name, Scopes: scopes, TokenDetails: core.TokenDetails{Limit: limit}}
 
 	return s.issueKey(ctx, actor, t, r.TTL)
 }
 
 // keyScopes returns the scopes of a new key.
-func keyScopes(actor hub.Actor, r KeyRequest) ([]hub.Scope, error) {
-	needed := hub.ScopeRead
-	if slices.ContainsFunc(r.Limit.Actions, func(p hub.Permission) bool { return p.Scope() == hub.ScopePublish }) {
-		needed = hub.ScopePublish
+func keyScopes(actor core.Actor, r KeyRequest) ([]core.Scope, error) {
+	needed := core.ScopeRead
+	if slices.ContainsFunc(r.Limit.Actions, func(p core.Permission) bool { return p.Scope() == core.ScopePublish }) {
+		needed = core.ScopePublish
 	}
 
 	scopes := r.Scopes
 	if len(scopes) == 0 {
-		scopes = []hub.Scope{needed}
+		scopes = []core.Scope{needed}
 	}
 
 	for _, scope := range scopes {
-		if !slices.Contains(hub.Scopes, scope) {
-			return nil, hub.Errorf(hub.Invalid, "unknown scope %q: use read, publish or admin", scope)
+		if !slices.Contains(core.Scopes, scope) {
+			return nil, core.Errorf(core.Invalid, "unknown scope %q: use read, publish or admin", scope)
 		}
 
 		if !actor.Can(scope) {
-			return nil, hub.Errorf(hub.Forbidden, "you can't grant the scope %q because you don't have it", scope)
+			return nil, core.Errorf(core.Forbidden, "you can't grant the scope %q because you don't have it", scope)
 		}
 	}
 
-	if !(hub.Actor{Scopes: scopes}).Can(needed) {
-		return nil, hub.Errorf(hub.Invalid, "the actions of this key need the scope %q", needed)
+	if !(core.Actor{Scopes: scopes}).Can(needed) {
+		return nil, core.Errorf(core.Invalid, "the actions of this key need the scope %q", needed)
 	}
 
 	return scopes, nil
 }
 
 // IssueKey creates a key for an account without checking permissions, which the caller must do.
-func (s *Service) IssueKey(ctx context.Context, actor hub.Actor, accountID, name string, scopes []hub.Scope, ttl time.Duration) (*hub.Token, string, error) {
-	return s.issueKey(ctx, actor, &hub.Token{AccountID: accountID, Name: name, Scopes: scopes}, ttl)
+func (s *Service) IssueKey(ctx context.Context, actor core.Actor, accountID, name string, scopes []core.Scope, ttl time.Duration) (*core.Token, string, error) {
+	return s.issueKey(ctx, actor, &core.Token{AccountID: accountID, Name: name, Scopes: scopes}, ttl)
 }
 
-func (s *Service) issueKey(ctx context.Context, actor hub.Actor, t *hub.Token, ttl time.Duration) (*hub.Token, string, error) {
-	t.Kind = hub.TokenAPIKey
+func (s *Service) issueKey(ctx context.Context, actor core.Actor, t *core.Token, ttl time.Duration) (*core.Token, string, error) {
+	t.Kind = core.TokenAPIKey
 
 	secret, err := s.storeKey(ctx, actor, t, ttl)
 	if err != nil {
 		return nil, "", err
 	}
 
-	s.Notify(ctx, t.AccountID, hub.Notice{Subject: "New API key", Text: fmt.Sprintf(
+	s.Notify(ctx, t.AccountID, core.Notice{Subject: "New API key", Text: fmt.Sprintf(
 		"The API key %q (%s...) was created for your account.\n\nIf you did not expect this, revoke it on your account page and change your password.", t.Name, t.Prefix)})
 
 	return t, secret, nil
@@ -169,35 +169,35 @@ func (s *Service) issueKey(ctx context.Context, actor hub.Actor, t *hub.Token, t
 
 // IssueGuestToken creates a token for a caller without an account, whose rights the caller has established. It can only
 // do the given actions.
-func (s *Service) IssueGuestToken(ctx context.Context, name string, g hub.Guest, actions []hub.Permission, build *hub.Build, ttl time.Duration, requestID string) (*hub.Token, string, error) {
-	limit := &hub.Limit{Actions: actions}
+func (s *Service) IssueGuestToken(ctx context.Context, name string, g core.Guest, actions []core.Permission, build *core.Build, ttl time.Duration, requestID string) (*core.Token, string, error) {
+	limit := &core.Limit{Actions: actions}
 	for _, grant := range g.Grants {
 		limit.Targets = append(limit.Targets, grant.Target)
 	}
 
-	t := &hub.Token{AccountID: g.ID, Kind: hub.TokenGuest, Name: name, Scopes: []hub.Scope{hub.ScopePublish}, LastUsed: s.now(),
-		TokenDetails: hub.TokenDetails{Limit: limit, Build: build, Guest: &g}}
-	secret, err := s.storeKey(ctx, hub.Actor{AccountID: g.ID, Name: name, RequestID: requestID}, t, ttl)
+	t := &core.Token{AccountID: g.ID, Kind: core.TokenGuest, Name: name, Scopes: []core.Scope{core.ScopePublish}, LastUsed: s.now(),
+		TokenDetails: core.TokenDetails{Limit: limit, Build: build, Guest: &g}}
+	secret, err := s.storeKey(ctx, core.Actor{AccountID: g.ID, Name: name, RequestID: requestID}, t, ttl)
 
 	return t, secret, err
 }
 
 // storeKey completes and stores a token, and returns its secret.
-func (s *Service) storeKey(ctx context.Context, actor hub.Actor, t *hub.Token, ttl time.Duration) (string, error) {
+func (s *Service) storeKey(ctx context.Context, actor core.Actor, t *core.Token, ttl time.Duration) (string, error) {
 	secret := newKeySecret()
 
-	t.ID, t.Hash, t.Prefix, t.CreatedAt = hub.NewID(), hashSecret(secret), secret[:len(KeyPrefix)+4], s.now()
+	t.ID, t.Hash, t.Prefix, t.CreatedAt = core.NewID(), hashSecret(secret), secret[:len(KeyPrefix)+4], s.now()
 	if ttl > 0 {
 		t.ExpiresAt = t.CreatedAt.Add(ttl)
 	}
 
-	ev := s.event(hub.ActionTokenCreated, actor.AccountID, actor.Name, t.ID, t.Name, actor.RequestID)
-	ev.After = hub.JSON(struct {
-		Account string      `json:"account"`
-		Scopes  []hub.Scope `json:"scopes"`
-		Expires time.Time   `json:"expiresAt,omitzero"`
-		Limit   *hub.Limit  `json:"limit,omitempty"`
-		Build   *hub.Build  `json:"build,omitempty"`
+	ev := s.event(core.ActionTokenCreated, actor.AccountID, actor.Name, t.ID, t.Name, actor.RequestID)
+	ev.After = core.JSON(struct {
+		Account string       `json:"account"`
+		Scopes  []core.Scope `json:"scopes"`
+		Expires time.Time    `json:"expiresAt,omitzero"`
+		Limit   *core.Limit  `json:"limit,omitempty"`
+		Build   *core.Build  `json:"build,omitempty"`
 	}{t.AccountID, t.Scopes, t.ExpiresAt, t.Limit, t.Build})
 
 	if err := s.store.CreateToken(ctx, t, ev); err != nil {
@@ -215,12 +215,12 @@ func (s *Service) RevokeLeaked(ctx context.Context, secret, place, requestID str
 
 	t, err := s.store.TokenByHash(ctx, hashSecret(secret), s.now())
 	if err == nil {
-		ev := hub.System(requestID).Event(hub.ActionTokenRevoked, t.ID, t.Name)
+		ev := core.System(requestID).Event(core.ActionTokenRevoked, t.ID, t.Name)
 		ev.Reason = "reported by a secret scanner: " + place
 		err = s.store.RevokeToken(ctx, t.AccountID, t.ID, ev)
 	}
 
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return nil
 	}
 
@@ -228,7 +228,7 @@ func (s *Service) RevokeLeaked(ctx context.Context, secret, place, requestID str
 		return err
 	}
 
-	s.Notify(ctx, t.AccountID, hub.Notice{Subject: "Leaked API key revoked", Text: fmt.Sprintf(
+	s.Notify(ctx, t.AccountID, core.Notice{Subject: "Leaked API key revoked", Text: fmt.Sprintf(
 		"A secret scanner found your API key %q (%s...), so it was revoked.\n\nFound at: %s\n\nCheck the recent versions of your servers, and create a new key on your account page.",
 		t.Name, t.Prefix, place)})
 
@@ -236,9 +236,9 @@ func (s *Service) RevokeLeaked(ctx context.Context, secret, place, requestID str
 }
 
 // Keys lists the API keys of the actor's account. Keys without the admin scope only see themselves.
-func (s *Service) Keys(ctx context.Context, actor hub.Actor) ([]*hub.Token, error) {
+func (s *Service) Keys(ctx context.Context, actor core.Actor) ([]*core.Token, error) {
 	if actor.Anonymous() {
-		return nil, hub.Errorf(hub.Unauthenticated, "API keys require an account").WithHint("sign in: mcpm login")
+		return nil, core.Errorf(core.Unauthenticated, "API keys require an account").WithHint("sign in: mcpm login")
 	}
 
 	all, err := s.store.TokensOf(ctx, actor.AccountID, s.now())
@@ -246,19 +246,19 @@ func (s *Service) Keys(ctx context.Context, actor hub.Actor) ([]*hub.Token, erro
 		return all, err
 	}
 
-	return slices.DeleteFunc(all, func(t *hub.Token) bool { return t.ID != actor.KeyID }), nil
+	return slices.DeleteFunc(all, func(t *core.Token) bool { return t.ID != actor.KeyID }), nil
 }
 
 // RevokeKey revokes one of the actor's keys. Keys without the admin scope can only revoke themselves, so that a leaked
 // key cannot lock out its owner.
-func (s *Service) RevokeKey(ctx context.Context, actor hub.Actor, id string) error {
+func (s *Service) RevokeKey(ctx context.Context, actor core.Actor, id string) error {
 	if actor.Anonymous() {
-		return hub.Errorf(hub.Unauthenticated, "API keys require an account").WithHint("sign in: mcpm login")
+		return core.Errorf(core.Unauthenticated, "API keys require an account").WithHint("sign in: mcpm login")
 	}
 
 	if actor.KeyID != "" && actor.KeyID != id && !actor.Admin() {
-		return hub.Errorf(hub.Forbidden, "API keys can only revoke themselves").WithHint("sign in with your password: mcpm login")
+		return core.Errorf(core.Forbidden, "API keys can only revoke themselves").WithHint("sign in with your password: mcpm login")
 	}
 
-	return s.store.RevokeToken(ctx, actor.AccountID, id, s.event(hub.ActionTokenRevoked, actor.AccountID, actor.Name, id, "", actor.RequestID))
+	return s.store.RevokeToken(ctx, actor.AccountID, id, s.event(core.ActionTokenRevoked, actor.AccountID, actor.Name, id, "", actor.RequestID))
 }

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
-// Methods of a hub.Login that the hub checks itself.
+// Methods of a core.Login that the hub checks itself.
 const (
 	MethodPassword = "password"
 	MethodPasskey  = "passkey"
@@ -18,7 +18,7 @@ const (
 var ErrCodeRequired = errors.New("second factor required")
 
 func codeRequired() error {
-	return hub.Errorf(hub.Unauthenticated, "this account requires a second factor").
+	return core.Errorf(core.Unauthenticated, "this account requires a second factor").
 		WithHint(`sign in with the browser (mcpm login), or send a code of your authenticator app or a recovery code as "code"`).WithCause(ErrCodeRequired)
 }
 
@@ -34,7 +34,7 @@ func (s *Service) LoginWithCode(ctx context.Context, user, password, code, reque
 		return nil, err
 	}
 
-	l := hub.Login{Method: MethodPassword}
+	l := core.Login{Method: MethodPassword}
 
 	missing, err := s.lacksFactor(ctx, acc, l)
 	if err == nil && missing {
@@ -50,7 +50,7 @@ func (s *Service) LoginWithCode(ctx context.Context, user, password, code, reque
 
 // CheckPassword returns the account with a username or email address if the password is correct. All failures return the same
 // error and take the same time, whether or not the account exists. The caller must ask for the second factor.
-func (s *Service) CheckPassword(ctx context.Context, user, password string) (*hub.Account, error) {
+func (s *Service) CheckPassword(ctx context.Context, user, password string) (*core.Account, error) {
 	if err := s.localSignIn(); err != nil {
 		return nil, err
 	}
@@ -61,7 +61,7 @@ func (s *Service) CheckPassword(ctx context.Context, user, password string) (*hu
 	}
 
 	acc, err := s.store.Account(ctx, current[0])
-	if err != nil && hub.KindOf(err) != hub.NotFound {
+	if err != nil && core.KindOf(err) != core.NotFound {
 		return nil, err
 	}
 
@@ -86,7 +86,7 @@ func (s *Service) CheckPassword(ctx context.Context, user, password string) (*hu
 	}
 
 	if err != nil || !ok || acc.Disabled || acc.PasswordHash == "" {
-		return nil, hub.Errorf(hub.Unauthenticated, "incorrect username or password").
+		return nil, core.Errorf(core.Unauthenticated, "incorrect username or password").
 			WithHint("reset the password on the sign-in page, or an administrator can run: mcphub admin user password NAME").WithCause(errWrongSecret)
 	}
 
@@ -94,10 +94,10 @@ func (s *Service) CheckPassword(ctx context.Context, user, password string) (*hu
 }
 
 // passwordScopes are the scopes of a password sign-in.
-func passwordScopes(a *hub.Account) []hub.Scope {
-	if a.Role == hub.RoleAdmin {
-		return []hub.Scope{hub.ScopeAdmin}
+func passwordScopes(a *core.Account) []core.Scope {
+	if a.Role == core.RoleAdmin {
+		return []core.Scope{core.ScopeAdmin}
 	}
 
-	return []hub.Scope{hub.ScopePublish}
+	return []core.Scope{core.ScopePublish}
 }

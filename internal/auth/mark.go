@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // byteOrderMark was stored as the first character of passwords that mcphub admin read from files of Notepad or
@@ -38,9 +38,9 @@ func (l *looks) take(now time.Time) bool {
 }
 
 // storeAsTyped replaces a password that starts with the mark. Passwords that would be too short without it are kept.
-func (s *Service) storeAsTyped(ctx context.Context, a *hub.Account, password string) error {
+func (s *Service) storeAsTyped(ctx context.Context, a *core.Account, password string) error {
 	hash, err := HashPassword(ctx, password)
-	if hub.KindOf(err) == hub.Invalid {
+	if core.KindOf(err) == core.Invalid {
 		return nil
 	}
 
@@ -48,5 +48,5 @@ func (s *Service) storeAsTyped(ctx context.Context, a *hub.Account, password str
 		return err
 	}
 
-	return s.storePassword(ctx, a, hash, hub.System("sign-in").Event(hub.ActionAccountUpdated, a.ID, a.Name))
+	return s.storePassword(ctx, a, hash, core.System("sign-in").Event(core.ActionAccountUpdated, a.ID, a.Name))
 }

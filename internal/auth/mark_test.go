@@ -5,14 +5,14 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // TestPasswordStoredWithMark: an account whose password was read from a file with a byte-order mark can sign in with
 // the typed password, which corrects the hash.
 func TestPasswordStoredWithMark(t *testing.T) {
 	f := newFixture(t)
-	a, err := f.auth.CreateAccount(t.Context(), hub.System("test"),
+	a, err := f.auth.CreateAccount(t.Context(), core.System("test"),
 		auth.NewAccount{Name: "bert", Email: "bert@example.com", Password: "\ufeff" + goodPassword})
 	must(t, err)
 
@@ -24,23 +24,23 @@ func TestPasswordStoredWithMark(t *testing.T) {
 		t.Errorf("the stored hash is not that of the password as typed: %v", err)
 	}
 
-	f.account("carl", hub.RoleUser)
+	f.account("carl", core.RoleUser)
 
 	for _, name := range []string{"bert", "carl", "nobody"} {
 		_, err := f.auth.Login(t.Context(), name, "wrong horse battery", "test")
-		refused(t, name, err, hub.Unauthenticated, "incorrect username or password")
+		refused(t, name, err, core.Unauthenticated, "incorrect username or password")
 	}
 }
 
 // TestMarkDoesNotOpenDisabledAccounts: the second comparison has the same conditions as the first.
 func TestMarkDoesNotOpenDisabledAccounts(t *testing.T) {
 	f := newFixture(t)
-	a, err := f.auth.CreateAccount(t.Context(), hub.System("test"),
+	a, err := f.auth.CreateAccount(t.Context(), core.System("test"),
 		auth.NewAccount{Name: "bert", Email: "bert@example.com", Password: "\ufeff" + goodPassword})
 	must(t, err)
-	must(t, f.auth.SetDisabled(t.Context(), hub.System("test"), a, true))
+	must(t, f.auth.SetDisabled(t.Context(), core.System("test"), a, true))
 	_, err = f.auth.Login(t.Context(), "bert", goodPassword, "test")
-	refused(t, "a disabled account", err, hub.Unauthenticated, "incorrect username or password")
+	refused(t, "a disabled account", err, core.Unauthenticated, "incorrect username or password")
 }
 
 // TestFailedSignInsStayCheap: only a limited number of failed sign-ins per minute is compared a second time.

@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
-// Notify implements hub.Notifier. An address that is no longer verified gets nothing, since it may have a new owner.
-func (s *Service) Notify(ctx context.Context, accountID string, n hub.Notice) {
+// Notify implements core.Notifier. An address that is no longer verified gets nothing, since it may have a new owner.
+func (s *Service) Notify(ctx context.Context, accountID string, n core.Notice) {
 	ctx = context.WithoutCancel(ctx) // closing the connection must not suppress a warning
 	verified := false
 
@@ -27,25 +27,25 @@ func (s *Service) Notify(ctx context.Context, accountID string, n hub.Notice) {
 	}
 }
 
-// Mail implements hub.Notifier.
-func (s *Service) Mail(ctx context.Context, address string, n hub.Notice) {
+// Mail implements core.Notifier.
+func (s *Service) Mail(ctx context.Context, address string, n core.Notice) {
 	if s.options.Mailer != nil && address != "" {
 		s.options.Mailer.Mail(ctx, address, n)
 	}
 }
 
 // alert tells a user of a change to the security of their account.
-func (s *Service) alert(ctx context.Context, a *hub.Account, subject, what string) {
+func (s *Service) alert(ctx context.Context, a *core.Account, subject, what string) {
 	s.Notify(ctx, a.ID, s.securityNotice(ctx, a, subject, what))
 }
 
-func (s *Service) securityNotice(ctx context.Context, a *hub.Account, subject, what string) hub.Notice {
+func (s *Service) securityNotice(ctx context.Context, a *core.Account, subject, what string) core.Notice {
 	text := fmt.Sprintf("%s\n\nAccount: %s\nTime: %s\n", what, a.Name, s.now().UTC().Format("2006-01-02 15:04 UTC"))
-	if address := hub.ClientOf(ctx).Address; address != "" {
+	if address := core.ClientOf(ctx).Address; address != "" {
 		text += "IP address: " + address + "\n"
 	}
 
 	text += "\nIf you did not expect this, contact an administrator of the hub and review your account:\n" + s.options.BaseURL + "/account/security\n"
 
-	return hub.Notice{Subject: subject, Text: text}
+	return core.Notice{Subject: subject, Text: text}
 }

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // SignUp says who can create an account.
@@ -23,7 +23,7 @@ const (
 
 // Mailer sends email without making the caller wait.
 type Mailer interface {
-	Mail(ctx context.Context, address string, n hub.Notice)
+	Mail(ctx context.Context, address string, n core.Notice)
 }
 
 // Options are the operator's settings for accounts. The zero value turns all policies off.
@@ -46,16 +46,16 @@ type Options struct {
 // Configure applies the operator's settings. Call it before the first request.
 func (s *Service) Configure(o Options) error {
 	if !slices.Contains([]SignUp{"", SignUpClosed, SignUpInvited, SignUpDomains, SignUpOpen}, o.SignUp) {
-		return hub.Errorf(hub.Invalid, "unknown signup setting %q: use closed, invite, domain, or open", o.SignUp)
+		return core.Errorf(core.Invalid, "unknown signup setting %q: use closed, invite, domain, or open", o.SignUp)
 	}
 
 	if (o.SignUp == SignUpDomains) != (len(o.Domains) > 0) {
-		return hub.Errorf(hub.Invalid, "signup is %q, and signup-domains is %q", o.SignUp, o.Domains).
+		return core.Errorf(core.Invalid, "signup is %q, and signup-domains is %q", o.SignUp, o.Domains).
 			WithHint("use them together: --signup domain --signup-domains example.com")
 	}
 
 	if o.PasskeyThreshold < 0 {
-		return hub.Errorf(hub.Invalid, "passkey-threshold must be 0 or more, not %d", o.PasskeyThreshold)
+		return core.Errorf(core.Invalid, "passkey-threshold must be 0 or more, not %d", o.PasskeyThreshold)
 	}
 
 	o.Domains = slices.Clone(o.Domains)
@@ -65,7 +65,7 @@ func (s *Service) Configure(o Options) error {
 
 	s.options, s.relyingParty = o, newRelyingParty(o.BaseURL)
 	if o.PasskeyThreshold > 0 && !s.PasskeysWork() {
-		return hub.Errorf(hub.Invalid, "passkey-threshold requires passkeys, which do not work at %s", o.BaseURL).WithHint(passkeyURLHint)
+		return core.Errorf(core.Invalid, "passkey-threshold requires passkeys, which do not work at %s", o.BaseURL).WithHint(passkeyURLHint)
 	}
 
 	return nil
@@ -77,7 +77,7 @@ func (s *Service) ProvidersOnly() bool { return s.options.ProvidersOnly }
 // localSignIn fails if users must sign in with an identity provider.
 func (s *Service) localSignIn() error {
 	if s.options.ProvidersOnly {
-		return hub.Errorf(hub.Forbidden, "this hub only supports single sign-on").WithHint("sign in with your identity provider in the browser, or use an API key")
+		return core.Errorf(core.Forbidden, "this hub only supports single sign-on").WithHint("sign in with your identity provider in the browser, or use an API key")
 	}
 
 	return nil

@@ -13,7 +13,7 @@ import (
 
 	"github.com/go-webauthn/webauthn/protocol"
 	"github.com/go-webauthn/webauthn/webauthn"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const (
@@ -62,12 +62,12 @@ func newRelyingParty(baseURL string) *webauthn.WebAuthn {
 func (s *Service) PasskeysWork() bool { return s.relyingParty != nil }
 
 func noPasskeys() error {
-	return hub.Errorf(hub.Conflict, "passkeys do not work at the address of this hub").WithHint("ask an administrator to " + passkeyURLHint)
+	return core.Errorf(core.Conflict, "passkeys do not work at the address of this hub").WithHint("ask an administrator to " + passkeyURLHint)
 }
 
 // passkeyUser adapts an account for the library.
 type passkeyUser struct {
-	account  *hub.Account
+	account  *core.Account
 	passkeys []storedPasskey
 }
 
@@ -85,13 +85,13 @@ func (u passkeyUser) WebAuthnCredentials() []webauthn.Credential {
 }
 
 func (s *Service) challenge(purpose string, options any, session *webauthn.SessionData) *Challenge {
-	return &Challenge{Options: string(hub.JSON(options)), State: s.seal(purpose, challengeTTL, session)}
+	return &Challenge{Options: string(core.JSON(options)), State: s.seal(purpose, challengeTTL, session)}
 }
 
-func addPasskeyPurpose(actor hub.Actor) string { return "add passkey " + actor.SessionID }
+func addPasskeyPurpose(actor core.Actor) string { return "add passkey " + actor.SessionID }
 
 // BeginPasskey starts adding a passkey to the actor's account.
-func (s *Service) BeginPasskey(ctx context.Context, actor hub.Actor) (*Challenge, error) {
+func (s *Service) BeginPasskey(ctx context.Context, actor core.Actor) (*Challenge, error) {
 	a, err := s.FactorOwner(ctx, actor)
 	if err != nil {
 		return nil, err
@@ -121,13 +121,13 @@ func (s *Service) BeginPasskey(ctx context.Context, actor hub.Actor) (*Challenge
 }
 
 // AddPasskey stores the passkey in the browser's response. It returns recovery codes with the first factor.
-func (s *Service) AddPasskey(ctx context.Context, actor hub.Actor, name, state, response string) ([]string, error) {
+func (s *Service) AddPasskey(ctx context.Context, actor core.Actor, name, state, response string) ([]string, error) {
 	a, err := s.FactorOwner(ctx, actor)
 	if err != nil {
 		return nil, err
 	}
 
-	name = cmp.Or(strings.TrimSpace(hub.Plain(name)), "Passkey")
+	name = cmp.Or(strings.TrimSpace(core.Plain(name)), "Passkey")
 	if n := utf8.RuneCountInString(name); n > maxPasskeyName {
 		return nil, invalid("name", "the name has %d characters; use up to %d", n, maxPasskeyName)
 	}
@@ -137,21 +137,21 @@ func (s *Service) AddPasskey(ctx context.Context, actor hub.Actor, name, state, 
 		return nil, err
 	}
 
-	added := storedPasskey{Passkey{ID: hub.NewID(), Name: name, Created: s.now()}, *credential}
+	added := storedPasskey{Passkey{ID: core.NewID(), Name: name, Created: s.now()}, *credential}
 
-	codes, err := s.enroll(ctx, actor, hub.PasskeyFactor, func(f *factors) (hub.Event, error) {
+	codes, err := s.enroll(ctx, actor, core.PasskeyFactor, func(f *factors) (core.Event, error) {
 		if len(f.Passkeys) >= maxPasskeys {
-			return hub.Event{}, hub.Errorf(hub.Invalid, "your account already has %d passkeys; remove one first", maxPasskeys)
+			return core.Event{}, core.Errorf(core.Invalid, "your account already has %d passkeys; remove one first", maxPasskeys)
 		}
 
 		if f.passkeyIndex(credential.ID) >= 0 {
-			return hub.Event{}, hub.Errorf(hub.Invalid, "your account already has this passkey")
+			return core.Event{}, core.Errorf(core.Invalid, "your account already has this passkey")
 		}
 
 		f.Passkeys = append(f.Passkeys, added)
 
 		ev := actor.Event(ActionPasskeyAdded, a.ID, a.Name)
-		ev.After = hub.JSON(added.Passkey)
+		ev.After = core.JSON(added.Passkey)
 
 		return ev, nil
 	})
@@ -162,7 +162,7 @@ func (s *Service) AddPasskey(ctx context.Context, actor hub.Actor, name, state, 
 	return codes, err
 }
 
-func (s *Service) newCredential(ctx context.Context, actor hub.Actor, a *hub.Account, state, response string) (*webauthn.Credential, error) {
+func (s *Service) newCredential(ctx context.Context, actor core.Actor, a *core.Account, state, response string) (*webauthn.Credential, error) {
 	if !s.PasskeysWork() {
 		return nil, noPasskeys()
 	}
@@ -180,7 +180,7 @@ func (s *Service) newCredential(ctx context.Context, actor hub.Actor, a *hub.Acc
 	}
 
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "the passkey could not be verified; try again at %s", s.options.BaseURL).WithCause(err)
+		return nil, core.Errorf(core.Invalid, "the passkey could not be verified; try again at %s", s.options.BaseURL).WithCause(err)
 	}
 
 	return credential, t.spend(ctx, s)
@@ -191,7 +191,7 @@ func (f *factors) passkeyIndex(credentialID []byte) int {
 }
 
 // RemovePasskey removes one of the actor's passkeys.
-func (s *Service) RemovePasskey(ctx context.Context, actor hub.Actor, id string) error {
+func (s *Service) RemovePasskey(ctx context.Context, actor core.Actor, id string) error {
 	a, err := s.FactorOwner(ctx, actor)
 	if err != nil {
 		return err
@@ -199,17 +199,17 @@ func (s *Service) RemovePasskey(ctx context.Context, actor hub.Actor, id string)
 
 	var removed Passkey
 
-	err = s.withdraw(ctx, actor, func(f *factors) (hub.Event, error) {
+	err = s.withdraw(ctx, actor, func(f *factors) (core.Event, error) {
 		i := slices.IndexFunc(f.Passkeys, func(p storedPasskey) bool { return p.ID == id })
 		if i < 0 {
-			return hub.Event{}, hub.Errorf(hub.NotFound, "your account does not have this passkey")
+			return core.Event{}, core.Errorf(core.NotFound, "your account does not have this passkey")
 		}
 
 		removed = f.Passkeys[i].Passkey
 		f.Passkeys = slices.Delete(f.Passkeys, i, i+1)
 
 		ev := actor.Event(ActionPasskeyRemoved, a.ID, a.Name)
-		ev.Before = hub.JSON(removed)
+		ev.Before = core.JSON(removed)
 
 		return ev, nil
 	})
@@ -221,7 +221,7 @@ func (s *Service) RemovePasskey(ctx context.Context, actor hub.Actor, id string)
 }
 
 // challengeFor asks for one of an account's passkeys. It returns nil if there is none to use.
-func (s *Service) challengeFor(ctx context.Context, a *hub.Account, purpose string) (*Challenge, error) {
+func (s *Service) challengeFor(ctx context.Context, a *core.Account, purpose string) (*Challenge, error) {
 	row, err := s.factorsRow(ctx, a.ID)
 	if err != nil || len(row.Value.Passkeys) == 0 || !s.PasskeysWork() {
 		return nil, err
@@ -236,7 +236,7 @@ func (s *Service) challengeFor(ctx context.Context, a *hub.Account, purpose stri
 }
 
 // usePasskey verifies the response to a challenge, and returns the account. If a is nil, the passkey names the account.
-func (s *Service) usePasskey(ctx context.Context, a *hub.Account, purpose string, p Proof) (*hub.Account, error) {
+func (s *Service) usePasskey(ctx context.Context, a *core.Account, purpose string, p Proof) (*core.Account, error) {
 	if !s.PasskeysWork() {
 		return nil, noPasskeys()
 	}
@@ -253,7 +253,7 @@ func (s *Service) usePasskey(ctx context.Context, a *hub.Account, purpose string
 
 	if a == nil {
 		a, err = s.store.Account(ctx, string(parsed.Response.UserHandle))
-		if hub.KindOf(err) == hub.NotFound || (err == nil && a.Disabled) {
+		if core.KindOf(err) == core.NotFound || (err == nil && a.Disabled) {
 			return nil, wrongPasskey(err)
 		}
 
@@ -264,16 +264,16 @@ func (s *Service) usePasskey(ctx context.Context, a *hub.Account, purpose string
 		t.Value.UserID = []byte(a.ID) // the library compares it with the user handle
 	}
 
-	err = s.updateFactors(ctx, a.ID, func(f *factors) (hub.Event, error) {
+	err = s.updateFactors(ctx, a.ID, func(f *factors) (core.Event, error) {
 		credential, err := s.relyingParty.ValidateLogin(passkeyUser{a, f.Passkeys}, t.Value, parsed)
 		if err != nil || credential.Authenticator.CloneWarning {
-			return hub.Event{}, wrongPasskey(err)
+			return core.Event{}, wrongPasskey(err)
 		}
 
 		used := &f.Passkeys[f.passkeyIndex(credential.ID)]
 		used.Credential, used.LastUsed = *credential, s.now()
 
-		return hub.Event{}, nil
+		return core.Event{}, nil
 	})
 	if err != nil {
 		return nil, err
@@ -283,5 +283,5 @@ func (s *Service) usePasskey(ctx context.Context, a *hub.Account, purpose string
 }
 
 func wrongPasskey(cause error) error {
-	return hub.Errorf(hub.Unauthenticated, "the passkey was not accepted").WithHint("try again, or use another method").WithCause(errors.Join(errWrongSecret, cause))
+	return core.Errorf(core.Unauthenticated, "the passkey was not accepted").WithHint("try again, or use another method").WithCause(errors.Join(errWrongSecret, cause))
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"golang.org/x/crypto/argon2"
 )
 
@@ -108,7 +108,7 @@ func derive(ctx context.Context, password string, salt []byte, passes, memory ui
 	case hashing <- struct{}{}:
 		defer func() { <-hashing }()
 	case <-ctx.Done():
-		return nil, hub.Errorf(hub.Unavailable, "too many sign-ins at the same time").WithHint("try again in a few seconds").WithCause(ctx.Err())
+		return nil, core.Errorf(core.Unavailable, "too many sign-ins at the same time").WithHint("try again in a few seconds").WithCause(ctx.Err())
 	}
 
 	return argon2.IDKey([]byte(password), salt, passes, memory, threads, size), nil

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 var passwordLengths = []struct {
@@ -24,7 +24,7 @@ func TestPasswordLength(t *testing.T) {
 	for _, c := range passwordLengths {
 		phc, err := auth.HashPassword(t.Context(), c.password)
 		if c.message != "" {
-			refused(t, c.rule, err, hub.Invalid, c.message)
+			refused(t, c.rule, err, core.Invalid, c.message)
 			continue
 		}
 
@@ -102,7 +102,7 @@ func TestHashingIsBounded(t *testing.T) {
 
 	for range 50 { // it may still get a free slot; only the error must be correct
 		if _, err := auth.HashPassword(ctx, goodPassword); err != nil {
-			refused(t, "gave up", err, hub.Unavailable, "too many sign-ins at the same time")
+			refused(t, "gave up", err, core.Unavailable, "too many sign-ins at the same time")
 			return
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // ActionExported is the event of a user who downloads their data.
@@ -18,11 +18,11 @@ const maxExportedEvents = 50_000
 type PersonalData struct {
 	Account    exportedAccount `json:"account"`
 	Namespaces []string        `json:"namespaces"`
-	Roles      []hub.Grant     `json:"roles"`
+	Roles      []core.Grant    `json:"roles"`
 	Factors
 	Providers map[string]string `json:"providers,omitempty"` // linked identities, which the caller adds
 	Keys      []exportedKey     `json:"keys"`
-	Sessions  []hub.Login       `json:"sessions"`
+	Sessions  []core.Login      `json:"sessions"`
 	Events    []exportedEvent   `json:"events"`
 	Notice    string            `json:"notice,omitempty"` // what is left out
 }
@@ -32,18 +32,18 @@ type exportedAccount struct {
 	Name          string    `json:"name"`
 	Email         string    `json:"email"`
 	EmailVerified bool      `json:"emailVerified"`
-	Role          hub.Role  `json:"role"`
+	Role          core.Role `json:"role"`
 	Created       time.Time `json:"created"`
 }
 
 type exportedKey struct {
-	ID       string      `json:"id"`
-	Name     string      `json:"name"`
-	Scopes   []hub.Scope `json:"scopes"`
-	Limit    *hub.Limit  `json:"limit,omitempty"`
-	Created  time.Time   `json:"created"`
-	Expires  time.Time   `json:"expires,omitzero"`
-	LastUsed time.Time   `json:"lastUsed,omitzero"`
+	ID       string       `json:"id"`
+	Name     string       `json:"name"`
+	Scopes   []core.Scope `json:"scopes"`
+	Limit    *core.Limit  `json:"limit,omitempty"`
+	Created  time.Time    `json:"created"`
+	Expires  time.Time    `json:"expires,omitzero"`
+	LastUsed time.Time    `json:"lastUsed,omitzero"`
 }
 
 type exportedEvent struct {
@@ -58,14 +58,14 @@ type exportedEvent struct {
 }
 
 // Export returns the data of the actor's account.
-func (s *Service) Export(ctx context.Context, actor hub.Actor) (*PersonalData, error) {
+func (s *Service) Export(ctx context.Context, actor core.Actor) (*PersonalData, error) {
 	a, err := s.ConfirmedAccount(ctx, actor)
 	if err != nil {
 		return nil, err
 	}
 
 	d := &PersonalData{Account: exportedAccount{ID: a.ID, Name: a.Name, Email: a.Email, Role: a.Role, Created: a.CreatedAt},
-		Namespaces: append([]string{}, actor.Namespaces...), Roles: append([]hub.Grant{}, actor.Grants...), Keys: []exportedKey{}}
+		Namespaces: append([]string{}, actor.Namespaces...), Roles: append([]core.Grant{}, actor.Grants...), Keys: []exportedKey{}}
 
 	if d.Account.EmailVerified, err = s.EmailVerified(ctx, a); err != nil {
 		return nil, err
@@ -98,9 +98,9 @@ func (s *Service) Export(ctx context.Context, actor hub.Actor) (*PersonalData, e
 		return nil, err
 	}
 
-	events, more := hub.First(events, maxExportedEvents)
+	events, more := core.First(events, maxExportedEvents)
 	if more > 0 {
-		d.Notice = "This file has the newest " + hub.Plural(maxExportedEvents, "event") + ". An administrator can export the older ones from the audit log."
+		d.Notice = "This file has the newest " + core.Plural(maxExportedEvents, "event") + ". An administrator can export the older ones from the audit log."
 	}
 
 	for _, e := range events {

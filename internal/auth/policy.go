@@ -5,25 +5,25 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Popularity is the part of the store that knows how much servers are used.
 type Popularity interface {
-	Server(ctx context.Context, ref string) (*hub.Server, error)
-	List(ctx context.Context, q hub.ServerQuery) ([]*hub.Server, error)
-	DownloadsByDay(ctx context.Context, serverID string, since time.Time) ([]hub.DayCount, error)
+	Server(ctx context.Context, ref string) (*core.Server, error)
+	List(ctx context.Context, q core.ServerQuery) ([]*core.Server, error)
+	DownloadsByDay(ctx context.Context, serverID string, since time.Time) ([]core.DayCount, error)
 }
 
 // Condition returns the condition for changes to servers and namespaces: a verified email address for publishing, and the
 // second factor that the operator requires. CI jobs and the hub itself are exempt.
-func (s *Service) Condition(servers Popularity) func(context.Context, hub.Actor, hub.Permission, string) error {
-	return func(ctx context.Context, actor hub.Actor, p hub.Permission, target string) error {
-		if actor.Build != nil || actor.AccountID == hub.System("").AccountID || actor.AccountID == "anonymous" {
+func (s *Service) Condition(servers Popularity) func(context.Context, core.Actor, core.Permission, string) error {
+	return func(ctx context.Context, actor core.Actor, p core.Permission, target string) error {
+		if actor.Build != nil || actor.AccountID == core.System("").AccountID || actor.AccountID == "anonymous" {
 			return nil
 		}
 
-		if p == hub.MayPublish || p == hub.MayStage {
+		if p == core.MayPublish || p == core.MayStage {
 			if err := s.requireEmail(ctx, actor); err != nil {
 				return err
 			}
@@ -33,25 +33,25 @@ func (s *Service) Condition(servers Popularity) func(context.Context, hub.Actor,
 	}
 }
 
-func (s *Service) requireEmail(ctx context.Context, actor hub.Actor) error {
+func (s *Service) requireEmail(ctx context.Context, actor core.Actor) error {
 	a, err := s.store.Account(ctx, actor.AccountID)
-	if hub.KindOf(err) == hub.NotFound { // a guest, who proved control of a domain or a GitHub account instead
+	if core.KindOf(err) == core.NotFound { // a guest, who proved control of a domain or a GitHub account instead
 		return nil
 	}
 
-	if err != nil || a.Role == hub.RoleOrganization {
+	if err != nil || a.Role == core.RoleOrganization {
 		return err
 	}
 
 	verified, err := s.EmailVerified(ctx, a)
 	if err == nil && !verified {
-		return hub.Errorf(hub.Forbidden, "publishing requires a verified email address").WithHint("verify one at %s/account", s.options.BaseURL)
+		return core.Errorf(core.Forbidden, "publishing requires a verified email address").WithHint("verify one at %s/account", s.options.BaseURL)
 	}
 
 	return err
 }
 
-func (s *Service) requireFactor(ctx context.Context, actor hub.Actor, servers Popularity, target string) error {
+func (s *Service) requireFactor(ctx context.Context, actor core.Actor, servers Popularity, target string) error {
 	if !s.options.RequireMFA && s.options.PasskeyThreshold == 0 {
 		return nil
 	}
@@ -67,17 +67,17 @@ func (s *Service) requireFactor(ctx context.Context, actor hub.Actor, servers Po
 		have, hint = f.Strongest, "add one to the account of this API key at %s/account/security"
 	}
 
-	if s.options.RequireMFA && have < hub.SecondFactor {
-		return hub.Errorf(hub.Forbidden, "this hub requires a second factor for publishers and administrators").WithHint(hint, s.options.BaseURL)
+	if s.options.RequireMFA && have < core.SecondFactor {
+		return core.Errorf(core.Forbidden, "this hub requires a second factor for publishers and administrators").WithHint(hint, s.options.BaseURL)
 	}
 
-	if s.options.PasskeyThreshold == 0 || have >= hub.PasskeyFactor {
+	if s.options.PasskeyThreshold == 0 || have >= core.PasskeyFactor {
 		return nil
 	}
 
 	popular, err := s.popular(ctx, servers, target)
 	if err == nil && popular {
-		return hub.Errorf(hub.Forbidden, "%s is popular, so changes require a passkey", target).WithHint(hint, s.options.BaseURL)
+		return core.Errorf(core.Forbidden, "%s is popular, so changes require a passkey", target).WithHint(hint, s.options.BaseURL)
 	}
 
 	return err
@@ -86,17 +86,17 @@ func (s *Service) requireFactor(ctx context.Context, actor hub.Actor, servers Po
 // popular reports whether a server, or one of the 100 most installed in a namespace, has reached the threshold.
 func (s *Service) popular(ctx context.Context, servers Popularity, target string) (bool, error) {
 	var (
-		list = make([]*hub.Server, 1)
+		list = make([]*core.Server, 1)
 		err  error
 	)
 
 	if strings.Contains(target, "/") {
 		list[0], err = servers.Server(ctx, target)
 	} else {
-		list, err = servers.List(ctx, hub.ServerQuery{Scope: target, Sort: hub.SortInstalls, Limit: 100}) // if none of these is popular, no other is
+		list, err = servers.List(ctx, core.ServerQuery{Scope: target, Sort: core.SortInstalls, Limit: 100}) // if none of these is popular, no other is
 	}
 
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return false, nil
 	}
 
@@ -125,9 +125,9 @@ func (s *Service) popular(ctx context.Context, servers Popularity, target string
 
 // sessionScopes are the scopes of a user's own session. If the operator requires a second factor, an administrator without one
 // has only those of a user, which are enough to add it.
-func (s *Service) sessionScopes(a *hub.Account, l hub.Login) []hub.Scope {
-	if s.options.RequireMFA && l.Factor < hub.SecondFactor {
-		return []hub.Scope{hub.ScopePublish}
+func (s *Service) sessionScopes(a *core.Account, l core.Login) []core.Scope {
+	if s.options.RequireMFA && l.Factor < core.SecondFactor {
+		return []core.Scope{core.ScopePublish}
 	}
 
 	return passwordScopes(a)
@@ -137,16 +137,16 @@ func (s *Service) sessionScopes(a *hub.Account, l hub.Login) []hub.Scope {
 func (s *Service) RequiresMFA() bool { return s.options.RequireMFA }
 
 // mayLendPasskey keeps a session without a passkey from creating a key for which the passkey of its account would count.
-func (s *Service) mayLendPasskey(ctx context.Context, actor hub.Actor, scopes []hub.Scope) error {
-	if s.options.PasskeyThreshold == 0 || actor.KeyID != "" || actor.Login.Factor >= hub.PasskeyFactor || !(hub.Actor{Scopes: scopes}).Can(hub.ScopePublish) {
+func (s *Service) mayLendPasskey(ctx context.Context, actor core.Actor, scopes []core.Scope) error {
+	if s.options.PasskeyThreshold == 0 || actor.KeyID != "" || actor.Login.Factor >= core.PasskeyFactor || !(core.Actor{Scopes: scopes}).Can(core.ScopePublish) {
 		return nil
 	}
 
 	f, err := s.FactorsOf(ctx, actor.AccountID)
-	if err != nil || f.Strongest < hub.PasskeyFactor {
+	if err != nil || f.Strongest < core.PasskeyFactor {
 		return err
 	}
 
-	return hub.Errorf(hub.Forbidden, "creating a key that can publish requires your passkey").
+	return core.Errorf(core.Forbidden, "creating a key that can publish requires your passkey").
 		WithHint("confirm at %s/login/confirm?passkey=1", s.options.BaseURL).WithCause(ErrConfirmPasskey)
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // ResetTTL is the lifetime of the link that resets a password.
@@ -20,8 +20,8 @@ func (s *Service) RequestReset(ctx context.Context, email string) error {
 	}
 
 	a, err := s.store.Account(ctx, email)
-	if hub.KindOf(err) == hub.NotFound {
-		a, err = &hub.Account{}, nil // the same steps follow, so they take the same time
+	if core.KindOf(err) == core.NotFound {
+		a, err = &core.Account{}, nil // the same steps follow, so they take the same time
 	}
 
 	if err != nil {
@@ -37,20 +37,20 @@ func (s *Service) RequestReset(ctx context.Context, email string) error {
 	}
 
 	verified, err := s.EmailVerified(ctx, a)
-	if verified && !a.Disabled && a.Role != hub.RoleOrganization {
-		s.Mail(ctx, a.Email, hub.Notice{Subject: "Reset your password", Text: text + "\nIf you did not request this, ignore this email.\n"})
+	if verified && !a.Disabled && a.Role != core.RoleOrganization {
+		s.Mail(ctx, a.Email, core.Notice{Subject: "Reset your password", Text: text + "\nIf you did not request this, ignore this email.\n"})
 	}
 
 	return err
 }
 
 // CheckReset returns the account that a link is for. It fails with Gone if the link no longer works.
-func (s *Service) CheckReset(ctx context.Context, token string) (*hub.Account, error) {
+func (s *Service) CheckReset(ctx context.Context, token string) (*core.Account, error) {
 	_, a, err := s.openReset(ctx, token)
 	return a, err
 }
 
-func (s *Service) openReset(ctx context.Context, token string) (*ticket[holder], *hub.Account, error) {
+func (s *Service) openReset(ctx context.Context, token string) (*ticket[holder], *core.Account, error) {
 	if err := s.localSignIn(); err != nil {
 		return nil, nil, err
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/go-webauthn/webauthn/protocol"
 	"github.com/go-webauthn/webauthn/webauthn"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // SecondStepTTL is how long a sign-in waits for the second factor.
@@ -18,12 +18,12 @@ const (
 )
 
 type secondStep struct {
-	Holder holder    `json:"h"`
-	Login  hub.Login `json:"l"`
+	Holder holder     `json:"h"`
+	Login  core.Login `json:"l"`
 }
 
 // BeginSecondStep returns a ticket if a sign-in still needs the account's second factor, and "" if it is complete.
-func (s *Service) BeginSecondStep(ctx context.Context, a *hub.Account, l hub.Login) (string, error) {
+func (s *Service) BeginSecondStep(ctx context.Context, a *core.Account, l core.Login) (string, error) {
 	missing, err := s.lacksFactor(ctx, a, l)
 	if err != nil || !missing {
 		return "", err
@@ -32,12 +32,12 @@ func (s *Service) BeginSecondStep(ctx context.Context, a *hub.Account, l hub.Log
 	return s.seal(secondStepPurpose, SecondStepTTL, secondStep{Holder: holderOf(a), Login: l}), nil
 }
 
-func (s *Service) lacksFactor(ctx context.Context, a *hub.Account, l hub.Login) (bool, error) {
+func (s *Service) lacksFactor(ctx context.Context, a *core.Account, l core.Login) (bool, error) {
 	f, err := s.FactorsOf(ctx, a.ID)
-	return l.Factor < min(f.Strongest, hub.SecondFactor), err
+	return l.Factor < min(f.Strongest, core.SecondFactor), err
 }
 
-func (s *Service) openSecondStep(ctx context.Context, text string) (*ticket[secondStep], *hub.Account, error) {
+func (s *Service) openSecondStep(ctx context.Context, text string) (*ticket[secondStep], *core.Account, error) {
 	t, err := unseal[secondStep](ctx, s, secondStepPurpose, text)
 	if err != nil {
 		return nil, nil, err
@@ -49,7 +49,7 @@ func (s *Service) openSecondStep(ctx context.Context, text string) (*ticket[seco
 }
 
 // SecondStep returns the account of a ticket, and a challenge if it has a passkey. It fails with Gone if the ticket has expired.
-func (s *Service) SecondStep(ctx context.Context, text string) (*hub.Account, *Challenge, error) {
+func (s *Service) SecondStep(ctx context.Context, text string) (*core.Account, *Challenge, error) {
 	t, a, err := s.openSecondStep(ctx, text)
 	if err != nil {
 		return nil, nil, err
@@ -104,5 +104,5 @@ func (s *Service) LoginWithPasskey(ctx context.Context, p Proof, requestID strin
 		return nil, err
 	}
 
-	return s.StartSession(ctx, a, hub.Login{Method: MethodPasskey, Factor: hub.PasskeyFactor}, nil, requestID)
+	return s.StartSession(ctx, a, core.Login{Method: MethodPasskey, Factor: core.PasskeyFactor}, nil, requestID)
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/google/uuid"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Session is the result of a sign-in.
@@ -14,22 +14,22 @@ type Session struct {
 	Access  string
 	Expires time.Time
 	Refresh string
-	Account *hub.Account
+	Account *core.Account
 	ID      string
-	Scopes  []hub.Scope
-	Login   hub.Login
+	Scopes  []core.Scope
+	Login   core.Login
 }
 
 // ActionSessionStarted is the event of a sign-in.
 const ActionSessionStarted = "session.started"
 
 // StartSession signs in a user whom the caller has authenticated. Without scopes, the session can do all that the account can.
-func (s *Service) StartSession(ctx context.Context, acc *hub.Account, l hub.Login, scopes []hub.Scope, requestID string) (*Session, error) {
-	if acc.Disabled || acc.Role == hub.RoleOrganization {
-		return nil, hub.Errorf(hub.Unauthenticated, "this account is disabled or was deleted").WithHint("ask an administrator of this hub")
+func (s *Service) StartSession(ctx context.Context, acc *core.Account, l core.Login, scopes []core.Scope, requestID string) (*Session, error) {
+	if acc.Disabled || acc.Role == core.RoleOrganization {
+		return nil, core.Errorf(core.Unauthenticated, "this account is disabled or was deleted").WithHint("ask an administrator of this hub")
 	}
 
-	client := hub.ClientOf(ctx)
+	client := core.ClientOf(ctx)
 	l.Started, l.Address, l.UserAgent = s.now(), client.Address, client.UserAgent
 
 	if l.At.IsZero() {
@@ -41,17 +41,17 @@ func (s *Service) StartSession(ctx context.Context, acc *hub.Account, l hub.Logi
 	}
 
 	ev := s.event(ActionSessionStarted, acc.ID, acc.Name, acc.ID, acc.Name, requestID)
-	ev.After = hub.JSON(l)
+	ev.After = core.JSON(l)
 
-	return s.session(ctx, acc, &hub.Token{Family: uuid.NewString(), Scopes: scopes, TokenDetails: hub.TokenDetails{Login: l}}, ev)
+	return s.session(ctx, acc, &core.Token{Family: uuid.NewString(), Scopes: scopes, TokenDetails: core.TokenDetails{Login: l}}, ev)
 }
 
 // Refresh exchanges a refresh token for a new session. If the token was already used, it may have been stolen, so the
 // whole login is revoked.
 func (s *Service) Refresh(ctx context.Context, refresh, requestID string) (*Session, error) {
 	t, err := s.store.Spend(ctx, hashSecret(refresh), s.now())
-	if k := hub.KindOf(err); k == hub.NotFound || k == hub.Conflict || (err == nil && t.Kind != hub.TokenRefresh) {
-		return nil, hub.Errorf(hub.Unauthenticated, "the refresh token is invalid, expired or already used").
+	if k := core.KindOf(err); k == core.NotFound || k == core.Conflict || (err == nil && t.Kind != core.TokenRefresh) {
+		return nil, core.Errorf(core.Unauthenticated, "the refresh token is invalid, expired or already used").
 			WithHint("sign in again: mcpm login").WithCause(err)
 	}
 
@@ -61,24 +61,24 @@ func (s *Service) Refresh(ctx context.Context, refresh, requestID string) (*Sess
 
 	acc, err := s.store.Account(ctx, t.AccountID)
 	if err != nil || acc.Disabled {
-		return nil, hub.Errorf(hub.Unauthenticated, "this account is disabled or was deleted").WithCause(err)
+		return nil, core.Errorf(core.Unauthenticated, "this account is disabled or was deleted").WithCause(err)
 	}
 
 	if s.options.ProvidersOnly && t.Login.Application == "" && slices.Contains([]string{"", MethodPassword, MethodPasskey}, t.Login.Method) {
-		return nil, hub.Errorf(hub.Unauthenticated, "this hub now only supports single sign-on").WithHint("sign in again: mcpm login")
+		return nil, core.Errorf(core.Unauthenticated, "this hub now only supports single sign-on").WithHint("sign in again: mcpm login")
 	}
 
 	if t.Login.Application == "" { // the role may have changed
 		t.Scopes = s.sessionScopes(acc, t.Login)
 	}
 
-	return s.session(ctx, acc, t, hub.Event{})
+	return s.session(ctx, acc, t, core.Event{})
 }
 
 // Logout revokes the login of a refresh token. Unknown tokens are not an error.
 func (s *Service) Logout(ctx context.Context, refresh, requestID string) error {
 	t, err := s.store.TokenByHash(ctx, hashSecret(refresh), s.now())
-	if hub.KindOf(err) == hub.NotFound || (err == nil && t.Kind != hub.TokenRefresh) {
+	if core.KindOf(err) == core.NotFound || (err == nil && t.Kind != core.TokenRefresh) {
 		return nil
 	}
 
@@ -86,11 +86,11 @@ func (s *Service) Logout(ctx context.Context, refresh, requestID string) error {
 		return err
 	}
 
-	return s.store.RevokeToken(ctx, t.AccountID, t.ID, s.event(hub.ActionTokenRevoked, t.AccountID, "", t.ID, "login", requestID))
+	return s.store.RevokeToken(ctx, t.AccountID, t.ID, s.event(core.ActionTokenRevoked, t.AccountID, "", t.ID, "login", requestID))
 }
 
 // session returns the next tokens of the session that a token belongs to.
-func (s *Service) session(ctx context.Context, acc *hub.Account, of *hub.Token, ev hub.Event) (*Session, error) {
+func (s *Service) session(ctx context.Context, acc *core.Account, of *core.Token, ev core.Event) (*Session, error) {
 	scopes, family := of.Scopes, of.Family
 
 	access, expires, err := s.signer.sign(acc.ID, AccessTTL, func(c *claims) { c.Name, c.Scopes, c.Session = acc.Name, scopes, family })
@@ -101,8 +101,8 @@ func (s *Service) session(ctx context.Context, acc *hub.Account, of *hub.Token, 
 	refresh := newSecret(refreshPrefix)
 	now := s.now()
 
-	err = s.store.CreateToken(ctx, &hub.Token{
-		ID: hub.NewID(), AccountID: acc.ID, Kind: hub.TokenRefresh, Name: "login", Hash: hashSecret(refresh), Prefix: refresh[:10],
+	err = s.store.CreateToken(ctx, &core.Token{
+		ID: core.NewID(), AccountID: acc.ID, Kind: core.TokenRefresh, Name: "login", Hash: hashSecret(refresh), Prefix: refresh[:10],
 		Scopes: scopes, Family: family, CreatedAt: now, ExpiresAt: now.Add(RefreshTTL), TokenDetails: of.TokenDetails,
 	}, ev)
 	if err != nil {

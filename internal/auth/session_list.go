@@ -4,42 +4,42 @@ import (
 	"context"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // ActionSessionEnded is the event of a session that is ended from another one, or by an administrator.
 const ActionSessionEnded = "session.ended"
 
 // Sessions lists the actor's sessions, without those of connected applications. The ID of each is its Family.
-func (s *Service) Sessions(ctx context.Context, actor hub.Actor) ([]*hub.Token, error) {
+func (s *Service) Sessions(ctx context.Context, actor core.Actor) ([]*core.Token, error) {
 	if _, err := s.ownAccount(ctx, actor); err != nil {
 		return nil, err
 	}
 
 	all, err := s.store.SessionsOf(ctx, actor.AccountID, s.now())
 
-	return slices.DeleteFunc(all, func(t *hub.Token) bool { return t.Login.Application != "" }), err
+	return slices.DeleteFunc(all, func(t *core.Token) bool { return t.Login.Application != "" }), err
 }
 
 // EndSession ends one of the actor's sessions. Unknown IDs are not an error.
-func (s *Service) EndSession(ctx context.Context, actor hub.Actor, id string) error {
+func (s *Service) EndSession(ctx context.Context, actor core.Actor, id string) error {
 	if _, err := s.ownAccount(ctx, actor); err != nil {
 		return err
 	}
 
-	return s.endSessions(ctx, actor, actor.AccountID, func(t *hub.Token) bool { return t.Family == id })
+	return s.endSessions(ctx, actor, actor.AccountID, func(t *core.Token) bool { return t.Family == id })
 }
 
 // EndOtherSessions ends all sessions in Sessions but the current one.
-func (s *Service) EndOtherSessions(ctx context.Context, actor hub.Actor) error {
+func (s *Service) EndOtherSessions(ctx context.Context, actor core.Actor) error {
 	if _, err := s.ownAccount(ctx, actor); err != nil {
 		return err
 	}
 
-	return s.endSessions(ctx, actor, actor.AccountID, func(t *hub.Token) bool { return t.Family != actor.SessionID && t.Login.Application == "" })
+	return s.endSessions(ctx, actor, actor.AccountID, func(t *core.Token) bool { return t.Family != actor.SessionID && t.Login.Application == "" })
 }
 
-func (s *Service) endSessions(ctx context.Context, actor hub.Actor, accountID string, chosen func(*hub.Token) bool) error {
+func (s *Service) endSessions(ctx context.Context, actor core.Actor, accountID string, chosen func(*core.Token) bool) error {
 	all, err := s.store.SessionsOf(ctx, accountID, s.now())
 	if err != nil {
 		return err
@@ -51,9 +51,9 @@ func (s *Service) endSessions(ctx context.Context, actor hub.Actor, accountID st
 		}
 
 		ev := actor.Event(ActionSessionEnded, accountID, "")
-		ev.Before = hub.JSON(t.Login)
+		ev.Before = core.JSON(t.Login)
 
-		if err := s.store.RevokeToken(ctx, accountID, t.ID, ev); err != nil && hub.KindOf(err) != hub.NotFound {
+		if err := s.store.RevokeToken(ctx, accountID, t.ID, ev); err != nil && core.KindOf(err) != core.NotFound {
 			return err
 		}
 	}

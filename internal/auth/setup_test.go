@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const goneLink = "this setup link was already used or has expired, or the hub already has an administrator"
@@ -36,20 +36,20 @@ var badAccounts = []struct {
 func TestBadAccounts(t *testing.T) {
 	f := newFixture(t)
 	for _, c := range badAccounts {
-		_, err := f.auth.CreateAccount(t.Context(), hub.System("test"), c.account)
-		refused(t, c.rule, err, hub.Invalid, c.message)
+		_, err := f.auth.CreateAccount(t.Context(), core.System("test"), c.account)
+		refused(t, c.rule, err, core.Invalid, c.message)
 	}
 
 	if all, err := f.store.Accounts(t.Context()); err != nil || len(all) != 0 {
 		t.Errorf("a refused account is there: %v %v", all, err)
 	}
 
-	f.account("acme", hub.RoleUser)
+	f.account("acme", core.RoleUser)
 
 	for rule, n := range map[string]auth.NewAccount{
 		"the name": {Name: "acme", Email: "b@example.com", Password: goodPassword}, "the address in capitals": {Name: "other", Email: "ACME@example.com", Password: goodPassword},
 	} {
-		if _, err := f.auth.CreateAccount(t.Context(), hub.System("test"), n); hub.KindOf(err) != hub.Exists {
+		if _, err := f.auth.CreateAccount(t.Context(), core.System("test"), n); core.KindOf(err) != core.Exists {
 			t.Errorf("%s is taken, and: %v", rule, err)
 		}
 	}
@@ -74,20 +74,20 @@ func (f *fixture) setupLink() string {
 // TestSetupOnce: the link creates one administrator, and afterwards there is no new link.
 func TestSetupOnce(t *testing.T) {
 	f := newFixture(t)
-	f.account("acme", hub.RoleUser) // other users do not count
+	f.account("acme", core.RoleUser) // other users do not count
 	link := f.setupLink()
 	must(t, f.auth.CheckSetup(t.Context(), link))
 	must(t, f.auth.CheckSetup(t.Context(), link)) // opening the page does not use it up
 
 	for rule, secret := range map[string]string{"empty": "", "unknown": "mcphs_nonsense"} {
 		_, err := f.auth.Setup(t.Context(), secret, boss(0), "test")
-		refused(t, rule, err, hub.Gone, goneLink)
+		refused(t, rule, err, core.Gone, goneLink)
 	}
 
 	a, err := f.auth.Setup(t.Context(), link, boss(1), "test")
 	must(t, err)
 
-	if a.Role != hub.RoleAdmin {
+	if a.Role != core.RoleAdmin {
 		t.Errorf("role %q", a.Role)
 	}
 
@@ -96,8 +96,8 @@ func TestSetupOnce(t *testing.T) {
 	}
 
 	_, err = f.auth.Setup(t.Context(), link, boss(2), "test")
-	refused(t, "a second time", err, hub.Gone, goneLink)
-	refused(t, "looking at it", f.auth.CheckSetup(t.Context(), link), hub.Gone, goneLink)
+	refused(t, "a second time", err, core.Gone, goneLink)
+	refused(t, "looking at it", f.auth.CheckSetup(t.Context(), link), core.Gone, goneLink)
 
 	if secret, err := f.auth.SetupToken(t.Context()); secret != "" || err != nil {
 		t.Errorf("a new link: %q %v", secret, err)
@@ -107,14 +107,14 @@ func TestSetupOnce(t *testing.T) {
 // TestSetupKeepsTheLink: the link still works after an error in the form.
 func TestSetupKeepsTheLink(t *testing.T) {
 	f := newFixture(t)
-	f.account("acme", hub.RoleUser)
+	f.account("acme", core.RoleUser)
 	link := f.setupLink()
 	_, err := f.auth.Setup(t.Context(), link, auth.NewAccount{Name: "boss", Email: "boss@example.com", Password: "short"}, "test")
-	refused(t, "a short password", err, hub.Invalid, "the password has 5 characters; use 10 to 256")
+	refused(t, "a short password", err, core.Invalid, "the password has 5 characters; use 10 to 256")
 	_, err = f.auth.Setup(t.Context(), link, auth.NewAccount{Name: "acme", Email: "boss@example.com", Password: goodPassword}, "test")
-	refused(t, "a name that is taken", err, hub.Exists, `an account with the username or email address "acme" already exists`)
+	refused(t, "a name that is taken", err, core.Exists, `an account with the username or email address "acme" already exists`)
 	_, err = f.auth.Setup(t.Context(), link, auth.NewAccount{Name: "boss", Email: "Acme@example.com", Password: goodPassword}, "test")
-	refused(t, "an address that is taken", err, hub.Exists, `an account with the username or email address "acme@example.com" already exists`)
+	refused(t, "an address that is taken", err, core.Exists, `an account with the username or email address "acme@example.com" already exists`)
 	_, err = f.auth.Setup(t.Context(), link, auth.NewAccount{Name: "boss", Email: "boss@example.com", Password: goodPassword}, "test")
 	must(t, err)
 }
@@ -141,7 +141,7 @@ func TestSetupAtOnce(t *testing.T) {
 			continue
 		}
 
-		refused(t, fmt.Sprintf("loser %d", i), err, hub.Gone, goneLink)
+		refused(t, fmt.Sprintf("loser %d", i), err, core.Gone, goneLink)
 	}
 
 	all, err := f.store.Accounts(t.Context())
@@ -156,19 +156,19 @@ func TestSetupExpires(t *testing.T) {
 	f := newFixture(t)
 	link := f.setupLink()
 	f.clock.add(auth.SetupTTL)
-	refused(t, "after a day", f.auth.CheckSetup(t.Context(), link), hub.Gone, goneLink)
+	refused(t, "after a day", f.auth.CheckSetup(t.Context(), link), core.Gone, goneLink)
 	_, err := f.auth.Setup(t.Context(), link, boss(1), "test")
-	refused(t, "after a day", err, hub.Gone, goneLink)
+	refused(t, "after a day", err, core.Gone, goneLink)
 	must(t, f.auth.CheckSetup(t.Context(), f.setupLink()))
 
 	link = f.setupLink()
-	admin := f.account("boss", hub.RoleAdmin)
-	refused(t, "once there is an administrator", f.auth.CheckSetup(t.Context(), link), hub.Gone, goneLink)
-	must(t, f.auth.SetDisabled(t.Context(), hub.System("test"), admin, true))
+	admin := f.account("boss", core.RoleAdmin)
+	refused(t, "once there is an administrator", f.auth.CheckSetup(t.Context(), link), core.Gone, goneLink)
+	must(t, f.auth.SetDisabled(t.Context(), core.System("test"), admin, true))
 	must(t, f.auth.CheckSetup(t.Context(), f.setupLink())) // disabled ones do not count
 
-	_, key, err := f.auth.IssueKey(t.Context(), hub.System("test"), f.account("acme", hub.RoleUser).ID, "ci", []hub.Scope{hub.ScopePublish}, 0)
+	_, key, err := f.auth.IssueKey(t.Context(), core.System("test"), f.account("acme", core.RoleUser).ID, "ci", []core.Scope{core.ScopePublish}, 0)
 	must(t, err)
 	_, err = f.auth.Setup(t.Context(), key, boss(3), "test")
-	refused(t, "an API key is no setup link", err, hub.Gone, goneLink)
+	refused(t, "an API key is no setup link", err, core.Gone, goneLink)
 }

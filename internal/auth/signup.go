@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Signing up starts with the email address, and the account is created from the link that is sent there. So no account ever
@@ -62,11 +62,11 @@ func (s *Service) signUpPolicy(email string, invited bool) error {
 	case policy == SignUpOpen, policy == SignUpInvited && invited, policy == SignUpDomains && slices.Contains(s.options.Domains, domainOf(email)):
 		return nil
 	case policy == SignUpDomains:
-		return hub.Errorf(hub.Forbidden, "signing up requires an email address at %s", strings.Join(s.options.Domains, " or ")).
+		return core.Errorf(core.Forbidden, "signing up requires an email address at %s", strings.Join(s.options.Domains, " or ")).
 			WithHint("use such an address, or ask an administrator of this hub for an invitation")
 	}
 
-	return hub.Errorf(hub.Forbidden, "signing up requires an invitation from an administrator").WithHint("ask an administrator of this hub")
+	return core.Errorf(core.Forbidden, "signing up requires an invitation from an administrator").WithHint("ask an administrator of this hub")
 }
 
 func domainOf(email string) string {
@@ -88,20 +88,20 @@ func (s *Service) RequestSignUp(ctx context.Context, email, next string) error {
 	email = strings.ToLower(email)
 
 	switch err := s.MaySignUp(ctx, email); {
-	case hub.KindOf(err) == hub.Forbidden:
+	case core.KindOf(err) == core.Forbidden:
 		return nil
 	case err != nil:
 		return err
 	}
 
-	n := hub.Notice{Subject: "Finish signing up", Text: "To verify your email address and create your account, open this link within 24 hours:\n\n" +
+	n := core.Notice{Subject: "Finish signing up", Text: "To verify your email address and create your account, open this link within 24 hours:\n\n" +
 		s.signUpURL(signUpLink{Email: email, Next: next}, SignUpTTL) + "\n\nIf you did not request this, ignore this email.\n"}
 
 	switch a, err := s.store.Account(ctx, email); {
 	case err == nil:
-		n = hub.Notice{Subject: "You already have an account", Text: fmt.Sprintf(
+		n = core.Notice{Subject: "You already have an account", Text: fmt.Sprintf(
 			"This address belongs to the account %s. Sign in or reset your password:\n\n%s/login\n\nIf you did not try to sign up, ignore this email.\n", a.Name, s.options.BaseURL)}
-	case hub.KindOf(err) != hub.NotFound:
+	case core.KindOf(err) != core.NotFound:
 		return err
 	}
 
@@ -144,7 +144,7 @@ func (s *Service) openSignUp(ctx context.Context, token string) (*ticket[signUpL
 	}
 
 	err = s.MaySignUp(ctx, t.Value.Email)
-	if hub.KindOf(err) == hub.Forbidden { // the invitation was revoked, or the policy has changed
+	if core.KindOf(err) == core.Forbidden { // the invitation was revoked, or the policy has changed
 		return nil, ticketGone()
 	}
 
@@ -152,7 +152,7 @@ func (s *Service) openSignUp(ctx context.Context, token string) (*ticket[signUpL
 }
 
 // FinishSignUp creates the account of a link, and returns the path to open next, if any.
-func (s *Service) FinishSignUp(ctx context.Context, token, name, password, requestID string) (a *hub.Account, next string, err error) {
+func (s *Service) FinishSignUp(ctx context.Context, token, name, password, requestID string) (a *core.Account, next string, err error) {
 	t, err := s.openSignUp(ctx, token)
 	if err != nil {
 		return nil, "", err
@@ -175,16 +175,16 @@ func (s *Service) FinishSignUp(ctx context.Context, token, name, password, reque
 }
 
 // register stores an account that its user created, and uses up their invitation.
-func (s *Service) register(ctx context.Context, a *hub.Account, requestID string) error {
-	ev := s.event(hub.ActionAccountCreated, a.ID, a.Name, a.ID, a.Name, requestID)
-	ev.After = hub.JSON(map[string]any{"email": a.Email, "role": a.Role})
+func (s *Service) register(ctx context.Context, a *core.Account, requestID string) error {
+	ev := s.event(core.ActionAccountCreated, a.ID, a.Name, a.ID, a.Name, requestID)
+	ev.After = core.JSON(map[string]any{"email": a.Email, "role": a.Role})
 
 	if err := s.store.CreateAccount(ctx, a, ev); err != nil {
 		return err
 	}
 
 	ev.Action, ev.After = ActionInvitationUsed, nil
-	if _, err := s.invitations().Take(ctx, a.Email, ev); err != nil && hub.KindOf(err) != hub.NotFound {
+	if _, err := s.invitations().Take(ctx, a.Email, ev); err != nil && core.KindOf(err) != core.NotFound {
 		return err
 	}
 
@@ -194,7 +194,7 @@ func (s *Service) register(ctx context.Context, a *hub.Account, requestID string
 // CreateExternal creates an account without a password for a user of an identity provider, with a free name near the wanted
 // one. The caller has verified the address, which may be empty, and checked MaySignUp. It fails with Exists if the address
 // belongs to an account.
-func (s *Service) CreateExternal(ctx context.Context, name, email, requestID string) (*hub.Account, error) {
+func (s *Service) CreateExternal(ctx context.Context, name, email, requestID string) (*core.Account, error) {
 	if email != "" {
 		if err := validEmail(email); err != nil {
 			return nil, err
@@ -202,8 +202,8 @@ func (s *Service) CreateExternal(ctx context.Context, name, email, requestID str
 
 		switch _, err := s.store.Account(ctx, email); {
 		case err == nil:
-			return nil, hub.Errorf(hub.Exists, "an account with the email address %q already exists", email).WithHint("sign in to that account")
-		case hub.KindOf(err) != hub.NotFound:
+			return nil, core.Errorf(core.Exists, "an account with the email address %q already exists", email).WithHint("sign in to that account")
+		case core.KindOf(err) != core.NotFound:
 			return nil, err
 		}
 	}
@@ -211,7 +211,7 @@ func (s *Service) CreateExternal(ctx context.Context, name, email, requestID str
 	near := namesNear(name)
 
 	switch err := s.checkName(ctx, near[0]); {
-	case hub.KindOf(err) == hub.Invalid: // a number after a maker's name would still pass for it
+	case core.KindOf(err) == core.Invalid: // a number after a maker's name would still pass for it
 		near = namesNear("user")
 	case err != nil:
 		return nil, err
@@ -222,17 +222,17 @@ func (s *Service) CreateExternal(ctx context.Context, name, email, requestID str
 			continue
 		}
 
-		a := &hub.Account{ID: hub.NewID(), Name: candidate, Email: strings.ToLower(email), Role: hub.RoleUser, CreatedAt: s.now()}
+		a := &core.Account{ID: core.NewID(), Name: candidate, Email: strings.ToLower(email), Role: core.RoleUser, CreatedAt: s.now()}
 
 		switch err := s.register(ctx, a, requestID); {
 		case err == nil:
 			return a, nil
-		case hub.KindOf(err) != hub.Exists:
+		case core.KindOf(err) != core.Exists:
 			return nil, err
 		}
 	}
 
-	return nil, hub.Errorf(hub.Exists, "cannot find a free username near %q", name).WithHint("try again")
+	return nil, core.Errorf(core.Exists, "cannot find a free username near %q", name).WithHint("try again")
 }
 
 // namesNear returns usernames to try, the best first.
@@ -246,7 +246,7 @@ func namesNear(wanted string) []string {
 	}
 
 	names := []string{base}
-	base = strings.TrimRight(base[:min(len(base), hub.MaxScope-7)], "-") // room for a number
+	base = strings.TrimRight(base[:min(len(base), core.MaxScope-7)], "-") // room for a number
 
 	for i := 2; i < 10; i++ {
 		names = append(names, fmt.Sprintf("%s-%d", base, i))

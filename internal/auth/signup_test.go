@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func TestSignUpPolicies(t *testing.T) {
@@ -50,13 +50,13 @@ func TestSignUpPolicies(t *testing.T) {
 			t.Errorf("%+v: invited by a member: %v", c, err)
 		}
 
-		if err := errorOf(m.auth.Invite(t.Context(), hub.System("test"), address, "")); err != nil || !works() {
+		if err := errorOf(m.auth.Invite(t.Context(), core.System("test"), address, "")); err != nil || !works() {
 			t.Errorf("%+v: invited by an administrator: %v", c, err)
 		}
 	}
 
 	for _, o := range []auth.Options{{SignUp: "yes"}, {SignUp: auth.SignUpDomains}, {Domains: []string{"example.com"}}, {PasskeyThreshold: 1, BaseURL: "https://192.0.2.1"}} {
-		m.fails(fmt.Sprint(o), m.auth.Configure(o), hub.Invalid)
+		m.fails(fmt.Sprint(o), m.auth.Configure(o), core.Invalid)
 	}
 }
 
@@ -71,25 +71,25 @@ func TestInvitationLinks(t *testing.T) {
 
 	token := m.token("new@example.com")
 	_, _, err = m.auth.FinishSignUp(ctx, token, "acme", goodPassword, "")
-	m.fails("a name that is taken", err, hub.Exists)
+	m.fails("a name that is taken", err, core.Exists)
 
 	a, next, err := m.auth.FinishSignUp(ctx, token, "newbie", goodPassword, "")
 	must(t, err)
 
-	if verified, _ := m.auth.EmailVerified(ctx, a); !verified || next != "/account/organizations" || a.Role != hub.RoleUser {
+	if verified, _ := m.auth.EmailVerified(ctx, a); !verified || next != "/account/organizations" || a.Role != core.RoleUser {
 		t.Errorf("%+v goes to %q", a, next)
 	}
 
-	m.fails("used", errorOf(m.auth.CheckSignUp(ctx, token)), hub.Gone)
+	m.fails("used", errorOf(m.auth.CheckSignUp(ctx, token)), core.Gone)
 
 	must(t, errorOf(m.auth.Invite(ctx, member, "revoked@example.com", "")))
-	m.fails("a member revokes", m.auth.RevokeInvitation(ctx, member, "revoked@example.com"), hub.Forbidden)
-	must(t, m.auth.RevokeInvitation(ctx, hub.System("test"), "revoked@example.com"))
-	m.fails("revoked", errorOf(m.auth.CheckSignUp(ctx, m.token("revoked@example.com"))), hub.Gone)
+	m.fails("a member revokes", m.auth.RevokeInvitation(ctx, member, "revoked@example.com"), core.Forbidden)
+	must(t, m.auth.RevokeInvitation(ctx, core.System("test"), "revoked@example.com"))
+	m.fails("revoked", errorOf(m.auth.CheckSignUp(ctx, m.token("revoked@example.com"))), core.Gone)
 
 	must(t, errorOf(m.auth.Invite(ctx, member, "late@example.com", "")))
 	m.clock.add(auth.InvitationTTL)
-	m.fails("expired", errorOf(m.auth.CheckSignUp(ctx, m.token("late@example.com"))), hub.Gone)
+	m.fails("expired", errorOf(m.auth.CheckSignUp(ctx, m.token("late@example.com"))), core.Gone)
 }
 
 func TestCreateExternal(t *testing.T) {
@@ -103,7 +103,7 @@ func TestCreateExternal(t *testing.T) {
 		}
 	}
 
-	m.fails("an address that is taken", errorOf(m.auth.CreateExternal(t.Context(), "other", "u0@example.com", "")), hub.Exists)
+	m.fails("an address that is taken", errorOf(m.auth.CreateExternal(t.Context(), "other", "u0@example.com", "")), core.Exists)
 	must(t, m.auth.RequestReset(t.Context(), "u0@example.com"))
 
 	if m.token("u0@example.com") != "" {
@@ -124,20 +124,20 @@ func TestResetKeepsSecondFactor(t *testing.T) {
 	late := link()
 
 	m.clock.add(auth.ResetTTL)
-	m.fails("expired", errorOf(m.auth.CheckReset(ctx, late)), hub.Gone)
+	m.fails("expired", errorOf(m.auth.CheckReset(ctx, late)), core.Gone)
 
 	older, token := link(), link()
-	m.fails("a link for another purpose", errorOf(m.auth.CheckSignUp(ctx, token)), hub.Gone)
-	m.fails("a leaked password", m.auth.ResetPassword(ctx, token, "Password123", ""), hub.Invalid)
+	m.fails("a link for another purpose", errorOf(m.auth.CheckSignUp(ctx, token)), core.Gone)
+	m.fails("a leaked password", m.auth.ResetPassword(ctx, token, "Password123", ""), core.Invalid)
 
-	if got := inParallel(3, func() error { return m.auth.ResetPassword(ctx, token, "another good one", "") }); got["ok"] != 1 || got[hub.Gone] != 2 {
+	if got := inParallel(3, func() error { return m.auth.ResetPassword(ctx, token, "another good one", "") }); got["ok"] != 1 || got[core.Gone] != 2 {
 		t.Errorf("one link, used three times at once: %v", got)
 	}
 
 	m.received("acme@example.com", "Your password was reset")
-	m.fails("an older link", errorOf(m.auth.CheckReset(ctx, older)), hub.Gone)
-	m.fails("the old session", errorOf(m.auth.Refresh(ctx, s.Refresh, "")), hub.Unauthenticated)
-	refused(t, "the new password alone", errorOf(m.auth.Login(ctx, "acme", "another good one", "")), hub.Unauthenticated, "this account requires a second factor")
+	m.fails("an older link", errorOf(m.auth.CheckReset(ctx, older)), core.Gone)
+	m.fails("the old session", errorOf(m.auth.Refresh(ctx, s.Refresh, "")), core.Unauthenticated)
+	refused(t, "the new password alone", errorOf(m.auth.Login(ctx, "acme", "another good one", "")), core.Unauthenticated, "this account requires a second factor")
 	must(t, errorOf(m.auth.LoginWithCode(ctx, "acme", "another good one", m.code(secret), "")))
 }
 
@@ -146,19 +146,19 @@ func TestChangeEmail(t *testing.T) {
 	ctx, actor, other := t.Context(), m.actor(m.user("acme").Access), m.actor(m.user("other").Access)
 
 	must(t, m.auth.RequestEmail(ctx, actor, "other@example.com"))
-	m.fails("an address that is taken", m.auth.VerifyEmail(ctx, actor, m.token("other@example.com")), hub.Exists)
+	m.fails("an address that is taken", m.auth.VerifyEmail(ctx, actor, m.token("other@example.com")), core.Exists)
 
 	must(t, m.auth.RequestReset(ctx, "acme@example.com"))
 	must(t, m.auth.RequestEmail(ctx, actor, "New@example.org"))
 	reset, token := m.token("acme@example.com"), m.token("new@example.org")
 
-	m.fails("before the link is opened", errorOf(m.store.Account(ctx, "new@example.org")), hub.NotFound)
-	m.fails("another account opens the link", m.auth.VerifyEmail(ctx, other, token), hub.Forbidden)
+	m.fails("before the link is opened", errorOf(m.store.Account(ctx, "new@example.org")), core.NotFound)
+	m.fails("another account opens the link", m.auth.VerifyEmail(ctx, other, token), core.Forbidden)
 	must(t, m.auth.VerifyEmail(ctx, actor, token))
 	must(t, errorOf(m.store.Account(ctx, "new@example.org")))
 	m.received("acme@example.com", "Your email address was changed")
-	m.fails("again", m.auth.VerifyEmail(ctx, actor, token), hub.Gone)
-	m.fails("a reset link in the old mailbox", errorOf(m.auth.CheckReset(ctx, reset)), hub.Gone)
+	m.fails("again", m.auth.VerifyEmail(ctx, actor, token), core.Gone)
+	m.fails("a reset link in the old mailbox", errorOf(m.auth.CheckReset(ctx, reset)), core.Gone)
 }
 
 // mailZone answers all lookups with its error, or with a record if there is none.
@@ -179,7 +179,7 @@ func (z *mailZone) LookupHost(context.Context, string) ([]string, error) { retur
 
 func TestAbandonedDomain(t *testing.T) {
 	m := newMailed(t, auth.Options{})
-	ctx, a := t.Context(), m.account("acme", hub.RoleUser)
+	ctx, a := t.Context(), m.account("acme", core.RoleUser)
 	gone, broken, dns := &net.DNSError{IsNotFound: true}, &net.DNSError{IsTimeout: true}, &mailZone{}
 
 	for day, c := range []struct {
@@ -203,11 +203,11 @@ func TestAbandonedDomain(t *testing.T) {
 
 	_, actor := m.login("acme")
 	condition := m.auth.Condition(m.store)
-	refused(t, "publishing", condition(ctx, actor, hub.MayPublish, "acme/db"), hub.Forbidden, "publishing requires a verified email address")
+	refused(t, "publishing", condition(ctx, actor, core.MayPublish, "acme/db"), core.Forbidden, "publishing requires a verified email address")
 
 	must(t, m.auth.RequestEmail(ctx, actor, a.Email))
 	must(t, m.auth.VerifyEmail(ctx, actor, m.token(a.Email)))
-	must(t, condition(ctx, actor, hub.MayPublish, "acme/db"))
+	must(t, condition(ctx, actor, core.MayPublish, "acme/db"))
 }
 
 func TestLeakedPasswords(t *testing.T) {
@@ -230,11 +230,11 @@ func TestLeakedPasswords(t *testing.T) {
 	defer api.Close()
 
 	m := newMailed(t, auth.Options{LeakedURL: api.URL + "/range/", LeakedClient: api.Client()})
-	a := m.account("acme", hub.RoleUser) // its entry is padding
+	a := m.account("acme", core.RoleUser) // its entry is padding
 
 	for _, password := range []string{"1234567890", "QwertyUiop", "known to the service"} {
-		m.fails(password, m.auth.SetPassword(t.Context(), hub.System("test"), a, password), hub.Invalid)
-		m.fails(password, errorOf(m.auth.CreateAccount(t.Context(), hub.System("test"), auth.NewAccount{Name: "new", Email: "new@example.com", Password: password})), hub.Invalid)
+		m.fails(password, m.auth.SetPassword(t.Context(), core.System("test"), a, password), core.Invalid)
+		m.fails(password, errorOf(m.auth.CreateAccount(t.Context(), core.System("test"), auth.NewAccount{Name: "new", Email: "new@example.com", Password: password})), core.Invalid)
 	}
 
 	down.Store(true)
@@ -250,7 +250,7 @@ func TestProvidersOnly(t *testing.T) {
 	passkey := m.addPasskey(s, "")
 	challenge, _ := m.auth.LoginChallenge()
 
-	_, key, err := m.auth.IssueKey(ctx, hub.System("test"), s.Account.ID, "ci", []hub.Scope{hub.ScopePublish}, 0)
+	_, key, err := m.auth.IssueKey(ctx, core.System("test"), s.Account.ID, "ci", []core.Scope{core.ScopePublish}, 0)
 	must(t, err)
 	must(t, m.auth.RequestReset(ctx, "acme@example.com"))
 	must(t, m.auth.RequestSignUp(ctx, "new@example.com", ""))
@@ -266,10 +266,10 @@ func TestProvidersOnly(t *testing.T) {
 		"reset":        m.auth.RequestReset(ctx, "acme@example.com"),
 		"reset link":   errorOf(m.auth.CheckReset(ctx, m.token("acme@example.com"))),
 	} {
-		refused(t, rule, err, hub.Forbidden, "this hub only supports single sign-on")
+		refused(t, rule, err, core.Forbidden, "this hub only supports single sign-on")
 	}
 
-	m.fails("an older session", errorOf(m.auth.Refresh(ctx, s.Refresh, "")), hub.Unauthenticated)
+	m.fails("an older session", errorOf(m.auth.Refresh(ctx, s.Refresh, "")), core.Unauthenticated)
 	must(t, errorOf(m.auth.Basic(ctx, "acme", key, "")))
 	must(t, m.auth.MaySignUp(ctx, "new@example.com"))
 

@@ -11,7 +11,7 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // ticket is the state between two steps of a flow, such as a link in an email or a challenge for a passkey. The user holds it,
@@ -36,7 +36,7 @@ func (s *Service) ticketCipher() cipher.AEAD {
 
 // seal returns a ticket that only opens for the same purpose.
 func (s *Service) seal(purpose string, ttl time.Duration, value any) string {
-	plain := hub.JSON(ticket[any]{ID: rand.Text(), Expires: s.now().Add(ttl).Unix(), Value: value})
+	plain := core.JSON(ticket[any]{ID: rand.Text(), Expires: s.now().Add(ttl).Unix(), Value: value})
 	return base64.RawURLEncoding.EncodeToString(s.ticketCipher().Seal(nil, nil, plain, []byte(purpose)))
 }
 
@@ -57,7 +57,7 @@ func unseal[T any](ctx context.Context, s *Service, purpose, text string) (*tick
 	switch _, err := s.store.Record(ctx, usedTickets, t.ID); {
 	case err == nil:
 		return nil, ticketGone()
-	case hub.KindOf(err) != hub.NotFound:
+	case core.KindOf(err) != core.NotFound:
 		return nil, err
 	}
 
@@ -67,10 +67,10 @@ func unseal[T any](ctx context.Context, s *Service, purpose, text string) (*tick
 // spend uses up a ticket. Of several callers, all but one fail with Gone.
 func (t *ticket[T]) spend(ctx context.Context, s *Service) error {
 	// The record outlives the ticket, for requests that opened it just before it expired.
-	used := hub.Record{Kind: usedTickets, Key: t.ID, Data: []byte("{}"), ExpiresAt: time.Unix(t.Expires, 0).Add(time.Hour)}
+	used := core.Record{Kind: usedTickets, Key: t.ID, Data: []byte("{}"), ExpiresAt: time.Unix(t.Expires, 0).Add(time.Hour)}
 
-	err := s.store.WriteRecords(ctx, hub.Event{}, hub.RecordChange{Record: used})
-	if hub.KindOf(err) == hub.Exists {
+	err := s.store.WriteRecords(ctx, core.Event{}, core.RecordChange{Record: used})
+	if core.KindOf(err) == core.Exists {
 		return ticketGone()
 	}
 
@@ -78,7 +78,7 @@ func (t *ticket[T]) spend(ctx context.Context, s *Service) error {
 }
 
 func ticketGone() error {
-	return hub.Errorf(hub.Gone, "this link or form has expired or was already used").WithHint("start again").WithCause(errWrongSecret)
+	return core.Errorf(core.Gone, "this link or form has expired or was already used").WithHint("start again").WithCause(errWrongSecret)
 }
 
 // holder binds a ticket to an account. A new password or email address invalidates the ticket.
@@ -87,14 +87,14 @@ type holder struct {
 	Stamp   string `json:"s"`
 }
 
-func holderOf(a *hub.Account) holder {
+func holderOf(a *core.Account) holder {
 	return holder{Account: a.ID, Stamp: hashSecret(a.Email + " " + a.PasswordHash)[:24]}
 }
 
 // holderAccount returns the account of a ticket. It fails with Gone if the account has changed.
-func (s *Service) holderAccount(ctx context.Context, h holder) (*hub.Account, error) {
+func (s *Service) holderAccount(ctx context.Context, h holder) (*core.Account, error) {
 	a, err := s.store.Account(ctx, h.Account)
-	if hub.KindOf(err) == hub.NotFound || (err == nil && (a.Disabled || holderOf(a) != h)) {
+	if core.KindOf(err) == core.NotFound || (err == nil && (a.Disabled || holderOf(a) != h)) {
 		return nil, ticketGone()
 	}
 

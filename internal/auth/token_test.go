@@ -9,7 +9,7 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const badToken = "the access token is invalid or expired"
@@ -17,7 +17,7 @@ const badToken = "the access token is invalid or expired"
 // TestForgedTokens: only unexpired tokens that this hub signed with EdDSA for itself are valid.
 func TestForgedTokens(t *testing.T) {
 	f := newFixture(t)
-	a := f.account("boss", hub.RoleAdmin)
+	a := f.account("boss", core.RoleAdmin)
 	seed, err := f.store.Setting(t.Context(), "auth.signing_key")
 	must(t, err)
 
@@ -66,12 +66,12 @@ func TestForgedTokens(t *testing.T) {
 		"words":                           "nonsense",
 	} {
 		_, err := f.auth.Actor(t.Context(), "Bearer "+text, "test")
-		refused(t, rule, err, hub.Unauthenticated, badToken)
+		refused(t, rule, err, core.Unauthenticated, badToken)
 	}
 
 	for rule, subject := range map[string]string{"an account that never was": "0198f000-0000-7000-8000-00000000dead", "a name for an ID": "boss", "nobody": ""} {
 		_, err := f.auth.Actor(t.Context(), "Bearer "+sign(jwt.SigningMethodEdDSA, key, func(c jwt.MapClaims) { c["sub"] = subject }), "test")
-		refused(t, rule, err, hub.Unauthenticated, "this account is disabled or was deleted")
+		refused(t, rule, err, core.Unauthenticated, "this account is disabled or was deleted")
 	}
 }
 
@@ -82,7 +82,7 @@ const (
 
 func TestHeaderForms(t *testing.T) {
 	f := newFixture(t)
-	f.account("acme", hub.RoleUser)
+	f.account("acme", core.RoleUser)
 	s, user := f.login("acme")
 	_, key, err := f.auth.NewKey(t.Context(), user, "ci", nil, 0)
 	must(t, err)
@@ -104,7 +104,7 @@ func TestHeaderForms(t *testing.T) {
 	} {
 		actor, err := f.auth.Actor(t.Context(), c.header, "req-1")
 		if c.message != "" {
-			refused(t, c.rule, err, hub.Unauthenticated, c.message)
+			refused(t, c.rule, err, core.Unauthenticated, c.message)
 			continue
 		}
 
@@ -114,7 +114,7 @@ func TestHeaderForms(t *testing.T) {
 	}
 
 	nobody, err := f.auth.Actor(t.Context(), "", "req-1")
-	if err != nil || !nobody.Anonymous() || !nobody.Can(hub.ScopeRead) || nobody.Can(hub.ScopePublish) {
+	if err != nil || !nobody.Anonymous() || !nobody.Can(core.ScopeRead) || nobody.Can(core.ScopePublish) {
 		t.Errorf("no header is %+v %v, and should be nobody who may read", nobody, err)
 	}
 }
@@ -127,7 +127,7 @@ func TestRegistryToken(t *testing.T) {
 	must(t, err)
 
 	a := f.actor(text)
-	if a.Admin() || !a.Can(hub.ScopePublish) || a.Can(hub.ScopeAdmin) || len(a.Namespaces) != 1 || a.Namespaces[0] != auth.AnonymousNamespace {
+	if a.Admin() || !a.Can(core.ScopePublish) || a.Can(core.ScopeAdmin) || len(a.Namespaces) != 1 || a.Namespaces[0] != auth.AnonymousNamespace {
 		t.Errorf("actor %+v", a)
 	}
 
@@ -136,18 +136,18 @@ func TestRegistryToken(t *testing.T) {
 	}
 
 	_, err = f.auth.Account(t.Context(), a)
-	refused(t, "it has no account", err, hub.Unauthenticated, "you are not signed in")
+	refused(t, "it has no account", err, core.Unauthenticated, "you are not signed in")
 	_, _, err = f.auth.NewKey(t.Context(), a, "x", nil, 0)
-	refused(t, "it makes no keys", err, hub.Unauthenticated, "API keys require an account")
+	refused(t, "it makes no keys", err, core.Unauthenticated, "API keys require an account")
 	f.clock.add(auth.RegistryTTL)
 	_, err = f.auth.Actor(t.Context(), "Bearer "+text, "test")
-	refused(t, "after its time", err, hub.Unauthenticated, badToken)
+	refused(t, "after its time", err, core.Unauthenticated, badToken)
 }
 
 // TestSigningKeyIsShared: hubs with the same database accept each other's tokens.
 func TestSigningKeyIsShared(t *testing.T) {
 	f := newFixture(t)
-	f.account("acme", hub.RoleUser)
+	f.account("acme", core.RoleUser)
 	s, _ := f.login("acme")
 	second, err := auth.New(t.Context(), f.store, f.clock.now)
 	must(t, err)
@@ -158,5 +158,5 @@ func TestSigningKeyIsShared(t *testing.T) {
 
 	must(t, f.store.SetSetting(t.Context(), "auth.signing_key", []byte("short")))
 	_, err = auth.New(t.Context(), f.store, f.clock.now)
-	refused(t, "a damaged key", err, hub.Integrity, "the stored signing key has 5 bytes, not 32")
+	refused(t, "a damaged key", err, core.Integrity, "the stored signing key has 5 bytes, not 32")
 }

@@ -9,8 +9,8 @@ import (
 	"io"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/input"
 )
 
@@ -21,11 +21,11 @@ const (
 
 // Info is the result of Check.
 type Info struct {
-	hub.Bundle         // digest, integrity, packed size and number of files
-	Unpacked   int64   // total size of the files
-	Manifest   []byte  // mcp.json in the root directory, or nil
-	Readme     []byte  // readme in the root directory, at most hub.MaxReadme bytes; untrusted
-	Entries    []Entry // all files in the order of the archive
+	core.Bundle         // digest, integrity, packed size and number of files
+	Unpacked    int64   // total size of the files
+	Manifest    []byte  // mcp.json in the root directory, or nil
+	Readme      []byte  // readme in the root directory, at most core.MaxReadme bytes; untrusted
+	Entries     []Entry // all files in the order of the archive
 }
 
 // Entry is a file in an archive.
@@ -58,7 +58,7 @@ func Walk(r io.Reader, limits Limits, visit func(Entry, io.Reader) error) (Info,
 		return Info{}, err
 	}
 
-	w.info.Bundle = hub.Bundle{Digest: w.sum.SHA256(), Integrity: w.sum.SRI512(), Size: w.sum.Size(), Files: len(w.info.Entries)}
+	w.info.Bundle = core.Bundle{Digest: w.sum.SHA256(), Integrity: w.sum.SRI512(), Size: w.sum.Size(), Files: len(w.info.Entries)}
 
 	return w.info, nil
 }
@@ -80,7 +80,7 @@ func (w *walker) run() error {
 
 	gz, err := gzip.NewReader(buffered)
 	if err != nil {
-		return hub.Errorf(hub.Malformed, "the archive is not in gzip format").WithHint("create the bundle with mcpm publish").WithCause(err)
+		return core.Errorf(core.Malformed, "the archive is not in gzip format").WithHint("create the bundle with mcpm publish").WithCause(err)
 	}
 
 	gz.Multistream(false)
@@ -107,16 +107,16 @@ func (w *walker) run() error {
 
 // broken converts an error of gzip or tar, and returns others unchanged.
 func (w *walker) broken(err error) error {
-	if hub.KindOf(err) != "" {
+	if core.KindOf(err) != "" {
 		return err
 	}
 
-	return hub.Errorf(hub.Malformed, "the archive is damaged: %v", err).WithCause(err)
+	return core.Errorf(core.Malformed, "the archive is damaged: %v", err).WithCause(err)
 }
 
 func (w *walker) entry(h *tar.Header, body io.Reader) error {
 	if w.entries++; w.entries > w.limits.Files {
-		return hub.Errorf(hub.TooLarge, "the archive has more than %d entries", w.limits.Files)
+		return core.Errorf(core.TooLarge, "the archive has more than %d entries", w.limits.Files)
 	}
 
 	dir := h.Typeflag == tar.TypeDir
@@ -137,21 +137,21 @@ func (w *walker) entry(h *tar.Header, body io.Reader) error {
 	switch h.Typeflag {
 	case tar.TypeReg, tar.TypeDir:
 	case tar.TypeLink, tar.TypeSymlink:
-		return hub.Errorf(hub.Invalid, "%s is a link to %s; bundles cannot contain links", show(name), show(h.Linkname))
+		return core.Errorf(core.Invalid, "%s is a link to %s; bundles cannot contain links", show(name), show(h.Linkname))
 	case tar.TypeChar, tar.TypeBlock, tar.TypeFifo:
-		return hub.Errorf(hub.Invalid, "%s is a device or pipe; bundles can only contain files", show(name))
+		return core.Errorf(core.Invalid, "%s is a device or pipe; bundles can only contain files", show(name))
 	default:
-		return hub.Errorf(hub.Invalid, "%s has the type %q; bundles can only contain files", show(name), h.Typeflag)
+		return core.Errorf(core.Invalid, "%s has the type %q; bundles can only contain files", show(name), h.Typeflag)
 	}
 
 	for key := range h.PAXRecords {
 		if strings.HasPrefix(key, "GNU.sparse") {
-			return hub.Errorf(hub.Invalid, "%s is a sparse file, which bundles do not support", show(name))
+			return core.Errorf(core.Invalid, "%s is a sparse file, which bundles do not support", show(name))
 		}
 	}
 
 	if h.Mode&0o7000 != 0 {
-		return hub.Errorf(hub.Invalid, "%s has a set-user-ID, set-group-ID or sticky bit", show(name))
+		return core.Errorf(core.Invalid, "%s has a set-user-ID, set-group-ID or sticky bit", show(name))
 	}
 
 	if err := w.tree.add(name, dir); err != nil {
@@ -163,7 +163,7 @@ func (w *walker) entry(h *tar.Header, body io.Reader) error {
 	}
 
 	if w.info.Unpacked += h.Size; w.info.Unpacked > w.limits.Unpacked {
-		return hub.Errorf(hub.TooLarge, "the files in the archive have more than %d bytes in total", w.limits.Unpacked)
+		return core.Errorf(core.TooLarge, "the files in the archive have more than %d bytes in total", w.limits.Unpacked)
 	}
 
 	e := Entry{Path: name, Size: h.Size, Exec: h.Mode&0o111 != 0}
@@ -176,12 +176,12 @@ func (w *walker) entry(h *tar.Header, body io.Reader) error {
 func (w *walker) body(e Entry, body io.Reader) error {
 	var kept *[]byte
 
-	limit := int64(4 * hub.MaxReadme) // in UTF-32
+	limit := int64(4 * core.MaxReadme) // in UTF-32
 
 	switch {
 	case e.Path == "mcp.json":
 		if e.Size > MaxManifest {
-			return hub.Errorf(hub.TooLarge, "mcp.json has %d bytes; the limit is %d", e.Size, MaxManifest)
+			return core.Errorf(core.TooLarge, "mcp.json has %d bytes; the limit is %d", e.Size, MaxManifest)
 		}
 
 		kept, limit = &w.info.Manifest, MaxManifest
@@ -218,7 +218,7 @@ func (w *walker) body(e Entry, body io.Reader) error {
 // Readme returns what a hub keeps of a readme file, as UTF-8. Bytes of other encodings show as U+FFFD.
 func Readme(file []byte) []byte {
 	text := bytes.ToValidUTF8(input.Decoded(file), []byte("\ufffd"))
-	return bytes.ToValidUTF8(text[:min(len(text), hub.MaxReadme)], nil) // Version.ShownReadme tells readers
+	return bytes.ToValidUTF8(text[:min(len(text), core.MaxReadme)], nil) // Version.ShownReadme tells readers
 }
 
 // betterReadme reports whether name is a readme in the root directory with higher priority than the previous one.
@@ -245,7 +245,7 @@ func (w *walker) end(rest *bufio.Reader) error {
 	for {
 		n, err := w.out.Read(buf)
 		if bytes.Trim(buf[:n], "\x00") != nil && len(bytes.Trim(buf[:n], "\x00")) > 0 {
-			return hub.Errorf(hub.Invalid, "there is extra data after the end of the archive")
+			return core.Errorf(core.Invalid, "there is extra data after the end of the archive")
 		}
 
 		if errors.Is(err, io.EOF) {
@@ -262,7 +262,7 @@ func (w *walker) end(rest *bufio.Reader) error {
 			return err
 		}
 
-		return hub.Errorf(hub.Invalid, "there is extra data after the end of the compressed data")
+		return core.Errorf(core.Invalid, "there is extra data after the end of the compressed data")
 	}
 
 	return nil
@@ -279,7 +279,7 @@ type source struct {
 func (s *source) Read(p []byte) (int, error) {
 	n, err := s.r.Read(p)
 	if s.n += int64(n); s.n > s.limit {
-		s.err = hub.Errorf(hub.TooLarge, "the archive has more than %d bytes", s.limit)
+		s.err = core.Errorf(core.TooLarge, "the archive has more than %d bytes", s.limit)
 		return 0, s.err
 	}
 
@@ -303,11 +303,11 @@ func (x *expander) Read(p []byte) (int, error) {
 	x.n += int64(n)
 	// Headers and padding add at most three blocks per file, and the end marker.
 	if x.n > x.limits.Unpacked+int64(x.limits.Files)*1536+1<<20 {
-		return 0, hub.Errorf(hub.TooLarge, "the archive unpacks to more than %d bytes", x.limits.Unpacked)
+		return 0, core.Errorf(core.TooLarge, "the archive unpacks to more than %d bytes", x.limits.Unpacked)
 	}
 
 	if x.n > 1<<20 && x.n > x.src.n*x.limits.Ratio {
-		return 0, hub.Errorf(hub.TooLarge, "the archive unpacks to more than %d times its size", x.limits.Ratio).
+		return 0, core.Errorf(core.TooLarge, "the archive unpacks to more than %d times its size", x.limits.Ratio).
 			WithHint("it looks like a decompression bomb")
 	}
 

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/bundle"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 )
 
 // entry is one tar entry; a zero Typeflag is a plain file.
@@ -99,7 +99,7 @@ func TestCheck(t *testing.T) {
 func badArchives(t testing.TB) []struct {
 	name, message string
 	data          []byte
-	kind          hub.Kind
+	kind          core.Kind
 } {
 	typed := func(flag byte, name, link string) entry {
 		return entry{Header: tar.Header{Name: name, Linkname: link, Typeflag: flag, Mode: 0o644}}
@@ -109,45 +109,45 @@ func badArchives(t testing.TB) []struct {
 	return []struct {
 		name, message string
 		data          []byte
-		kind          hub.Kind
+		kind          core.Kind
 	}{
-		{"empty", "the archive is not in gzip format", nil, hub.Malformed},
-		{"not gzip", "the archive is not in gzip format", []byte("PK\x03\x04"), hub.Malformed},
-		{"not tar", "the archive is damaged: archive/tar: invalid tar header", gzipped(t, bytes.Repeat([]byte("x"), 2048)), hub.Malformed},
-		{"cut short", "the archive is damaged: unexpected EOF", good[:len(good)-12], hub.Malformed},
-		{"absolute", `the path "/etc/passwd" is absolute`, targz(t, file("/etc/passwd", "")), hub.Invalid},
-		{"parent", `the path "../x" points outside the archive`, targz(t, file("../x", "")), hub.Invalid},
-		{"parent inside", `the path "a/../../x" points outside the archive`, targz(t, file("a/../../x", "")), hub.Invalid},
-		{"not clean", `the path "a//b" contains extra slashes or dots`, targz(t, file("a//b", "")), hub.Invalid},
-		{"backslash", `the path "a\\..\\b" has a backslash`, targz(t, file(`a\..\b`, "")), hub.Invalid},
-		{"drive", `the path "C:/x" has the character ":", which Windows cannot store`, targz(t, file("C:/x", "")), hub.Invalid},
-		{"stream", `the path "a:b" has the character ":", which Windows cannot store`, targz(t, file("a:b", "")), hub.Invalid},
-		{"device name", `the path "lib/NUL.txt" uses the name "NUL.txt", which Windows reserves`, targz(t, file("lib/NUL.txt", "")), hub.Invalid},
-		{"com port", `the path "com1" uses the name "com1", which Windows reserves`, targz(t, file("com1", "")), hub.Invalid},
-		{"dot at the end", `the path "a./b" has a name that ends in a dot or a space, which Windows cannot store`, targz(t, file("a./b", "")), hub.Invalid},
-		{"control", `the path "a\nb" has a control character`, targz(t, file("a\nb", "")), hub.Invalid},
-		{"right to left", `the path "a\u202etxt.exe" has a control character`, targz(t, file("a\u202etxt.exe", "")), hub.Invalid},
-		{"long name", "the path \"" + strings.Repeat("x", 120) + "...\" has a name longer than 255 bytes", targz(t, file(strings.Repeat("x", 300), "")), hub.Invalid},
-		{"long path", "the path \"" + strings.Repeat("x/", 60) + "...\" is longer than 1024 bytes", targz(t, file(strings.Repeat("x/", 600)+"y", "")), hub.Invalid},
-		{"symbolic link", `"a" is a link to "/etc/passwd"; bundles cannot contain links`, targz(t, typed(tar.TypeSymlink, "a", "/etc/passwd")), hub.Invalid},
-		{"hard link", `"a" is a link to "b"; bundles cannot contain links`, targz(t, file("b", ""), typed(tar.TypeLink, "a", "b")), hub.Invalid},
-		{"device", `"a" is a device or pipe; bundles can only contain files`, targz(t, typed(tar.TypeChar, "a", "")), hub.Invalid},
-		{"pipe", `"a" is a device or pipe; bundles can only contain files`, targz(t, typed(tar.TypeFifo, "a", "")), hub.Invalid},
-		{"set-user-ID", `"a" has a set-user-ID, set-group-ID or sticky bit`, targz(t, entry{Header: tar.Header{Name: "a", Mode: 0o4755}}), hub.Invalid},
-		{"twice", `duplicate path "a"`, targz(t, file("a", ""), file("a", "")), hub.Invalid},
-		{"case", `the paths "a/B" and "a/b" are the same file on some machines`, targz(t, file("a/B", ""), file("a/b", "")), hub.Invalid},
-		{"case of a directory", `the paths "A/" and "a/" are the same on some machines`, targz(t, file("A/x", ""), file("a/y", "")), hub.Invalid},
-		{"composition", "the paths \"\u00e9\" and \"e\u0301\" are the same file on some machines", targz(t, file("\u00e9", ""), file("e\u0301", "")), hub.Invalid},
-		{"below a file", `the path "a/b" is inside the file "a"`, targz(t, file("a", ""), file("a/b", "")), hub.Invalid},
-		{"file over a directory", `the paths "a/" and "a" are the same on some machines`, targz(t, file("a/b", ""), file("a", "")), hub.Invalid},
-		{"bytes after the tar", "there is extra data after the end of the archive", gzipped(t, append(gunzip(t, good), "evil"...)), hub.Invalid},
-		{"bytes after the gzip", "there is extra data after the end of the compressed data", append(bytes.Clone(good), "evil"...), hub.Invalid},
-		{"a second gzip member", "there is extra data after the end of the compressed data", append(bytes.Clone(good), good...), hub.Invalid},
-		{"too many entries", "the archive has more than 5 entries", targz(t, file("1", ""), file("2", ""), file("3", ""), file("4", ""), file("5", ""), file("6", "")), hub.TooLarge},
-		{"too much inside", "the files in the archive have more than 4194304 bytes in total", targz(t, file("1", strings.Repeat("ab", 2<<20)+"c")), hub.TooLarge},
-		{"bomb", "the archive unpacks to more than 200 times its size", targz(t, file("1", strings.Repeat("\x00", 4<<20))), hub.TooLarge},
-		{"bomb in the padding", "the archive unpacks to more than 200 times its size", gzipped(t, make([]byte, 3<<20)), hub.TooLarge},
-		{"huge manifest", "mcp.json has 1048577 bytes; the limit is 1048576", targz(t, file("mcp.json", strings.Repeat(" ", 1<<20+1))), hub.TooLarge},
+		{"empty", "the archive is not in gzip format", nil, core.Malformed},
+		{"not gzip", "the archive is not in gzip format", []byte("PK\x03\x04"), core.Malformed},
+		{"not tar", "the archive is damaged: archive/tar: invalid tar header", gzipped(t, bytes.Repeat([]byte("x"), 2048)), core.Malformed},
+		{"cut short", "the archive is damaged: unexpected EOF", good[:len(good)-12], core.Malformed},
+		{"absolute", `the path "/etc/passwd" is absolute`, targz(t, file("/etc/passwd", "")), core.Invalid},
+		{"parent", `the path "../x" points outside the archive`, targz(t, file("../x", "")), core.Invalid},
+		{"parent inside", `the path "a/../../x" points outside the archive`, targz(t, file("a/../../x", "")), core.Invalid},
+		{"not clean", `the path "a//b" contains extra slashes or dots`, targz(t, file("a//b", "")), core.Invalid},
+		{"backslash", `the path "a\\..\\b" has a backslash`, targz(t, file(`a\..\b`, "")), core.Invalid},
+		{"drive", `the path "C:/x" has the character ":", which Windows cannot store`, targz(t, file("C:/x", "")), core.Invalid},
+		{"stream", `the path "a:b" has the character ":", which Windows cannot store`, targz(t, file("a:b", "")), core.Invalid},
+		{"device name", `the path "lib/NUL.txt" uses the name "NUL.txt", which Windows reserves`, targz(t, file("lib/NUL.txt", "")), core.Invalid},
+		{"com port", `the path "com1" uses the name "com1", which Windows reserves`, targz(t, file("com1", "")), core.Invalid},
+		{"dot at the end", `the path "a./b" has a name that ends in a dot or a space, which Windows cannot store`, targz(t, file("a./b", "")), core.Invalid},
+		{"control", `the path "a\nb" has a control character`, targz(t, file("a\nb", "")), core.Invalid},
+		{"right to left", `the path "a\u202etxt.exe" has a control character`, targz(t, file("a\u202etxt.exe", "")), core.Invalid},
+		{"long name", "the path \"" + strings.Repeat("x", 120) + "...\" has a name longer than 255 bytes", targz(t, file(strings.Repeat("x", 300), "")), core.Invalid},
+		{"long path", "the path \"" + strings.Repeat("x/", 60) + "...\" is longer than 1024 bytes", targz(t, file(strings.Repeat("x/", 600)+"y", "")), core.Invalid},
+		{"symbolic link", `"a" is a link to "/etc/passwd"; bundles cannot contain links`, targz(t, typed(tar.TypeSymlink, "a", "/etc/passwd")), core.Invalid},
+		{"hard link", `"a" is a link to "b"; bundles cannot contain links`, targz(t, file("b", ""), typed(tar.TypeLink, "a", "b")), core.Invalid},
+		{"device", `"a" is a device or pipe; bundles can only contain files`, targz(t, typed(tar.TypeChar, "a", "")), core.Invalid},
+		{"pipe", `"a" is a device or pipe; bundles can only contain files`, targz(t, typed(tar.TypeFifo, "a", "")), core.Invalid},
+		{"set-user-ID", `"a" has a set-user-ID, set-group-ID or sticky bit`, targz(t, entry{Header: tar.Header{Name: "a", Mode: 0o4755}}), core.Invalid},
+		{"twice", `duplicate path "a"`, targz(t, file("a", ""), file("a", "")), core.Invalid},
+		{"case", `the paths "a/B" and "a/b" are the same file on some machines`, targz(t, file("a/B", ""), file("a/b", "")), core.Invalid},
+		{"case of a directory", `the paths "A/" and "a/" are the same on some machines`, targz(t, file("A/x", ""), file("a/y", "")), core.Invalid},
+		{"composition", "the paths \"\u00e9\" and \"e\u0301\" are the same file on some machines", targz(t, file("\u00e9", ""), file("e\u0301", "")), core.Invalid},
+		{"below a file", `the path "a/b" is inside the file "a"`, targz(t, file("a", ""), file("a/b", "")), core.Invalid},
+		{"file over a directory", `the paths "a/" and "a" are the same on some machines`, targz(t, file("a/b", ""), file("a", "")), core.Invalid},
+		{"bytes after the tar", "there is extra data after the end of the archive", gzipped(t, append(gunzip(t, good), "evil"...)), core.Invalid},
+		{"bytes after the gzip", "there is extra data after the end of the compressed data", append(bytes.Clone(good), "evil"...), core.Invalid},
+		{"a second gzip member", "there is extra data after the end of the compressed data", append(bytes.Clone(good), good...), core.Invalid},
+		{"too many entries", "the archive has more than 5 entries", targz(t, file("1", ""), file("2", ""), file("3", ""), file("4", ""), file("5", ""), file("6", "")), core.TooLarge},
+		{"too much inside", "the files in the archive have more than 4194304 bytes in total", targz(t, file("1", strings.Repeat("ab", 2<<20)+"c")), core.TooLarge},
+		{"bomb", "the archive unpacks to more than 200 times its size", targz(t, file("1", strings.Repeat("\x00", 4<<20))), core.TooLarge},
+		{"bomb in the padding", "the archive unpacks to more than 200 times its size", gzipped(t, make([]byte, 3<<20)), core.TooLarge},
+		{"huge manifest", "mcp.json has 1048577 bytes; the limit is 1048576", targz(t, file("mcp.json", strings.Repeat(" ", 1<<20+1))), core.TooLarge},
 	}
 }
 
@@ -173,8 +173,8 @@ func TestBadArchives(t *testing.T) {
 	for _, tt := range badArchives(t) {
 		t.Run(tt.name, func(t *testing.T) {
 			_, err := bundle.Check(bytes.NewReader(tt.data), small)
-			if err == nil || err.Error() != tt.message || hub.KindOf(err) != tt.kind {
-				t.Errorf("Check: %v (%s), want %s (%s)", err, hub.KindOf(err), tt.message, tt.kind)
+			if err == nil || err.Error() != tt.message || core.KindOf(err) != tt.kind {
+				t.Errorf("Check: %v (%s), want %s (%s)", err, core.KindOf(err), tt.message, tt.kind)
 			}
 
 			base := t.TempDir()
@@ -197,7 +197,7 @@ func TestCheckPackedLimit(t *testing.T) {
 	limits.Packed = int64(len(data)) - 1
 
 	_, err := bundle.Check(bytes.NewReader(data), limits)
-	if hub.KindOf(err) != hub.TooLarge || !strings.HasPrefix(err.Error(), "the archive has more than ") {
+	if core.KindOf(err) != core.TooLarge || !strings.HasPrefix(err.Error(), "the archive has more than ") {
 		t.Error(err)
 	}
 }
@@ -213,7 +213,7 @@ func TestCheckBoundsDirectories(t *testing.T) {
 	}
 
 	_, err := bundle.Check(bytes.NewReader(targz(t, entries...)), bundle.Limits{Files: 1000, Unpacked: 1 << 20, Packed: 1 << 20, Ratio: 200})
-	if hub.KindOf(err) != hub.TooLarge || err.Error() != "there are more than 1000 directories" {
+	if core.KindOf(err) != core.TooLarge || err.Error() != "there are more than 1000 directories" {
 		t.Errorf("error %v, want TooLarge", err)
 	}
 
@@ -254,7 +254,7 @@ func TestUnpack(t *testing.T) {
 		}
 	}
 
-	if _, err := bundle.Unpack(bytes.NewReader(data), dir, bundle.Limits{}); hub.KindOf(err) != hub.Exists {
+	if _, err := bundle.Unpack(bytes.NewReader(data), dir, bundle.Limits{}); core.KindOf(err) != core.Exists {
 		t.Errorf("a second time: %v", err)
 	}
 }
@@ -269,7 +269,7 @@ func FuzzCheck(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		info, err := bundle.Check(bytes.NewReader(data), small)
 		if err != nil {
-			if hub.KindOf(err) == "" {
+			if core.KindOf(err) == "" {
 				t.Fatalf("an error without kind: %v", err)
 			}
 

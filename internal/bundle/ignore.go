@@ -11,7 +11,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"golang.org/x/text/unicode/norm"
 )
@@ -87,7 +87,7 @@ func readRules(fsys fs.FS, dir string) (ruleSet, error) {
 		}
 
 		if _, err := fs.Stat(fsys, file+".txt"); err == nil && name == ".mcpmignore" {
-			return set, hub.Errorf(hub.Invalid, "mcpm does not read %s", show(file+".txt")).WithHint("rename it to .mcpmignore")
+			return set, core.Errorf(core.Invalid, "mcpm does not read %s", show(file+".txt")).WithHint("rename it to .mcpmignore")
 		}
 
 		text, err := readIgnoreFile(fsys, file)
@@ -97,7 +97,7 @@ func readRules(fsys fs.FS, dir string) (ruleSet, error) {
 
 		rules, err := parseRules(text)
 		if err != nil {
-			return set, hub.Errorf(hub.Invalid, "%s %v", show(file), err).WithHint("correct the pattern or remove it")
+			return set, core.Errorf(core.Invalid, "%s %v", show(file), err).WithHint("correct the pattern or remove it")
 		}
 
 		for _, r := range rules {
@@ -117,13 +117,13 @@ func readIgnoreFile(fsys fs.FS, file string) (string, error) {
 	}
 
 	if err == nil && info.Size() > maxIgnoreFile {
-		return "", hub.Errorf(hub.TooLarge, "%s has %d bytes; the limit is %d", show(file), info.Size(), maxIgnoreFile).
+		return "", core.Errorf(core.TooLarge, "%s has %d bytes; the limit is %d", show(file), info.Size(), maxIgnoreFile).
 			WithHint("use directories instead of single files")
 	}
 
 	data, err := fs.ReadFile(fsys, file)
 	if err != nil {
-		return "", hub.Errorf(hub.Invalid, "cannot read %s", show(file)).WithCause(err)
+		return "", core.Errorf(core.Invalid, "cannot read %s", show(file)).WithCause(err)
 	}
 
 	text, err := input.Text(data)
@@ -132,7 +132,7 @@ func readIgnoreFile(fsys fs.FS, file string) (string, error) {
 	}
 
 	if err != nil {
-		return "", hub.Errorf(hub.Invalid, "%s %v", show(file), err).WithHint(input.SaveAsUTF8)
+		return "", core.Errorf(core.Invalid, "%s %v", show(file), err).WithHint(input.SaveAsUTF8)
 	}
 
 	return string(text), nil

@@ -9,7 +9,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"golang.org/x/text/unicode/norm"
 )
 
@@ -41,12 +41,12 @@ const (
 // Windows.
 func checkName(name string) error {
 	bad := func(why string) error {
-		return hub.Errorf(hub.Invalid, "the path %s %s", show(name), why)
+		return core.Errorf(core.Invalid, "the path %s %s", show(name), why)
 	}
 
 	switch {
 	case name == "":
-		return hub.Errorf(hub.Invalid, "an entry has no name")
+		return core.Errorf(core.Invalid, "an entry has no name")
 	case len(name) > maxPath:
 		return bad("is longer than " + strconv.Itoa(maxPath) + " bytes")
 	case !utf8.ValidString(name):
@@ -123,14 +123,14 @@ func (t *tree) add(name string, dir bool) error {
 	key := fold(name)
 	if first, twice := t.files[key]; twice {
 		if first == name {
-			return hub.Errorf(hub.Invalid, "duplicate path %s", show(name))
+			return core.Errorf(core.Invalid, "duplicate path %s", show(name))
 		}
 
-		return hub.Errorf(hub.Invalid, "the paths %s and %s are the same file on some machines", show(first), show(name))
+		return core.Errorf(core.Invalid, "the paths %s and %s are the same file on some machines", show(first), show(name))
 	}
 
 	if first, there := t.dirs[key]; there && (!dir || first != name) {
-		return hub.Errorf(hub.Invalid, "the paths %s and %s are the same on some machines", show(first+"/"), show(name))
+		return core.Errorf(core.Invalid, "the paths %s and %s are the same on some machines", show(first+"/"), show(name))
 	}
 
 	if dir {
@@ -144,12 +144,12 @@ func (t *tree) add(name string, dir bool) error {
 
 		pk := fold(parent)
 		if file, there := t.files[pk]; there {
-			return hub.Errorf(hub.Invalid, "the path %s is inside the file %s", show(name), show(file))
+			return core.Errorf(core.Invalid, "the path %s is inside the file %s", show(name), show(file))
 		}
 
 		if first, there := t.dirs[pk]; there {
 			if first != parent {
-				return hub.Errorf(hub.Invalid, "the paths %s and %s are the same on some machines", show(first+"/"), show(parent+"/"))
+				return core.Errorf(core.Invalid, "the paths %s and %s are the same on some machines", show(first+"/"), show(parent+"/"))
 			}
 
 			break
@@ -157,7 +157,7 @@ func (t *tree) add(name string, dir bool) error {
 
 		t.dirs[pk] = parent
 		if len(t.dirs) > t.most {
-			return hub.Errorf(hub.TooLarge, "there are more than %d directories", t.most)
+			return core.Errorf(core.TooLarge, "there are more than %d directories", t.most)
 		}
 	}
 

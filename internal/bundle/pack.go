@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 )
 
 // File is a file to add to a bundle.
@@ -41,7 +41,7 @@ type Options struct {
 func Pack(root string, opts Options) ([]File, error) {
 	r, err := os.OpenRoot(root)
 	if err != nil {
-		return nil, hub.Errorf(hub.NotFound, "cannot open the directory %s", show(root)).WithCause(err)
+		return nil, core.Errorf(core.NotFound, "cannot open the directory %s", show(root)).WithCause(err)
 	}
 	defer r.Close()
 
@@ -80,7 +80,7 @@ func (p *packer) dir(dir string, sets []ruleSet) error {
 
 	entries, err := fs.ReadDir(p.fsys, dir)
 	if err != nil {
-		return hub.Errorf(hub.Invalid, "cannot read the directory %s", show(dir)).WithCause(err)
+		return core.Errorf(core.Invalid, "cannot read the directory %s", show(dir)).WithCause(err)
 	}
 
 	for _, e := range entries {
@@ -131,15 +131,15 @@ func (p *packer) file(name string, e fs.DirEntry) error {
 	info, err := p.root.Stat(name) // follows links, and fails for those that leave the root
 	switch {
 	case err != nil && link:
-		return hub.Errorf(hub.Invalid, "the link %s is broken or points outside the directory", show(name)).
+		return core.Errorf(core.Invalid, "the link %s is broken or points outside the directory", show(name)).
 			WithHint("replace it with the file, or add it to .mcpmignore").WithCause(err)
 	case err != nil:
-		return hub.Errorf(hub.Invalid, "cannot read %s", show(name)).WithCause(err)
+		return core.Errorf(core.Invalid, "cannot read %s", show(name)).WithCause(err)
 	case info.IsDir():
-		return hub.Errorf(hub.Invalid, "the link %s points to a directory", show(name)).
+		return core.Errorf(core.Invalid, "the link %s points to a directory", show(name)).
 			WithHint("replace it with the directory, or add it to .mcpmignore")
 	case !info.Mode().IsRegular():
-		return hub.Errorf(hub.Invalid, "%s is not a file but a %s", show(name), kindOf(info.Mode())).
+		return core.Errorf(core.Invalid, "%s is not a file but a %s", show(name), kindOf(info.Mode())).
 			WithHint("add it to .mcpmignore")
 	}
 
@@ -153,12 +153,12 @@ func (p *packer) file(name string, e fs.DirEntry) error {
 
 	p.size += info.Size()
 	if len(p.files) == p.limits.Files {
-		return hub.Errorf(hub.TooLarge, "more than %d files", p.limits.Files).
+		return core.Errorf(core.TooLarge, "more than %d files", p.limits.Files).
 			WithHint("add files that the server does not need to .mcpmignore")
 	}
 
 	if p.size > p.limits.Unpacked {
-		return hub.Errorf(hub.TooLarge, "the files have more than %d bytes in total", p.limits.Unpacked).
+		return core.Errorf(core.TooLarge, "the files have more than %d bytes in total", p.limits.Unpacked).
 			WithHint("add files that the server does not need to .mcpmignore")
 	}
 
@@ -194,10 +194,10 @@ func isNotExist(err error) bool { return errors.Is(err, fs.ErrNotExist) }
 // Write writes a bundle with the listed files below root to w and returns its metadata. The bytes only depend on paths,
 // contents and executable bits: entries are sorted by path and have no times or owners. It fails if a file changed
 // since Pack, and with TooLarge if the archive exceeds the limit.
-func Write(w io.Writer, root string, files []File, opts Options) (hub.Bundle, error) {
+func Write(w io.Writer, root string, files []File, opts Options) (core.Bundle, error) {
 	r, err := os.OpenRoot(root)
 	if err != nil {
-		return hub.Bundle{}, hub.Errorf(hub.NotFound, "cannot open the directory %s", show(root)).WithCause(err)
+		return core.Bundle{}, core.Errorf(core.NotFound, "cannot open the directory %s", show(root)).WithCause(err)
 	}
 	defer r.Close()
 
@@ -206,7 +206,7 @@ func Write(w io.Writer, root string, files []File, opts Options) (hub.Bundle, er
 
 	gz, err := gzip.NewWriterLevel(limited, gzip.BestCompression)
 	if err != nil {
-		return hub.Bundle{}, err
+		return core.Bundle{}, err
 	}
 
 	tw := tar.NewWriter(gz)
@@ -216,15 +216,15 @@ func Write(w io.Writer, root string, files []File, opts Options) (hub.Bundle, er
 
 	for _, f := range sorted {
 		if err := writeFile(tw, r, "", f); err != nil {
-			return hub.Bundle{}, err
+			return core.Bundle{}, err
 		}
 	}
 
 	if err := errors.Join(tw.Close(), gz.Close()); err != nil {
-		return hub.Bundle{}, err
+		return core.Bundle{}, err
 	}
 
-	return hub.Bundle{Digest: sum.SHA256(), Integrity: sum.SRI512(), Size: sum.Size(), Files: len(sorted)}, nil
+	return core.Bundle{Digest: sum.SHA256(), Integrity: sum.SRI512(), Size: sum.Size(), Files: len(sorted)}, nil
 }
 
 // WriteTar writes a tar archive with the listed files below root to w, in the directory prefix ("" or with a trailing
@@ -232,7 +232,7 @@ func Write(w io.Writer, root string, files []File, opts Options) (hub.Bundle, er
 func WriteTar(w io.Writer, root, prefix string, files []File) error {
 	r, err := os.OpenRoot(root)
 	if err != nil {
-		return hub.Errorf(hub.NotFound, "cannot open the directory %s", show(root)).WithCause(err)
+		return core.Errorf(core.NotFound, "cannot open the directory %s", show(root)).WithCause(err)
 	}
 	defer r.Close()
 
@@ -279,7 +279,7 @@ func writeFile(tw *tar.Writer, root *os.Root, prefix string, f File) error {
 	if f.Content == nil {
 		file, err := root.Open(f.Path)
 		if err != nil {
-			return hub.Errorf(hub.Invalid, "cannot read %s", show(f.Path)).WithCause(err)
+			return core.Errorf(core.Invalid, "cannot read %s", show(f.Path)).WithCause(err)
 		}
 		defer file.Close()
 
@@ -293,7 +293,7 @@ func writeFile(tw *tar.Writer, root *os.Root, prefix string, f File) error {
 
 	n, err := io.Copy(tw, src)
 	if errors.Is(err, tar.ErrWriteTooLong) || err == nil && n != f.Size {
-		return hub.Errorf(hub.Conflict, "%s changed while mcpm was reading it", show(f.Path)).WithHint("try again")
+		return core.Errorf(core.Conflict, "%s changed while mcpm was reading it", show(f.Path)).WithHint("try again")
 	}
 
 	return err
@@ -307,7 +307,7 @@ type limitWriter struct {
 
 func (l *limitWriter) Write(p []byte) (int, error) {
 	if l.left -= int64(len(p)); l.left < 0 {
-		return 0, hub.Errorf(hub.TooLarge, "the bundle has more than %d bytes", l.limit).
+		return 0, core.Errorf(core.TooLarge, "the bundle has more than %d bytes", l.limit).
 			WithHint("add files that the server does not need to .mcpmignore")
 	}
 

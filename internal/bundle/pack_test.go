@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/mcphub/mcphub/internal/bundle"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func write(t *testing.T, root string, files map[string]string) {
@@ -170,7 +170,7 @@ func TestPackRefuses(t *testing.T) {
 	}
 
 	t.Run("no directory", func(t *testing.T) {
-		if _, err := bundle.Pack(filepath.Join(t.TempDir(), "gone"), bundle.Options{}); hub.KindOf(err) != hub.NotFound {
+		if _, err := bundle.Pack(filepath.Join(t.TempDir(), "gone"), bundle.Options{}); core.KindOf(err) != core.NotFound {
 			t.Error(err)
 		}
 	})

@@ -7,8 +7,8 @@ import (
 	"path"
 	"path/filepath"
 
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 )
 
 // Unpack extracts a bundle to dir, which must not exist. It is atomic: files are written to a temporary directory,
@@ -16,7 +16,7 @@ import (
 // mode 0644 or 0755.
 func Unpack(r io.Reader, dir string, limits Limits) (Info, error) {
 	if _, err := os.Lstat(dir); err == nil {
-		return Info{}, hub.Errorf(hub.Exists, "the directory %s already exists", show(dir))
+		return Info{}, core.Errorf(core.Exists, "the directory %s already exists", show(dir))
 	}
 
 	parent := filepath.Dir(dir)
@@ -41,8 +41,8 @@ func Unpack(r io.Reader, dir string, limits Limits) (Info, error) {
 	if err != nil {
 		_ = os.RemoveAll(tmp) // return the first error
 
-		if _, there := os.Lstat(dir); there == nil && hub.KindOf(err) == "" {
-			return Info{}, hub.Errorf(hub.Exists, "the directory %s already exists", show(dir)).WithCause(err)
+		if _, there := os.Lstat(dir); there == nil && core.KindOf(err) == "" {
+			return Info{}, core.Errorf(core.Exists, "the directory %s already exists", show(dir)).WithCause(err)
 		}
 
 		return Info{}, err

@@ -8,7 +8,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // ArchiveLimits are the limits of MCP bundles (.mcpb or .dxt files), which include their dependencies.
@@ -32,18 +32,18 @@ type Zip struct {
 func OpenZip(r io.ReaderAt, size int64, limits Limits) (*Zip, error) {
 	limits = limits.orDefault()
 	if size > limits.Packed {
-		return nil, hub.Errorf(hub.TooLarge, "the archive has more than %d bytes", limits.Packed)
+		return nil, core.Errorf(core.TooLarge, "the archive has more than %d bytes", limits.Packed)
 	}
 
 	bounded := &boundedReader{r: r, left: maxDirectory}
 
 	zr, err := zip.NewReader(bounded, size)
-	if err != nil && hub.KindOf(bounded.err) != "" {
+	if err != nil && core.KindOf(bounded.err) != "" {
 		return nil, bounded.err
 	}
 
 	if err != nil {
-		return nil, hub.Errorf(hub.Malformed, "cannot read the archive: %v", err).WithCause(err)
+		return nil, core.Errorf(core.Malformed, "cannot read the archive: %v", err).WithCause(err)
 	}
 
 	bounded.free = true
@@ -51,7 +51,7 @@ func OpenZip(r io.ReaderAt, size int64, limits Limits) (*Zip, error) {
 
 	seen := newTree(limits.Files)
 	if len(zr.File) > limits.Files {
-		return nil, hub.Errorf(hub.TooLarge, "the archive has more than %d entries", limits.Files)
+		return nil, core.Errorf(core.TooLarge, "the archive has more than %d entries", limits.Files)
 	}
 
 	var sum uint64
@@ -62,12 +62,12 @@ func OpenZip(r io.ReaderAt, size int64, limits Limits) (*Zip, error) {
 		}
 
 		if sum += f.UncompressedSize64; f.UncompressedSize64 > uint64(limits.Unpacked) || sum > uint64(limits.Unpacked) {
-			return nil, hub.Errorf(hub.TooLarge, "the files in the archive have more than %d bytes in total", limits.Unpacked)
+			return nil, core.Errorf(core.TooLarge, "the files in the archive have more than %d bytes in total", limits.Unpacked)
 		}
 	}
 
 	if sum > 1<<20 && sum > uint64(size*limits.Ratio) {
-		return nil, hub.Errorf(hub.TooLarge, "the archive unpacks to more than %d times its size", limits.Ratio).WithHint("it looks like a decompression bomb")
+		return nil, core.Errorf(core.TooLarge, "the archive unpacks to more than %d times its size", limits.Ratio).WithHint("it looks like a decompression bomb")
 	}
 
 	return z, nil
@@ -88,17 +88,17 @@ func (z *Zip) entry(f *zip.File, seen *tree) error {
 	mode := f.Mode()
 	switch {
 	case mode&fs.ModeSymlink != 0:
-		return hub.Errorf(hub.Invalid, "%s is a link; archives can only contain files", show(name))
+		return core.Errorf(core.Invalid, "%s is a link; archives can only contain files", show(name))
 	case mode&(fs.ModeDevice|fs.ModeCharDevice|fs.ModeNamedPipe|fs.ModeSocket|fs.ModeIrregular) != 0:
-		return hub.Errorf(hub.Invalid, "%s is a device or pipe; archives can only contain files", show(name))
+		return core.Errorf(core.Invalid, "%s is a device or pipe; archives can only contain files", show(name))
 	case mode&(fs.ModeSetuid|fs.ModeSetgid|fs.ModeSticky) != 0:
-		return hub.Errorf(hub.Invalid, "%s has a set-user-ID, set-group-ID or sticky bit", show(name))
+		return core.Errorf(core.Invalid, "%s has a set-user-ID, set-group-ID or sticky bit", show(name))
 	case mode.IsDir() != dir:
-		return hub.Errorf(hub.Invalid, "%s is both a file and a directory", show(name))
+		return core.Errorf(core.Invalid, "%s is both a file and a directory", show(name))
 	case f.Flags&1 != 0:
-		return hub.Errorf(hub.Invalid, "%s is encrypted", show(name))
+		return core.Errorf(core.Invalid, "%s is encrypted", show(name))
 	case f.Method != zip.Store && f.Method != zip.Deflate:
-		return hub.Errorf(hub.Invalid, "%s uses the compression method %d, which is not supported", show(name), f.Method)
+		return core.Errorf(core.Invalid, "%s uses the compression method %d, which is not supported", show(name), f.Method)
 	}
 
 	if err := seen.add(name, dir); err != nil || dir {
@@ -131,7 +131,7 @@ func (z *Zip) Read(name string, limit int64) ([]byte, error) {
 
 		f := z.files[i]
 		if f.UncompressedSize64 > uint64(limit) {
-			return nil, hub.Errorf(hub.TooLarge, "%s has %d bytes; the limit is %d", show(name), f.UncompressedSize64, limit)
+			return nil, core.Errorf(core.TooLarge, "%s has %d bytes; the limit is %d", show(name), f.UncompressedSize64, limit)
 		}
 
 		body, err := f.Open()
@@ -148,7 +148,7 @@ func (z *Zip) Read(name string, limit int64) ([]byte, error) {
 		return data, nil
 	}
 
-	return nil, hub.Errorf(hub.NotFound, "the archive has no file %s", show(name))
+	return nil, core.Errorf(core.NotFound, "the archive has no file %s", show(name))
 }
 
 // Unpack extracts all files to dir, which must be empty. exec lists files that become executable in any case. After an
@@ -187,7 +187,7 @@ func (z *Zip) Unpack(dir string, exec ...string) error {
 		}
 
 		if written += e.Size; written > z.limits.Unpacked {
-			return hub.Errorf(hub.TooLarge, "the files in the archive have more than %d bytes in total", z.limits.Unpacked)
+			return core.Errorf(core.TooLarge, "the files in the archive have more than %d bytes in total", z.limits.Unpacked)
 		}
 	}
 
@@ -199,7 +199,7 @@ func damaged(name string, err error) error {
 		err = errLonger
 	}
 
-	return hub.Errorf(hub.Malformed, "%s in the archive is damaged: %v", show(name), err).WithCause(err)
+	return core.Errorf(core.Malformed, "%s in the archive is damaged: %v", show(name), err).WithCause(err)
 }
 
 var errLonger = errors.New("it is longer than its header says")
@@ -233,7 +233,7 @@ func (b *boundedReader) ReadAt(p []byte, off int64) (int, error) {
 	}
 
 	if b.left -= int64(len(p)); b.left < 0 {
-		b.err = hub.Errorf(hub.TooLarge, "the directory of the archive has more than %d bytes", maxDirectory)
+		b.err = core.Errorf(core.TooLarge, "the directory of the archive has more than %d bytes", maxDirectory)
 		return 0, b.err
 	}
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/bundle"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 type zipped struct {
@@ -62,11 +62,11 @@ func TestZip(t *testing.T) {
 		t.Errorf("%q %v", text, err)
 	}
 
-	if _, err := z.Read("manifest.json", 1); hub.KindOf(err) != hub.TooLarge {
+	if _, err := z.Read("manifest.json", 1); core.KindOf(err) != core.TooLarge {
 		t.Errorf("a file over its limit: %v", err)
 	}
 
-	if _, err := z.Read("bin", 9); hub.KindOf(err) != hub.NotFound || z.Has("bin") || !z.Has("bin/server") {
+	if _, err := z.Read("bin", 9); core.KindOf(err) != core.NotFound || z.Has("bin") || !z.Has("bin/server") {
 		t.Errorf("a directory is no file: %v", err)
 	}
 
@@ -89,32 +89,32 @@ func TestZipRefuses(t *testing.T) {
 	tests := []struct {
 		name    string
 		raw     []byte
-		kind    hub.Kind
+		kind    core.Kind
 		message string
 	}{
-		{"no zip", []byte("#!/bin/sh\n"), hub.Malformed, "cannot read the archive"},
-		{"nothing", nil, hub.Malformed, "cannot read the archive"},
-		{"escape", zipOf(t, zipped{"../x", 0, "x"}), hub.Invalid, `"../x" points outside the archive`},
-		{"absolute", zipOf(t, zipped{"/etc/passwd", 0, "x"}), hub.Invalid, "is absolute"},
-		{"drive", zipOf(t, zipped{"C:/x", 0, "x"}), hub.Invalid, "Windows cannot store"},
-		{"backslash", zipOf(t, zipped{`a\..\b`, 0, "x"}), hub.Invalid, "backslash"},
-		{"link", zipOf(t, zipped{"a", fs.ModeSymlink | 0o777, "/etc"}), hub.Invalid, `"a" is a link`},
-		{"pipe", zipOf(t, zipped{"a", fs.ModeNamedPipe | 0o644, ""}), hub.Invalid, "device or pipe"},
-		{"device", zipOf(t, zipped{"a", fs.ModeDevice | 0o644, ""}), hub.Invalid, "device or pipe"},
-		{"set-user-ID", zipOf(t, zipped{"a", fs.ModeSetuid | 0o755, ""}), hub.Invalid, "set-user-ID"},
-		{"case", zipOf(t, zipped{"lib/A", 0, "x"}, zipped{"Lib/b", 0, "x"}), hub.Invalid, "the same on some machines"},
-		{"twice", zipOf(t, zipped{"a", 0, "x"}, zipped{"a", 0, "y"}), hub.Invalid, "duplicate path"},
-		{"below a file", zipOf(t, zipped{"a", 0, "x"}, zipped{"a/b", 0, "y"}), hub.Invalid, "is inside the file"},
-		{"both", zipOf(t, zipped{"a", fs.ModeDir | 0o755, ""}), hub.Invalid, "both a file and a directory"},
-		{"many", zipOf(t, zipped{"a", 0, ""}, zipped{"b", 0, ""}, zipped{"c", 0, ""}, zipped{"d", 0, ""}), hub.TooLarge, "more than 3 entries"},
-		{"large", zipOf(t, zipped{"a", 0, strings.Repeat("x", 9<<20)}), hub.TooLarge, "more than 8388608 bytes in total"},
-		{"bomb", zipOf(t, zipped{"a", 0, strings.Repeat("\x00", 8<<20)}), hub.TooLarge, "times its size"},
-		{"packed", make([]byte, 2<<20), hub.TooLarge, "the archive has more than 1048576 bytes"},
+		{"no zip", []byte("#!/bin/sh\n"), core.Malformed, "cannot read the archive"},
+		{"nothing", nil, core.Malformed, "cannot read the archive"},
+		{"escape", zipOf(t, zipped{"../x", 0, "x"}), core.Invalid, `"../x" points outside the archive`},
+		{"absolute", zipOf(t, zipped{"/etc/passwd", 0, "x"}), core.Invalid, "is absolute"},
+		{"drive", zipOf(t, zipped{"C:/x", 0, "x"}), core.Invalid, "Windows cannot store"},
+		{"backslash", zipOf(t, zipped{`a\..\b`, 0, "x"}), core.Invalid, "backslash"},
+		{"link", zipOf(t, zipped{"a", fs.ModeSymlink | 0o777, "/etc"}), core.Invalid, `"a" is a link`},
+		{"pipe", zipOf(t, zipped{"a", fs.ModeNamedPipe | 0o644, ""}), core.Invalid, "device or pipe"},
+		{"device", zipOf(t, zipped{"a", fs.ModeDevice | 0o644, ""}), core.Invalid, "device or pipe"},
+		{"set-user-ID", zipOf(t, zipped{"a", fs.ModeSetuid | 0o755, ""}), core.Invalid, "set-user-ID"},
+		{"case", zipOf(t, zipped{"lib/A", 0, "x"}, zipped{"Lib/b", 0, "x"}), core.Invalid, "the same on some machines"},
+		{"twice", zipOf(t, zipped{"a", 0, "x"}, zipped{"a", 0, "y"}), core.Invalid, "duplicate path"},
+		{"below a file", zipOf(t, zipped{"a", 0, "x"}, zipped{"a/b", 0, "y"}), core.Invalid, "is inside the file"},
+		{"both", zipOf(t, zipped{"a", fs.ModeDir | 0o755, ""}), core.Invalid, "both a file and a directory"},
+		{"many", zipOf(t, zipped{"a", 0, ""}, zipped{"b", 0, ""}, zipped{"c", 0, ""}, zipped{"d", 0, ""}), core.TooLarge, "more than 3 entries"},
+		{"large", zipOf(t, zipped{"a", 0, strings.Repeat("x", 9<<20)}), core.TooLarge, "more than 8388608 bytes in total"},
+		{"bomb", zipOf(t, zipped{"a", 0, strings.Repeat("\x00", 8<<20)}), core.TooLarge, "times its size"},
+		{"packed", make([]byte, 2<<20), core.TooLarge, "the archive has more than 1048576 bytes"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			_, err := bundle.OpenZip(bytes.NewReader(tt.raw), int64(len(tt.raw)), small)
-			if hub.KindOf(err) != tt.kind || !strings.Contains(err.Error(), tt.message) {
+			if core.KindOf(err) != tt.kind || !strings.Contains(err.Error(), tt.message) {
 				t.Errorf("%v, want %s %q", err, tt.kind, tt.message)
 			}
 		})
@@ -133,7 +133,7 @@ func TestZipLiesAboutSize(t *testing.T) {
 	}
 
 	dir := t.TempDir()
-	if err := z.Unpack(dir); hub.KindOf(err) != hub.Malformed {
+	if err := z.Unpack(dir); core.KindOf(err) != core.Malformed {
 		t.Errorf("unpacked: %v", err)
 	}
 
@@ -184,7 +184,7 @@ func FuzzZip(f *testing.F) {
 			}
 		}
 
-		if err != nil && hub.KindOf(err) == "" {
+		if err != nil && core.KindOf(err) == "" {
 			t.Errorf("an error without a kind: %v", err)
 		}
 	})

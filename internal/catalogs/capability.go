@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
@@ -18,8 +18,8 @@ type rawTool struct {
 }
 
 // tools converts tools to capabilities. It skips invalid ones with a warning.
-func (e *Entry) tools(list []rawTool) []hub.Capability {
-	var out []hub.Capability
+func (e *Entry) tools(list []rawTool) []core.Capability {
+	var out []core.Capability
 
 	seen := map[string]bool{}
 
@@ -39,7 +39,7 @@ func (e *Entry) tools(list []rawTool) []hub.Capability {
 
 		seen[name] = true
 
-		c := hub.Capability{Type: hub.Tool, Name: name, Title: t.Title, Description: e.capText(name, t.Description)}
+		c := core.Capability{Type: core.Tool, Name: name, Title: t.Title, Description: e.capText(name, t.Description)}
 		if schema, ok := t.Schema.(map[string]any); ok && len(schema) > 0 {
 			b, err := json.Marshal(schema)
 			if err == nil && len(b) <= manifest.MaxSchema {

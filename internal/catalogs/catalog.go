@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 )
 
@@ -46,7 +46,7 @@ func ReadCatalog(path string, format string) ([]Entry, error) {
 
 	info, err := os.Stat(path)
 	if err != nil {
-		return nil, hub.Errorf(hub.NotFound, "cannot read the catalog %q", path).WithCause(err)
+		return nil, core.Errorf(core.NotFound, "cannot read the catalog %q", path).WithCause(err)
 	}
 
 	if !info.IsDir() {
@@ -55,7 +55,7 @@ func ReadCatalog(path string, format string) ([]Entry, error) {
 
 	entries, err := readDir(path, format)
 	if err == nil && len(entries) == 0 {
-		err = hub.Errorf(hub.NotFound, "%q has no catalog entries", path).WithHint("catalogs are .json and .yaml files")
+		err = core.Errorf(core.NotFound, "%q has no catalog entries", path).WithHint("catalogs are .json and .yaml files")
 	}
 
 	return entries, err
@@ -66,7 +66,7 @@ func checkFormat(format string) error {
 		return nil
 	}
 
-	return hub.Errorf(hub.Invalid, "unknown catalog format %q", format).WithHint("available formats: %s", strings.Join(Formats, ", "))
+	return core.Errorf(core.Invalid, "unknown catalog format %q", format).WithHint("available formats: %s", strings.Join(Formats, ", "))
 }
 
 // ReadStream is like ReadCatalog for the text of a JSON file. name is used in messages.
@@ -76,12 +76,12 @@ func ReadStream(r io.Reader, name, format string) ([]Entry, error) {
 	}
 
 	if format == FormatDocker {
-		return nil, hub.Errorf(hub.Invalid, "the format %s consists of several files", format).WithHint("use the path of a directory")
+		return nil, core.Errorf(core.Invalid, "the format %s consists of several files", format).WithHint("use the path of a directory")
 	}
 
 	data, err := input.All(r, MaxCatalogFile)
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "%s %v", name, err)
+		return nil, core.Errorf(core.Invalid, "%s %v", name, err)
 	}
 
 	return readText(name, data, format), nil

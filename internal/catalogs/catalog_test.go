@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
@@ -99,7 +99,7 @@ func TestRealCatalogs(t *testing.T) {
 
 	want[catalogs.OriginOfficial], want[catalogs.OriginToolHive] = 100, 12
 	entries := read(t, dir, "auto")
-	got, refused, warned, names := map[string]int{}, map[string]int{}, 0, map[hub.Name]string{}
+	got, refused, warned, names := map[string]int{}, map[string]int{}, 0, map[core.Name]string{}
 
 	for _, e := range entries {
 		sound(t, e)

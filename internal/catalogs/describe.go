@@ -4,7 +4,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 )
 
@@ -15,7 +15,7 @@ var attributeMark = lazyregexp.New(`[A-Za-z][\w-]*="[^"]*"`)
 func (e *Entry) described(in *mcpmEntry) string {
 	text := strings.TrimSpace(in.Description)
 	if text == "" || !onlyMarks(text) {
-		return hub.WithoutMarkup(text)
+		return core.WithoutMarkup(text)
 	}
 
 	for _, x := range in.Examples {
@@ -36,7 +36,7 @@ func onlyMarks(text string) bool {
 		return true
 	}
 
-	left := attributeMark.ReplaceAllString(hub.WithoutMarkup(text), " ")
+	left := attributeMark.ReplaceAllString(core.WithoutMarkup(text), " ")
 	if left == text || strings.ContainsFunc(left, func(r rune) bool { return r > unicode.MaxLatin1 && unicode.IsLetter(r) }) {
 		return false // some languages have no spaces between words
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/token"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/input/yamldepth"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
@@ -123,7 +123,7 @@ func readDocker(source string, data []byte) Entry {
 
 	m := &manifest.Manifest{
 		Name: name.String(), Title: cut(strings.TrimSpace(in.About.Title), manifest.MaxTitle),
-		Description: hub.WithoutMarkup(in.About.Description), Keywords: e.words("keywords", in.Meta.Tags),
+		Description: core.WithoutMarkup(in.About.Description), Keywords: e.words("keywords", in.Meta.Tags),
 		Categories: e.words("categories", []string{in.Meta.Category}), Repository: e.repository(in.Source.Project, in.Source.Directory),
 		Version: syntheticVersion(jsonc.Encode(map[string]any{"server": node.Any(), "tools": tools})),
 	}
@@ -161,7 +161,7 @@ func readDocker(source string, data []byte) Entry {
 	e.keep(m, caps)
 
 	if strings.HasSuffix(m.Title, "(Archived)") {
-		e.Version.State, e.Version.Message = hub.Deprecated, "archived by its authors, according to the Docker catalog"
+		e.Version.State, e.Version.Message = core.Deprecated, "archived by its authors, according to the Docker catalog"
 	}
 
 	return e

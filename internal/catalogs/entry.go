@@ -11,8 +11,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/spdx"
 	apiv0 "github.com/modelcontextprotocol/registry/pkg/api/v0"
@@ -32,8 +32,8 @@ const (
 type Entry struct {
 	Source   string // file and position: "servers.json[12]"
 	Name     string // name in the catalog
-	Server   *hub.Server
-	Version  *hub.Version
+	Server   *core.Server
+	Version  *core.Version
 	Warnings []string // changed or skipped values, and problems
 	Refused  string   // reason why it was not imported; empty if it was
 
@@ -57,7 +57,7 @@ func (e *Entry) warn(format string, args ...any) {
 func (e *Entry) refuse(format string, args ...any) { e.Refused = fmt.Sprintf(format, args...) }
 
 // issues adds findings as warnings, the first few by name.
-func (e *Entry) issues(issues []hub.Issue) {
+func (e *Entry) issues(issues []core.Issue) {
 	const most = 5
 	for i, is := range issues {
 		if i == most {
@@ -81,7 +81,7 @@ func syntheticVersion(content []byte) string {
 
 // fill sets Server and Version from a manifest. official is the publisher's original server.json, or nil to generate it
 // from the manifest.
-func (e *Entry) fill(name hub.Name, origin string, m *manifest.Manifest, official *apiv0.ServerJSON, raw []byte) {
+func (e *Entry) fill(name core.Name, origin string, m *manifest.Manifest, official *apiv0.ServerJSON, raw []byte) {
 	full := ""
 	if official == nil {
 		official, full = m.ServerJSON()
@@ -111,8 +111,8 @@ func (e *Entry) fill(name hub.Name, origin string, m *manifest.Manifest, officia
 	srv := manifest.ServerFacts(m)
 	srv.Name, srv.Origin, srv.Latest = name, origin, facts
 	e.Server = &srv
-	e.Version = &hub.Version{
-		Name: name, Version: m.Version, State: hub.Published, Format: hub.FormatServer, Mirrored: true,
+	e.Version = &core.Version{
+		Name: name, Version: m.Version, State: core.Published, Format: core.FormatServer, Mirrored: true,
 		Manifest: canonical, ManifestDigest: digest.SHA256(canonical), ServerJSON: raw, FullText: full,
 		Capabilities: manifest.CapabilitiesOf(m), Facts: facts,
 	}
@@ -127,19 +127,19 @@ func (e *Entry) status(status, message string, published, updated, changed time.
 		return
 	}
 
-	state, ok := hub.Status(status).StateOf()
+	state, ok := core.Status(status).StateOf()
 	if !ok {
 		e.warn("unknown status %q; treated as active", status)
 		return
 	}
 
-	if v.State = state; state != hub.Published {
+	if v.State = state; state != core.Published {
 		v.Message = cut(message, 500)
 	}
 }
 
 // mirrorName returns the name of an entry from a catalog without namespaces.
-func (e *Entry) mirrorName(namespace, name string) (hub.Name, bool) {
+func (e *Entry) mirrorName(namespace, name string) (core.Name, bool) {
 	clean := strings.Trim(strings.Map(func(r rune) rune {
 		switch {
 		case r >= 'a' && r <= 'z', r >= 'A' && r <= 'Z', r >= '0' && r <= '9', r == '-', r == '_', r == '.':
@@ -149,7 +149,7 @@ func (e *Entry) mirrorName(namespace, name string) (hub.Name, bool) {
 		return '-'
 	}, strings.TrimPrefix(name, "@")), "-._")
 
-	n, err := hub.ParseMirrorName(namespace + "/" + clean)
+	n, err := core.ParseMirrorName(namespace + "/" + clean)
 	if err != nil {
 		e.refuse("invalid name %q: %v", cut(name, 80), err)
 		return "", false
@@ -226,7 +226,7 @@ func (e *Entry) link(what, s string) string {
 	}
 
 	probe := &manifest.Manifest{Homepage: s}
-	if hub.HasErrors(probe.Validate(manifest.ForProject)) {
+	if core.HasErrors(probe.Validate(manifest.ForProject)) {
 		e.warn("skipped the %s %q: not a URL", what, cut(s, 80))
 		return ""
 	}

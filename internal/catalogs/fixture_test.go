@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")
@@ -19,18 +19,18 @@ var update = flag.Bool("update", false, "write the golden files anew")
 // golden is the part of an entry that golden files contain.
 type golden struct {
 	Source, Name string
-	Refused      string           `json:",omitempty"`
-	Warnings     []string         `json:",omitempty"`
-	Origin       string           `json:",omitempty"`
-	State        hub.State        `json:",omitempty"`
-	Message      string           `json:",omitempty"`
-	Published    string           `json:",omitempty"`
-	FullText     string           `json:",omitempty"`
-	Readme       string           `json:",omitempty"`
-	Facts        *hub.LatestFacts `json:",omitempty"`
-	Manifest     json.RawMessage  `json:",omitempty"`
-	ServerJSON   json.RawMessage  `json:",omitempty"`
-	Capabilities []hub.Capability `json:",omitempty"`
+	Refused      string            `json:",omitempty"`
+	Warnings     []string          `json:",omitempty"`
+	Origin       string            `json:",omitempty"`
+	State        core.State        `json:",omitempty"`
+	Message      string            `json:",omitempty"`
+	Published    string            `json:",omitempty"`
+	FullText     string            `json:",omitempty"`
+	Readme       string            `json:",omitempty"`
+	Facts        *core.LatestFacts `json:",omitempty"`
+	Manifest     json.RawMessage   `json:",omitempty"`
+	ServerJSON   json.RawMessage   `json:",omitempty"`
+	Capabilities []core.Capability `json:",omitempty"`
 }
 
 func goldenOf(t *testing.T, e catalogs.Entry) golden {
@@ -112,11 +112,11 @@ func TestReadCatalogFormats(t *testing.T) {
 		}
 	}
 
-	if _, err := catalogs.ReadCatalog("testdata/none", "auto"); hub.KindOf(err) != hub.NotFound {
+	if _, err := catalogs.ReadCatalog("testdata/none", "auto"); core.KindOf(err) != core.NotFound {
 		t.Error(err)
 	}
 
-	if _, err := catalogs.ReadCatalog("testdata", "npm"); hub.KindOf(err) != hub.Invalid || err.Error() != `unknown catalog format "npm"` {
+	if _, err := catalogs.ReadCatalog("testdata", "npm"); core.KindOf(err) != core.Invalid || err.Error() != `unknown catalog format "npm"` {
 		t.Error(err)
 	}
 }

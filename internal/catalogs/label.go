@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
@@ -53,18 +53,18 @@ func FromLabels(image string, labels map[string]string) (*manifest.Manifest, []s
 	if text := labels[ToolkitLabel]; text != "" {
 		node, err := yamlNode([]byte(text))
 		if err != nil {
-			return nil, nil, hub.Errorf(hub.Invalid, "invalid label %s of %s: %v", ToolkitLabel, image, err)
+			return nil, nil, core.Errorf(core.Invalid, "invalid label %s of %s: %v", ToolkitLabel, image, err)
 		}
 
 		if _, ok := node.Any().(map[string]any); !ok {
-			return nil, nil, hub.Errorf(hub.Invalid, "the label %s of %s is not a YAML object", ToolkitLabel, image)
+			return nil, nil, core.Errorf(core.Invalid, "the label %s of %s is not a YAML object", ToolkitLabel, image)
 		}
 
 		e.decode(node, &in)
 	}
 
 	if in.Type != "" && in.Type != "server" {
-		return nil, nil, hub.Errorf(hub.Invalid, "%s has the type %.40q; only images of type \"server\" can be started", image, in.Type)
+		return nil, nil, core.Errorf(core.Invalid, "%s has the type %.40q; only images of type \"server\" can be started", image, in.Type)
 	}
 
 	oci := func(key string) string { return strings.TrimSpace(labels["org.opencontainers.image."+key]) }
@@ -83,7 +83,7 @@ func FromLabels(image string, labels map[string]string) (*manifest.Manifest, []s
 		License: e.license(first(in.Metadata.License, oci("licenses"))), Homepage: e.link("homepage", oci("url")), Repository: e.repository(oci("source"), ""),
 		Keywords: e.words("keywords", in.Metadata.Tags), Categories: e.words("categories", []string{in.Metadata.Category}),
 	}
-	if _, err := hub.ParseVersion(oci("version")); err == nil {
+	if _, err := core.ParseVersion(oci("version")); err == nil {
 		m.Version = oci("version")
 	}
 

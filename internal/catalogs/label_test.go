@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
@@ -67,7 +67,7 @@ tools:
 	}
 
 	m.Name = "@acme/orders"
-	if issues := m.Validate(manifest.ForPublish); hub.HasErrors(issues) {
+	if issues := m.Validate(manifest.ForPublish); core.HasErrors(issues) {
 		t.Errorf("it cannot be published: %+v", issues)
 	}
 }
@@ -86,7 +86,7 @@ func TestFromPlainLabels(t *testing.T) {
 	}
 
 	for _, bad := range []string{"type: poci", "type: remote", "[1", "a: &x [1]\nb: *x", strings.Repeat("a: 1\n", 1<<20), `"text"`} {
-		if m, _, err := catalogs.FromLabels(labeled, map[string]string{catalogs.ToolkitLabel: bad}); hub.KindOf(err) != hub.Invalid {
+		if m, _, err := catalogs.FromLabels(labeled, map[string]string{catalogs.ToolkitLabel: bad}); core.KindOf(err) != core.Invalid {
 			t.Errorf("%.40q became %+v, %v", bad, m, err)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
@@ -125,7 +125,7 @@ func readMCPM(source, key string, data []byte) Entry {
 
 	e.Version.Readme = examples(in.Examples)
 	if in.Archived {
-		e.Version.State, e.Version.Message = hub.Deprecated, "archived by its authors, according to mcpm.sh"
+		e.Version.State, e.Version.Message = core.Deprecated, "archived by its authors, according to mcpm.sh"
 	}
 
 	return e
@@ -313,7 +313,7 @@ func (e *Entry) packaged(m *manifest.Manifest, key string, spec manifest.ServerS
 		switch {
 		case f.Reference == "package-version-required" || f.Reference == "oci-untagged":
 			e.warn("the package %q of the installation %q is not pinned to a version", cut(p.Identifier, 80), key)
-		case f.Severity == hub.SeverityError:
+		case f.Severity == core.SeverityError:
 			e.warn("the installation %q: %s", key, f.Message)
 		}
 	}
@@ -365,13 +365,13 @@ func mcpmTools(list []map[string]any) []rawTool {
 	return out
 }
 
-func (e *Entry) resources(list []map[string]any) []hub.Capability {
-	var out []hub.Capability
+func (e *Entry) resources(list []map[string]any) []core.Capability {
+	var out []core.Capability
 
 	seen := map[string]bool{}
 
 	for _, r := range list {
-		c := hub.Capability{Type: hub.Resource, Name: text(r["name"]), Description: text(r["description"]), URI: text(r["uri"])}
+		c := core.Capability{Type: core.Resource, Name: text(r["name"]), Description: text(r["description"]), URI: text(r["uri"])}
 		if c.URI == "" {
 			c.URI = text(r["uriTemplate"])
 		}
@@ -392,13 +392,13 @@ func (e *Entry) resources(list []map[string]any) []hub.Capability {
 	return out
 }
 
-func (e *Entry) prompts(list []map[string]any) []hub.Capability {
-	var out []hub.Capability
+func (e *Entry) prompts(list []map[string]any) []core.Capability {
+	var out []core.Capability
 
 	seen := map[string]bool{}
 
 	for _, p := range list {
-		c := hub.Capability{Type: hub.Prompt, Name: text(p["name"]), Description: e.capText(text(p["name"]), text(p["description"]))}
+		c := core.Capability{Type: core.Prompt, Name: text(p["name"]), Description: e.capText(text(p["name"]), text(p["description"]))}
 		if c.Name == "" || len(c.Name) > 256 || seen[c.Name] {
 			e.warn("skipped a prompt with the invalid name %q", cut(c.Name, 40))
 			continue

@@ -15,8 +15,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/neterr"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/neterr"
 	"github.com/mcphub/mcphub/internal/safehttp"
 )
 
@@ -63,7 +63,7 @@ type Page struct {
 func (m *Mirror) Pages(ctx context.Context, base string, since time.Time, cursor string, fn func(Page) error) error {
 	u, err := url.Parse(strings.TrimRight(base, "/"))
 	if err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" || u.User != nil {
-		return hub.Errorf(hub.Invalid, "%q is not a registry URL", base).WithHint("use a URL such as https://registry.example.com")
+		return core.Errorf(core.Invalid, "%q is not a registry URL", base).WithHint("use a URL such as https://registry.example.com")
 	}
 
 	for first := true; first || cursor != ""; first = false {
@@ -73,7 +73,7 @@ func (m *Mirror) Pages(ctx context.Context, base string, since time.Time, cursor
 		}
 
 		if page.Next == cursor && cursor != "" {
-			return hub.Errorf(hub.Unavailable, "%s returned the cursor %q twice", u.Host, cut(cursor, 80))
+			return core.Errorf(core.Unavailable, "%s returned the cursor %q twice", u.Host, cut(cursor, 80))
 		}
 
 		if err := fn(page); err != nil {
@@ -146,7 +146,7 @@ func (m *Mirror) retry(ctx context.Context, host string, request func() error) e
 		}
 	}
 
-	return hub.Errorf(hub.Unavailable, "%s does not answer: %v (%d tries)", host, last, attempts).
+	return core.Errorf(core.Unavailable, "%s does not answer: %v (%d tries)", host, last, attempts).
 		WithHint("try again later; the import continues where it stopped").WithCause(last)
 }
 
@@ -161,11 +161,11 @@ func (m *Mirror) get(ctx context.Context, at *url.URL, header http.Header) (*htt
 
 	resp, err := m.client().Do(req)
 	if reason, hint := neterr.Certificate(err); reason != "" {
-		return nil, hub.Errorf(hub.Unavailable, "cannot connect to %s: %s", at.Host, reason).WithHint("%s", hint).WithCause(err)
+		return nil, core.Errorf(core.Unavailable, "cannot connect to %s: %s", at.Host, reason).WithHint("%s", hint).WithCause(err)
 	}
 
 	switch {
-	case hub.KindOf(err) != "":
+	case core.KindOf(err) != "":
 		return nil, errorOf(err)
 	case err != nil:
 		return nil, &retryable{err: errors.Unwrap(err)}
@@ -200,13 +200,13 @@ func (m *Mirror) fetch(ctx context.Context, at *url.URL, header http.Header, bas
 	case code != http.StatusOK:
 		_, hint := neterr.Status(resp)
 
-		return Page{}, hub.Errorf(hub.Unavailable, "%s answered %s", at.Redacted(), neterr.Describe(resp)).
+		return Page{}, core.Errorf(core.Unavailable, "%s answered %s", at.Redacted(), neterr.Describe(resp)).
 			WithHint("%s", cmp.Or(hint, "check that this is a registry URL without /v0.1"))
 	}
 
 	data, err := safehttp.ReadLimited(resp.Body, maxPageBytes, "a page of "+base.Host)
 	if err != nil {
-		if hub.KindOf(err) != "" {
+		if core.KindOf(err) != "" {
 			return Page{}, err
 		}
 
@@ -236,9 +236,9 @@ func dateOf(resp *http.Response) time.Time {
 	return at
 }
 
-// errorOf returns the hub.Error wrapped by the client's error.
+// errorOf returns the core.Error wrapped by the client's error.
 func errorOf(err error) error {
-	var e *hub.Error
+	var e *core.Error
 	if errors.As(err, &e) {
 		return e
 	}
@@ -256,7 +256,7 @@ func readPage(data []byte, base *url.URL) (Page, error) {
 
 	dec := json.NewDecoder(bytes.NewReader(data))
 	if err := dec.Decode(&list); err != nil || list.Servers == nil {
-		return Page{}, hub.Errorf(hub.Unavailable, "%s did not answer with a list of servers", base.Host).
+		return Page{}, core.Errorf(core.Unavailable, "%s did not answer with a list of servers", base.Host).
 			WithHint("check that this is a registry URL without /v0.1").WithCause(err)
 	}
 
@@ -288,7 +288,7 @@ func (m *Mirror) sleep(ctx context.Context, d time.Duration) error {
 		return m.Sleep(ctx, d)
 	}
 
-	return hub.Sleep(ctx, d)
+	return core.Sleep(ctx, d)
 }
 
 // delay returns the time to wait before a retry: what the registry asked for, or exponential backoff from one second
@@ -316,5 +316,5 @@ func (m *Mirror) retryAfter(value string) time.Duration {
 		now = m.Now
 	}
 
-	return min(hub.ParseRetryAfter(value, now()), maxRetryAfter)
+	return min(core.ParseRetryAfter(value, now()), maxRetryAfter)
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/safehttp"
 )
 
@@ -192,7 +192,7 @@ func TestMirrorIsPatient(t *testing.T) {
 	r.requests, r.fail = nil, func(int) (int, http.Header) { return 500, nil }
 
 	err := newMirror(&slept).Pages(context.Background(), r.URL+"/prefix", time.Time{}, "", func(catalogs.Page) error { return nil })
-	if hub.KindOf(err) != hub.Unavailable || len(r.requests) != 6 || !strings.Contains(err.Error(), "it answered 500 Internal Server Error (6 tries)") {
+	if core.KindOf(err) != core.Unavailable || len(r.requests) != 6 || !strings.Contains(err.Error(), "it answered 500 Internal Server Error (6 tries)") {
 		t.Errorf("%v after %d requests", err, len(r.requests))
 	}
 }
@@ -268,23 +268,23 @@ func TestGuard(t *testing.T) {
 				resp.Body.Close()
 			}
 
-			if hub.KindOf(err) != hub.Forbidden {
+			if core.KindOf(err) != core.Forbidden {
 				t.Errorf("%s at %s: %v", host, address, err)
 			}
 		}
 	}
 
-	if _, err := safehttp.NewClient(safehttp.Options{}).Get(srv.URL); hub.KindOf(err) != hub.Forbidden ||
+	if _, err := safehttp.NewClient(safehttp.Options{}).Get(srv.URL); core.KindOf(err) != core.Forbidden ||
 		!strings.HasSuffix(err.Error(), `the host "127.0.0.1" has the address 127.0.0.1, which is not allowed: this machine`) {
 		t.Error(err)
 	}
 
 	open := safehttp.NewClient(safehttp.Options{AllowPrivate: true})
-	if _, err := open.Get(srv.URL + "/loop"); hub.KindOf(err) != hub.Unavailable {
+	if _, err := open.Get(srv.URL + "/loop"); core.KindOf(err) != core.Unavailable {
 		t.Error(err)
 	}
 
-	if _, err := open.Get(srv.URL + "/file"); hub.KindOf(err) != hub.Forbidden {
+	if _, err := open.Get(srv.URL + "/file"); core.KindOf(err) != core.Forbidden {
 		t.Error(err)
 	}
 
@@ -294,7 +294,7 @@ func TestGuard(t *testing.T) {
 	}
 	defer resp.Body.Close()
 
-	if _, err := safehttp.ReadLimited(resp.Body, 99, "the answer"); hub.KindOf(err) != hub.TooLarge || err.Error() != "the answer has more than 99 bytes" {
+	if _, err := safehttp.ReadLimited(resp.Body, 99, "the answer"); core.KindOf(err) != core.TooLarge || err.Error() != "the answer has more than 99 bytes" {
 		t.Error(err)
 	}
 }

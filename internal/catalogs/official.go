@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 	apiv0 "github.com/modelcontextprotocol/registry/pkg/api/v0"
@@ -43,8 +43,8 @@ func readOfficial(source, origin string, data []byte) Entry {
 		return e
 	}
 
-	name, err := hub.ParseMirrorName(sj.Name)
-	if err = cmp.Or(err, hub.CheckVersion(sj.Version)); err != nil {
+	name, err := core.ParseMirrorName(sj.Name)
+	if err = cmp.Or(err, core.CheckVersion(sj.Version)); err != nil {
 		e.refuse("%v", err)
 		return e
 	}
@@ -67,8 +67,8 @@ func readOfficial(source, origin string, data []byte) Entry {
 
 	for _, f := range manifest.CheckServerJSON(sj) {
 		// Old entries have old schemas, and cutting the description already reports its length.
-		if f.Severity == hub.SeverityError && f.Reference != "description-length" {
-			e.issues([]hub.Issue{f.Issue})
+		if f.Severity == core.SeverityError && f.Reference != "description-length" {
+			e.issues([]core.Issue{f.Issue})
 		}
 	}
 
@@ -110,7 +110,7 @@ func (e *Entry) officialMeta(envelope map[string]json.RawMessage) object {
 		e.warn("invalid _meta from the registry: %v", err)
 	}
 
-	raw := all[hub.OfficialKey]
+	raw := all[core.OfficialKey]
 	if len(raw) == 0 {
 		raw = envelope[oldMetaKey]
 	}

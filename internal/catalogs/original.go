@@ -8,9 +8,9 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/neterr"
+	"github.com/mcphub/mcphub/internal/lib/neterr"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/safehttp"
 )
@@ -31,7 +31,7 @@ func (e *Entry) hubMeta(meta json.RawMessage) {
 			Bundle   string
 		}
 	)
-	if json.Unmarshal(meta, &all) != nil || json.Unmarshal(all[hub.HubKey], &ours) != nil {
+	if json.Unmarshal(meta, &all) != nil || json.Unmarshal(all[core.HubKey], &ours) != nil {
 		return
 	}
 
@@ -53,23 +53,23 @@ func (m *Mirror) Original(ctx context.Context, base string, e *Entry) error {
 		Readme         string
 	}
 	if err := json.Unmarshal(data, &detail); err != nil {
-		return hub.Errorf(hub.Invalid, "the hub sent invalid JSON: %v", err)
+		return core.Errorf(core.Invalid, "the hub sent invalid JSON: %v", err)
 	}
 
 	parsed, issues, err := manifest.Parse(detail.Manifest)
 	if err != nil {
-		return hub.Errorf(hub.Invalid, "invalid mcp.json: %v", err)
+		return core.Errorf(core.Invalid, "invalid mcp.json: %v", err)
 	}
 
 	if got := digest.SHA256(parsed.Canonical()); got != detail.ManifestDigest {
-		return hub.Errorf(hub.Integrity, "the mcp.json has the digest %s, not %q", got, cut(detail.ManifestDigest, 80))
+		return core.Errorf(core.Integrity, "the mcp.json has the digest %s, not %q", got, cut(detail.ManifestDigest, 80))
 	}
 
 	if strings.TrimPrefix(parsed.Name, "@") != string(e.Version.Name) || parsed.Version != e.Version.Version {
-		return hub.Errorf(hub.Integrity, "the mcp.json is that of %q %q", cut(parsed.Name, 80), cut(parsed.Version, 80))
+		return core.Errorf(core.Integrity, "the mcp.json is that of %q %q", cut(parsed.Name, 80), cut(parsed.Version, 80))
 	}
 
-	if len(detail.Readme) <= hub.MaxReadme {
+	if len(detail.Readme) <= core.MaxReadme {
 		e.Version.Readme = detail.Readme
 	}
 
@@ -78,18 +78,18 @@ func (m *Mirror) Original(ctx context.Context, base string, e *Entry) error {
 	}
 
 	for _, issue := range append(issues, parsed.Validate(manifest.ForPublish)...) {
-		if issue.Severity == hub.SeverityError {
-			return hub.Errorf(hub.Invalid, "invalid mcp.json: %s: %s", issue.Path, issue.Message)
+		if issue.Severity == core.SeverityError {
+			return core.Errorf(core.Invalid, "invalid mcp.json: %s: %s", issue.Path, issue.Message)
 		}
 	}
 
-	e.UseManifest(parsed, hub.FormatMCP, e.Bundle != "")
+	e.UseManifest(parsed, core.FormatMCP, e.Bundle != "")
 
 	return nil
 }
 
 // UseManifest replaces the manifest of an entry and all that follows from it.
-func (e *Entry) UseManifest(m *manifest.Manifest, format hub.Format, hasBundle bool) {
+func (e *Entry) UseManifest(m *manifest.Manifest, format core.Format, hasBundle bool) {
 	v := e.Version
 	v.Format, v.Manifest = format, m.Canonical()
 	v.ManifestDigest, v.Capabilities, v.Facts = digest.SHA256(v.Manifest), manifest.CapabilitiesOf(m), manifest.Facts(m, hasBundle)
@@ -109,7 +109,7 @@ func (m *Mirror) Download(ctx context.Context, base string, e *Entry, limit int6
 	}
 
 	if got := digest.SHA256(data); got != e.Bundle {
-		return nil, hub.Errorf(hub.Integrity, "the bundle has the digest %s, not %q", got, cut(e.Bundle, 80))
+		return nil, core.Errorf(core.Integrity, "the bundle has the digest %s, not %q", got, cut(e.Bundle, 80))
 	}
 
 	return data, nil
@@ -119,7 +119,7 @@ func (m *Mirror) Download(ctx context.Context, base string, e *Entry, limit int6
 func (m *Mirror) file(ctx context.Context, base string, e *Entry, kind string, limit int64) (data []byte, err error) {
 	at, err := url.Parse(strings.TrimRight(base, "/") + "/api/v1/servers/" + url.PathEscape(e.Version.Name.String()) + "/" + kind + "/" + url.PathEscape(e.Version.Version))
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "invalid address: %v", err)
+		return nil, core.Errorf(core.Invalid, "invalid address: %v", err)
 	}
 
 	err = m.retry(ctx, at.Host, func() error {
@@ -130,17 +130,17 @@ func (m *Mirror) file(ctx context.Context, base string, e *Entry, kind string, l
 		defer resp.Body.Close()
 
 		if resp.StatusCode != http.StatusOK {
-			return hub.Errorf(hub.NotFound, "%s answered %s", at.Redacted(), neterr.Describe(resp))
+			return core.Errorf(core.NotFound, "%s answered %s", at.Redacted(), neterr.Describe(resp))
 		}
 
-		if data, err = safehttp.ReadLimited(resp.Body, limit, at.Redacted()); err != nil && hub.KindOf(err) == "" {
+		if data, err = safehttp.ReadLimited(resp.Body, limit, at.Redacted()); err != nil && core.KindOf(err) == "" {
 			return &retryable{err: err}
 		}
 
 		return err
 	})
 	if last := (*retryable)(nil); errors.As(err, &last) && last.status >= 500 {
-		return nil, hub.Errorf(hub.Unavailable, "cannot download %s: %v", at.Redacted(), last).WithCause(ErrServerError)
+		return nil, core.Errorf(core.Unavailable, "cannot download %s: %v", at.Redacted(), last).WithCause(ErrServerError)
 	}
 
 	return data, err

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -44,8 +44,8 @@ func starterList[T any]() (list []T, err error) {
 }
 
 // StarterNames returns the names of the servers in the built-in catalog.
-func StarterNames() (names []hub.Name, err error) {
-	list, err := starterList[struct{ Name hub.Name }]()
+func StarterNames() (names []core.Name, err error) {
+	list, err := starterList[struct{ Name core.Name }]()
 	for _, entry := range list {
 		names = append(names, entry.Name)
 	}
@@ -67,7 +67,7 @@ func Starter() ([]Entry, error) {
 			return nil, fmt.Errorf("starter catalog, entry %d: %w", i, err)
 		}
 
-		name, err := hub.ParseMirrorName(m.Name)
+		name, err := core.ParseMirrorName(m.Name)
 		if err != nil {
 			return nil, fmt.Errorf("starter catalog, entry %d: %w", i, err)
 		}

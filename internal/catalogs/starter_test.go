@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
@@ -52,7 +52,7 @@ func TestStarter(t *testing.T) {
 			t.Errorf("%s is not described", e.Name)
 		}
 
-		if e.Version.State != hub.Published || e.Server.Origin != catalogs.OriginStarter {
+		if e.Version.State != core.Published || e.Server.Origin != catalogs.OriginStarter {
 			t.Errorf("%s: %s from %s", e.Name, e.Version.State, e.Server.Origin)
 		}
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/manifest/serverjson"
@@ -60,8 +60,8 @@ func (e *Entry) upgrade(server json.RawMessage, meta, publisher object) (json.Ra
 	u := &upgrader{entry: e, first: doc["version_detail"] != nil}
 	meta = u.metadata(doc, meta)
 
-	if inner, _ := doc["_meta"].(object); len(publisher) > 0 && inner[hub.PublisherKey] == nil {
-		doc["_meta"], u.changed = object{hub.PublisherKey: publisher}, true
+	if inner, _ := doc["_meta"].(object); len(publisher) > 0 && inner[core.PublisherKey] == nil {
+		doc["_meta"], u.changed = object{core.PublisherKey: publisher}, true
 	}
 
 	u.rename(doc, serverNames)
@@ -134,7 +134,7 @@ func (u *upgrader) metadata(doc, meta object) object {
 
 	inner, _ := doc["_meta"].(object)
 	detail, _ := doc["version_detail"].(object)
-	official, _ := inner[hub.OfficialKey].(object)
+	official, _ := inner[core.OfficialKey].(object)
 
 	for _, from := range []object{meta, official, detail, doc} {
 		old := object{}
@@ -158,7 +158,7 @@ func (u *upgrader) metadata(doc, meta object) object {
 		doc["version"] = v
 	}
 
-	u.remove(inner, hub.OfficialKey)
+	u.remove(inner, core.OfficialKey)
 
 	for _, key := range []string{"version_detail", "package_canonical", "id", "status", "created_at", "updated_at", "is_latest"} {
 		u.remove(doc, key)

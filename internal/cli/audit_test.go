@@ -13,8 +13,8 @@ import (
 
 	"github.com/mcphub/mcphub/internal/advisory"
 	"github.com/mcphub/mcphub/internal/advisory/advisorytest"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/packages/npm/npmtest"
 	"github.com/mcphub/mcphub/internal/trust"
 	"github.com/mcphub/mcphub/internal/wire"
@@ -32,8 +32,8 @@ func (w *world) serveRecalls(serial int64, osv []*advisory.Entry, records ...adv
 	list := advisory.RecallList{Edition: advisory.Edition{Serial: serial, Expires: w.now.AddDate(0, 0, 7)}, Interval: 86400, Records: records, Lifts: true,
 		Database: advisory.File{Digest: digest.SHA256(packed.Bytes()), Size: int64(packed.Len())}}
 	files := map[string][]byte{
-		"/api/v1/trust":   hub.JSON(wire.TrustRoots{Roots: []json.RawMessage{trust.FirstRoot(key, key, epoch)}}),
-		"/api/v1/recalls": hub.JSON(trust.Seal(advisory.RecallListType, hub.JSON(list), key)),
+		"/api/v1/trust":   core.JSON(wire.TrustRoots{Roots: []json.RawMessage{trust.FirstRoot(key, key, epoch)}}),
+		"/api/v1/recalls": core.JSON(trust.Seal(advisory.RecallListType, core.JSON(list), key)),
 		"/api/v1/mcpm/advisories/" + list.Database.Digest: packed.Bytes(),
 	}
 
@@ -99,7 +99,7 @@ func TestAuditFix(t *testing.T) {
 	w.hub.add(t, `{"name": "@acme/tool", "version": "1.0.0", "description": "A tool", "servers": {"default": {"command": "npx", "args": ["-y", "tool@1.0.0"]}}}`, nil)
 	w.must("install", "@acme/clock", "@acme/tool", "--yes", "--no-hosts", "--no-start")
 	w.serveRecalls(1, []*advisory.Entry{advisorytest.Entry("GHSA-1", "npm", "lib", "1.4.0", epoch)},
-		advisory.Record{ID: "MCPH-1", Severity: hub.Low, Ecosystem: advisory.MCP, Name: "@acme/clock", Ranges: []advisory.Range{{Introduced: "0", Fixed: "2.0.0"}}})
+		advisory.Record{ID: "MCPH-1", Severity: core.Low, Ecosystem: advisory.MCP, Name: "@acme/clock", Ranges: []advisory.Range{{Introduced: "0", Fixed: "2.0.0"}}})
 
 	w.says(1, "@acme/tool > tool > lib", "audit")
 	w.says(0, `"fixedIn": "1.4.0"`, "audit --offline --json --audit-level critical")

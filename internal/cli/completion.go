@@ -9,7 +9,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/wire"
 	"github.com/spf13/cobra"
@@ -101,11 +101,11 @@ func complete(ctx context.Context, a *app.App, ask bool, args []string, typed st
 		at, args = "@", args[:n-1]
 	}
 
-	seen, out := map[hub.Name]bool{}, []string{}
+	seen, out := map[core.Name]bool{}, []string{}
 
 	add := func(name, about string) {
-		n, err := hub.ParseLocalName(name)
-		if err != nil || seen[n] || slices.ContainsFunc(args, func(s string) bool { got, err := hub.ParseLocalName(s); return err == nil && got == n }) {
+		n, err := core.ParseLocalName(name)
+		if err != nil || seen[n] || slices.ContainsFunc(args, func(s string) bool { got, err := core.ParseLocalName(s); return err == nil && got == n }) {
 			return
 		}
 
@@ -134,8 +134,8 @@ func complete(ctx context.Context, a *app.App, ask bool, args []string, typed st
 }
 
 // lockedNames returns the installed servers of the project and of all projects.
-func lockedNames(a *app.App) []hub.Name {
-	var out []hub.Name
+func lockedNames(a *app.App) []core.Name {
+	var out []core.Name
 
 	for _, global := range []bool{false, true} {
 		p, err := a.Project(global)
@@ -200,12 +200,12 @@ const maxScope = 100
 
 // ofScope returns the servers of a scope, from the hub that has the scope.
 func ofScope(ctx context.Context, a *app.App, spelled string) (out [][2]string) {
-	scope, err := hub.ParseScope(spelled)
+	scope, err := core.ParseScope(spelled)
 	if err != nil {
 		return nil
 	}
 
-	c, err := a.ClientFor(hub.Name(scope + "/any"))
+	c, err := a.ClientFor(core.Name(scope + "/any"))
 	if err != nil {
 		return nil
 	}

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/secret"
 )
 
@@ -123,7 +123,7 @@ func TestConfigKeychain(t *testing.T) {
 
 	w.noFileHolds("hunter")
 
-	r.err = hub.Errorf(hub.Unavailable, "the keychain did not respond within 5s")
+	r.err = core.Errorf(core.Unavailable, "the keychain did not respond within 5s")
 	w.vars["MCPM_SECRETS"] = "keychain"
 	text += "\n" + w.transcript(cmds("config @acme/asker --set TOKEN=hunter6", "run @acme/asker")...)
 	w.vars["MCPM_SECRETS"] = "nonsense"
@@ -135,7 +135,7 @@ func TestConfigKeychain(t *testing.T) {
 	text += "\n" + w.transcript(cmds("config @acme/asker --set TOKEN=hunter6")...)
 	r.err = nil
 	text += "\n" + w.transcript(cmds("config @acme/asker --set TOKEN=hunter7")...)
-	r.err = hub.Errorf(hub.Unavailable, "the keychain did not respond within 5s")
+	r.err = core.Errorf(core.Unavailable, "the keychain did not respond within 5s")
 	text += "\n" + w.transcript(cmds("config @acme/asker --unset TOKEN", "config @acme/asker --set TOKEN=hunter8 -q")...)
 	r.err = nil
 	text += "\n" + w.transcript(cmds("config @acme/asker --set TOKEN=hunter7 -q", "uninstall @acme/asker --no-hosts", "config @acme/asker --unset TOKEN", "config -g @acme/asker --unset TOKEN --unset LOUD")...)
@@ -167,7 +167,7 @@ func TestConfigMovesPlainSecrets(t *testing.T) {
 
 	w.write("home/.mcpm/config.json", string(old))
 
-	r.err = hub.Errorf(hub.Unavailable, "the keychain did not respond within 5s")
+	r.err = core.Errorf(core.Unavailable, "the keychain did not respond within 5s")
 
 	w.vars["MCPM_SECRETS"] = "keychain"
 	if code, _, errw := w.mcpm("config", "@acme/asker"); code != 4 || !strings.Contains(errw, "cannot move TOKEN of @acme/asker, which is stored as plain text in") || w.read("home/.mcpm/config.json") != string(old) {

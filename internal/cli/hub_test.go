@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/wire"
 )
@@ -25,16 +25,16 @@ import (
 type stubHub struct {
 	*httptest.Server
 	mu       sync.Mutex
-	versions map[hub.Name][]*stubVersion // oldest first
-	tags     map[hub.Name]map[string]string
+	versions map[core.Name][]*stubVersion // oldest first
+	tags     map[core.Name]map[string]string
 	refresh  string   // the valid refresh token
 	requests []string // "GET /api/v1/search"
 	installs int
 	broken   int // fails this many requests with 503 first
 	clock    time.Time
-	home     map[string]string   // by server
-	origin   map[hub.Name]string // catalogs of imported servers
-	ready    string              // response of /readyz if the hub is not ready
+	home     map[string]string    // by server
+	origin   map[core.Name]string // catalogs of imported servers
+	ready    string               // response of /readyz if the hub is not ready
 
 	files map[string][]byte // by path, see serveRecalls
 
@@ -53,11 +53,11 @@ func (h *stubHub) readyz(w http.ResponseWriter, _ *http.Request) {
 }
 
 func (h *stubHub) suggest(w http.ResponseWriter, r *http.Request) {
-	out := wire.SuggestResult{Suggestions: []hub.Suggestion{{Kind: "tool", Value: "query"}, {Kind: "server", Value: "no name\n\x1b[31m", Title: "hostile"}}}
+	out := wire.SuggestResult{Suggestions: []core.Suggestion{{Kind: "tool", Value: "query"}, {Kind: "server", Value: "no name\n\x1b[31m", Title: "hostile"}}}
 
 	for name := range h.versions {
 		if strings.HasPrefix(name.Base(), r.URL.Query().Get("q")) {
-			out.Suggestions = append(out.Suggestions, hub.Suggestion{Kind: "server", Value: name.String(), Title: "about\t" + name.Base()})
+			out.Suggestions = append(out.Suggestions, core.Suggestion{Kind: "server", Value: name.String(), Title: "about\t" + name.Base()})
 		}
 	}
 
@@ -72,7 +72,7 @@ type stubVersion struct {
 var epoch = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
 func newStubHub(t *testing.T) *stubHub {
-	h := &stubHub{clock: epoch, versions: map[hub.Name][]*stubVersion{}, tags: map[hub.Name]map[string]string{}}
+	h := &stubHub{clock: epoch, versions: map[core.Name][]*stubVersion{}, tags: map[core.Name]map[string]string{}}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /api/v1/search", h.search)
 	mux.HandleFunc("GET /api/v1/servers/{id}", h.server)
@@ -122,11 +122,11 @@ func (h *stubHub) add(t *testing.T, text string, bundle []byte) *stubVersion {
 		t.Fatal(err)
 	}
 
-	return h.store(m, bundle, hub.Published)
+	return h.store(m, bundle, core.Published)
 }
 
-func (h *stubHub) store(m *manifest.Manifest, bundle []byte, state hub.State) *stubVersion {
-	name, _ := hub.ParseMirrorName(m.Name)
+func (h *stubHub) store(m *manifest.Manifest, bundle []byte, state core.State) *stubVersion {
+	name, _ := core.ParseMirrorName(m.Name)
 	at := epoch.Add(time.Duration(len(h.versions[name])) * 24 * time.Hour)
 	canonical := m.Canonical()
 	v := &stubVersion{bundle: bundle}
@@ -140,11 +140,11 @@ func (h *stubHub) store(m *manifest.Manifest, bundle []byte, state hub.State) *s
 	}
 	for _, c := range v.Capabilities {
 		switch c.Type {
-		case hub.Tool:
+		case core.Tool:
 			v.Tools++
-		case hub.Resource:
+		case core.Resource:
 			v.Resources++
-		case hub.Prompt:
+		case core.Prompt:
 			v.Prompts++
 		}
 	}
@@ -174,17 +174,17 @@ func problem(w http.ResponseWriter, err error) {
 	answer(w, p.Status, p)
 }
 
-func idOf(r *http.Request) hub.Name {
+func idOf(r *http.Request) core.Name {
 	s, _ := url.PathUnescape(r.PathValue("id"))
-	n, _ := hub.ParseMirrorName(s)
+	n, _ := core.ParseMirrorName(s)
 
 	return n
 }
 
-func (h *stubHub) latest(name hub.Name) *stubVersion {
+func (h *stubHub) latest(name core.Name) *stubVersion {
 	var best *stubVersion
 	for _, v := range h.versions[name] {
-		if best == nil || (v.State.Resolvable() && hub.CompareVersions(v.Version.Version, *v.PublishedAt, best.Version.Version, *best.PublishedAt) > 0) {
+		if best == nil || (v.State.Resolvable() && core.CompareVersions(v.Version.Version, *v.PublishedAt, best.Version.Version, *best.PublishedAt) > 0) {
 			best = v
 		}
 	}
@@ -192,7 +192,7 @@ func (h *stubHub) latest(name hub.Name) *stubVersion {
 	return best
 }
 
-func (h *stubHub) facts(name hub.Name) wire.Server {
+func (h *stubHub) facts(name core.Name) wire.Server {
 	v := h.latest(name)
 	m, _, _ := manifest.Parse(v.Manifest)
 
@@ -233,7 +233,7 @@ func (h *stubHub) server(w http.ResponseWriter, r *http.Request) {
 
 	v := h.latest(name)
 	if v == nil {
-		problem(w, hub.Errorf(hub.NotFound, "no server %s", name))
+		problem(w, core.Errorf(core.NotFound, "no server %s", name))
 		return
 	}
 
@@ -243,7 +243,7 @@ func (h *stubHub) server(w http.ResponseWriter, r *http.Request) {
 func (h *stubHub) list(w http.ResponseWriter, r *http.Request) {
 	name := idOf(r)
 	if h.versions[name] == nil {
-		problem(w, hub.Errorf(hub.NotFound, "no server %s", name))
+		problem(w, core.Errorf(core.NotFound, "no server %s", name))
 		return
 	}
 
@@ -262,7 +262,7 @@ func (h *stubHub) find(w http.ResponseWriter, r *http.Request) *stubVersion {
 		}
 	}
 
-	problem(w, hub.Errorf(hub.NotFound, "no version %s of %s", r.PathValue("version"), idOf(r)))
+	problem(w, core.Errorf(core.NotFound, "no version %s of %s", r.PathValue("version"), idOf(r)))
 
 	return nil
 }
@@ -289,19 +289,19 @@ func (h *stubHub) bundle(w http.ResponseWriter, r *http.Request) {
 
 func (h *stubHub) publish(w http.ResponseWriter, r *http.Request) {
 	if r.Header.Get("Authorization") != "Bearer good" {
-		problem(w, hub.Errorf(hub.Unauthenticated, "no credential"))
+		problem(w, core.Errorf(core.Unauthenticated, "no credential"))
 		return
 	}
 
 	form, err := r.MultipartReader()
 	if err != nil {
-		problem(w, hub.Errorf(hub.Malformed, "%v", err))
+		problem(w, core.Errorf(core.Malformed, "%v", err))
 		return
 	}
 
 	text, err := readPart(form, "manifest")
 	if err != nil {
-		problem(w, hub.Errorf(hub.Malformed, "manifest: %v", err))
+		problem(w, core.Errorf(core.Malformed, "manifest: %v", err))
 		return
 	}
 
@@ -313,8 +313,8 @@ func (h *stubHub) publish(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	v := h.store(m, data, hub.Validating)
-	answer(w, 202, wire.Publication{Version: v.Version, Stages: []wire.Stage{{State: hub.Submitted}, {State: hub.Validating}}})
+	v := h.store(m, data, core.Validating)
+	answer(w, 202, wire.Publication{Version: v.Version, Stages: []wire.Stage{{State: core.Submitted}, {State: core.Validating}}})
 }
 
 func readPart(form *multipart.Reader, name string) ([]byte, error) {
@@ -324,7 +324,7 @@ func readPart(form *multipart.Reader, name string) ([]byte, error) {
 	}
 
 	if p.FormName() != name {
-		return nil, hub.Errorf(hub.Malformed, "part %q", p.FormName())
+		return nil, core.Errorf(core.Malformed, "part %q", p.FormName())
 	}
 
 	return io.ReadAll(p)
@@ -337,15 +337,15 @@ func (h *stubHub) publication(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	pub := wire.Publication{Stages: []wire.Stage{{State: hub.Submitted}, {State: hub.Validating}}}
+	pub := wire.Publication{Stages: []wire.Stage{{State: core.Submitted}, {State: core.Validating}}}
 	switch v.State {
-	case hub.Validating:
-		v.State = hub.Scanning
-		pub.Stages = append(pub.Stages, wire.Stage{State: hub.Scanning, Reason: "structure and capabilities agree"})
+	case core.Validating:
+		v.State = core.Scanning
+		pub.Stages = append(pub.Stages, wire.Stage{State: core.Scanning, Reason: "structure and capabilities agree"})
 	default:
-		v.State = hub.Published
-		pub.Stages = append(pub.Stages, wire.Stage{State: hub.Scanning, Reason: "structure and capabilities agree"},
-			wire.Stage{State: hub.InReview}, wire.Stage{State: hub.Published})
+		v.State = core.Published
+		pub.Stages = append(pub.Stages, wire.Stage{State: core.Scanning, Reason: "structure and capabilities agree"},
+			wire.Stage{State: core.InReview}, wire.Stage{State: core.Published})
 	}
 
 	pub.Version = v.Version
@@ -360,26 +360,26 @@ func (h *stubHub) withdraw(w http.ResponseWriter, r *http.Request) {
 
 	q := r.URL.Query()
 
-	v.State, v.Message, v.Replacement = hub.Deprecated, q.Get("message"), q.Get("replacement")
+	v.State, v.Message, v.Replacement = core.Deprecated, q.Get("message"), q.Get("replacement")
 	if q.Get("yank") == "true" {
-		v.State = hub.Yanked
+		v.State = core.Yanked
 	}
 
 	if q.Get("unpublish") == "true" {
-		v.State = hub.Unpublished
+		v.State = core.Unpublished
 	}
 
 	answer(w, 200, v.Version)
 }
 
-var acme = wire.Account{ID: "0190b5a0-0000-7000-8000-000000000001", Name: "acme", Email: "ana@acme.example", Role: hub.RoleUser, Namespaces: []string{"acme"}, Scopes: hub.Scopes[:2]}
+var acme = wire.Account{ID: "0190b5a0-0000-7000-8000-000000000001", Name: "acme", Email: "ana@acme.example", Role: core.RoleUser, Namespaces: []string{"acme"}, Scopes: core.Scopes[:2]}
 
 func (h *stubHub) login(w http.ResponseWriter, r *http.Request) {
 	var in wire.Login
 
 	_ = json.NewDecoder(r.Body).Decode(&in)
 	if in.User != "acme" || in.Password != "correct horse" {
-		problem(w, hub.Errorf(hub.Unauthenticated, "the name or the password is wrong"))
+		problem(w, core.Errorf(core.Unauthenticated, "the name or the password is wrong"))
 		return
 	}
 
@@ -393,7 +393,7 @@ func (h *stubHub) token(w http.ResponseWriter, r *http.Request) {
 
 	_ = json.NewDecoder(r.Body).Decode(&in)
 	if in.RefreshToken != h.refresh {
-		problem(w, hub.Errorf(hub.Unauthenticated, "this session has ended"))
+		problem(w, core.Errorf(core.Unauthenticated, "this session has ended"))
 		return
 	}
 
@@ -403,7 +403,7 @@ func (h *stubHub) token(w http.ResponseWriter, r *http.Request) {
 
 func (h *stubHub) me(w http.ResponseWriter, r *http.Request) {
 	if r.Header.Get("Authorization") != "Bearer good" {
-		problem(w, hub.Errorf(hub.Unauthenticated, "this token is not known"))
+		problem(w, core.Errorf(core.Unauthenticated, "this token is not known"))
 		return
 	}
 

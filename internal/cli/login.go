@@ -7,7 +7,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/authcmd"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/wire"
@@ -70,7 +70,7 @@ func (o *loginOptions) run(ctx context.Context) error {
 		return err
 	}
 
-	if u, err := url.Parse(s.Registry); err == nil && u.Scheme == "http" && !hub.Loopback(u.Hostname()) {
+	if u, err := url.Parse(s.Registry); err == nil && u.Scheme == "http" && !core.Loopback(u.Hostname()) {
 		o.IO.Warnf("%s does not use https: others may read your credential", s.Registry)
 	}
 
@@ -137,8 +137,8 @@ func (o *loginOptions) credential(ctx context.Context, registry string) (install
 
 	if token != "" {
 		account, err := o.accountOf(ctx, registry, token)
-		if hub.KindOf(err) == hub.Unauthenticated {
-			return none, nil, hub.Errorf(hub.Unauthenticated, "%s rejected this key", registry).WithHint("check that you copied the whole key, or create a new one on the hub")
+		if core.KindOf(err) == core.Unauthenticated {
+			return none, nil, core.Errorf(core.Unauthenticated, "%s rejected this key", registry).WithHint("check that you copied the whole key, or create a new one on the hub")
 		}
 
 		if err != nil {
@@ -189,7 +189,7 @@ func (o *loginOptions) withOAuth(ctx context.Context, registry string) (*wire.Se
 		}
 
 		if chosen {
-			return nil, hub.Errorf(hub.Unavailable, "%s does not offer signing in with a browser", registry).WithHint("check the URL, or use a password: mcpm login --user NAME")
+			return nil, core.Errorf(core.Unavailable, "%s does not offer signing in with a browser", registry).WithHint("check the URL, or use a password: mcpm login --user NAME")
 		}
 
 		return nil, ctx.Err()
@@ -222,9 +222,9 @@ func (o *loginOptions) withPassword(ctx context.Context, registry string) (*wire
 	in := wire.Login{User: user, Password: password, Code: o.code}
 
 	session, err := c.Login(ctx, in)
-	if hub.KindOf(err) == hub.Unauthenticated && strings.Contains(err.Error(), "requires a second factor") {
+	if core.KindOf(err) == core.Unauthenticated && strings.Contains(err.Error(), "requires a second factor") {
 		if o.passwordStdin || !o.IO.Interactive() {
-			return nil, hub.Errorf(hub.Unauthenticated, "this account requires a second factor").WithHint("add --code CODE, or use an API key: mcpm login --token-stdin")
+			return nil, core.Errorf(core.Unauthenticated, "this account requires a second factor").WithHint("add --code CODE, or use an API key: mcpm login --token-stdin")
 		}
 
 		o.IO.Notef("Enter the code of your authenticator app, or a recovery code. To use a passkey, run mcpm login without --user.\n")

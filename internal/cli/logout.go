@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/spf13/cobra"
@@ -49,7 +49,7 @@ func logout(ctx context.Context, a *app.App) error {
 		}
 		// The credential is deleted even if the hub cannot be reached, so that users can always sign out.
 		switch err := c.Logout(ctx, cred.RefreshToken); {
-		case err == nil || hub.KindOf(err) == hub.Unauthenticated:
+		case err == nil || core.KindOf(err) == core.Unauthenticated:
 			revoked = true
 		default:
 			a.IO.Warnf("could not end the session on the hub: %s", report.Clean(err.Error()))

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
@@ -153,7 +153,7 @@ func TestPlainWords(t *testing.T) {
 		"permissions": {"filesystem": [{"path": "${NOTES}", "access": "write"}, {"path": "${HOME}/Notes", "access": "read"}, {"path": "${workspace}", "access": "read"}], "network": {"outbound": ["${DSN}", "acme.example:443"]}}}`
 
 	w.hub.add(t, notes, nil).Mirrored = true
-	w.hub.origin = map[hub.Name]string{"io.github.acme/notes": "starter"}
+	w.hub.origin = map[core.Name]string{"io.github.acme/notes": "starter"}
 	text := w.transcript(cmds("install io.github.acme/notes --yes --no-hosts", "info io.github.acme/notes", "search --limit 1 --scope acme e", "search --limit 1 --cursor next e",
 		"install @acme/x", "rollback")...)
 	w.must("install", "io.github.acme/notes", "--yes", "--no-hosts")

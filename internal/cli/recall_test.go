@@ -7,14 +7,14 @@ import (
 
 	"github.com/mcphub/mcphub/internal/advisory"
 	"github.com/mcphub/mcphub/internal/advisory/advisorytest"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/packages/npm/npmtest"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/wire"
 )
 
-func (w *world) lockedManifest(name hub.Name) string {
+func (w *world) lockedManifest(name core.Name) string {
 	lock, err := install.ReadLockfile(w.path("shop", install.LockFile))
 	if err != nil || lock.Servers[name] == nil {
 		w.t.Fatalf("%s is not locked: %v", name, err)
@@ -118,7 +118,7 @@ func TestFindingsComeBeforeTheQuestion(t *testing.T) {
 	w.hub.add(t, clock(t, "1.0.0", `["now"]`), nil)
 
 	serve := func(findings ...scan.Finding) {
-		w.hub.files = map[string][]byte{"/api/v1/servers/acme/clock/security": hub.JSON(wire.Security{Score: scan.Score{Total: 100, Measured: 20},
+		w.hub.files = map[string][]byte{"/api/v1/servers/acme/clock/security": core.JSON(wire.Security{Score: scan.Score{Total: 100, Measured: 20},
 			Checks: []scan.Result{scan.NewResult("text", scan.Text, findings), {Check: "secrets", Status: scan.NotRun, Reason: "not yet"}}})}
 	}
 
@@ -126,7 +126,7 @@ func TestFindingsComeBeforeTheQuestion(t *testing.T) {
 	w.says(0, "secrets: not yet", "info @acme/clock")
 	w.says(2, "Security score: Not scanned", "install @acme/clock")
 
-	serve(scan.Finding{Severity: hub.High, Confidence: scan.Likely, Message: "It hides something."})
+	serve(scan.Finding{Severity: core.High, Confidence: scan.Likely, Message: "It hides something."})
 
 	for _, flags := range []string{"", "--quiet", "--json"} {
 		w.says(2, "high: It hides something.", "install @acme/clock "+flags)

@@ -41,7 +41,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/trustcmd"
 	"github.com/mcphub/mcphub/internal/cli/updatecheck"
 	"github.com/mcphub/mcphub/internal/cli/upgrade"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -268,7 +268,7 @@ func addCommands(root *cobra.Command, a *app.App) {
 // usageError converts cobra's errors about flags and arguments.
 func usageError(c *cobra.Command, err error) error {
 	var (
-		ours *hub.Error
+		ours *core.Error
 		file *os.PathError
 	)
 	if err == nil || errors.As(err, &ours) || errors.As(err, &file) || errors.Is(err, context.Canceled) {

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/trust"
 	"github.com/mcphub/mcphub/internal/wire"
 	"golang.org/x/mod/sumdb/tlog"
@@ -64,12 +64,12 @@ func (l *loggingHub) setUp(seed byte) {
 	l.rootKey, l.key = keyOf(seed), keyOf(seed+100)
 	l.roots, l.leaves, l.statements = []json.RawMessage{trust.FirstRoot(l.rootKey, l.key, epoch)}, nil, map[string][]byte{}
 
-	for _, name := range []hub.Name{"acme/one", "acme/two", "acme/three"} {
+	for _, name := range []core.Name{"acme/one", "acme/two", "acme/three"} {
 		for _, v := range l.hub.versions[name] {
 			s := trust.NewStatement(trust.Publication{Hub: l.root().Origin, Name: v.Name, Version: v.Version.Version, PublishedAt: *v.PublishedAt,
 				Uploader: trust.Uploader{Publisher: "@acme", Credential: trust.Passkey}}, v.ManifestDigest, nil)
-			l.statements[v.Name+v.Version.Version] = hub.JSON(s)
-			l.leaves = append(l.leaves, string(hub.JSON(s.Entry(hub.JSON(s)))))
+			l.statements[v.Name+v.Version.Version] = core.JSON(s)
+			l.leaves = append(l.leaves, string(core.JSON(s.Entry(core.JSON(s)))))
 		}
 	}
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/wire"
 	"github.com/spf13/cobra"
@@ -33,12 +33,12 @@ func whoami(ctx context.Context, a *app.App, images bool) error {
 	}
 
 	me, err := c.Me(ctx)
-	if hub.KindOf(err) == hub.Unauthenticated && a.Getenv("MCPM_TOKEN") != "" {
-		return hub.Errorf(hub.Unauthenticated, "%s rejected the token in MCPM_TOKEN: %v", c.Base(), err).WithHint("create a new key on the hub, or unset MCPM_TOKEN")
+	if core.KindOf(err) == core.Unauthenticated && a.Getenv("MCPM_TOKEN") != "" {
+		return core.Errorf(core.Unauthenticated, "%s rejected the token in MCPM_TOKEN: %v", c.Base(), err).WithHint("create a new key on the hub, or unset MCPM_TOKEN")
 	}
 
-	if hub.KindOf(err) == hub.Unauthenticated {
-		return hub.Errorf(hub.Unauthenticated, "not signed in to %s", c.Base()).WithHint("mcpm login")
+	if core.KindOf(err) == core.Unauthenticated {
+		return core.Errorf(core.Unauthenticated, "not signed in to %s", c.Base()).WithHint("mcpm login")
 	}
 
 	if err != nil {
@@ -90,7 +90,7 @@ func whoami(ctx context.Context, a *app.App, images bool) error {
 			of = "of " + app.Size(u.Quota)
 		}
 
-		a.IO.Fact("images", "%s: %s %s, %s", report.Clean(u.Namespace), app.Size(u.Bytes), of, hub.Plural(u.Tags, "tag"))
+		a.IO.Fact("images", "%s: %s %s, %s", report.Clean(u.Namespace), app.Size(u.Bytes), of, core.Plural(u.Tags, "tag"))
 	}
 
 	return nil

@@ -13,8 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/neterr"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/neterr"
 )
 
 const (
@@ -51,7 +51,7 @@ type Client struct {
 
 // New returns a Client for the hosts of a target. auth adds credentials to a request.
 func New(t Target, auth func(*http.Request)) *Client {
-	c := &Client{auth: auth, Wait: hub.Sleep, http: &http.Client{Transport: &http.Transport{
+	c := &Client{auth: auth, Wait: core.Sleep, http: &http.Client{Transport: &http.Transport{
 		Proxy:       http.ProxyFromEnvironment,
 		DialContext: (&net.Dialer{Timeout: 3 * time.Second}).DialContext, TLSHandshakeTimeout: 5 * time.Second,
 		MaxIdleConnsPerHost: 32, IdleConnTimeout: time.Minute, DisableCompression: true,
@@ -256,7 +256,7 @@ func (c *Client) send(ctx context.Context, at *node, limit time.Duration, method
 // responseError returns the error in a response.
 func responseError(res *http.Response, b []byte) error {
 	e := &ResponseError{Status: res.StatusCode, Text: strings.ToValidUTF8(string(b[:min(len(b), maxMessage)]), ""),
-		RetryAfter: hub.ParseRetryAfter(res.Header.Get("Retry-After"), time.Now())}
+		RetryAfter: core.ParseRetryAfter(res.Header.Get("Retry-After"), time.Now())}
 
 	var (
 		body struct{ Error json.RawMessage }
@@ -286,7 +286,7 @@ func (s *unavailableError) Unwrap() error { return s.err }
 // Failed returns the error for callers: what is a sentence such as "the search index cannot be read", and setting the
 // setting that configures the engine. It returns errors of the context and of hub unchanged.
 func Failed(what, setting string, err error) error {
-	out := hub.Errorf(hub.Unavailable, "%s", what).WithCause(err)
+	out := core.Errorf(core.Unavailable, "%s", what).WithCause(err)
 	switch refused := (*ResponseError)(nil); {
 	case errors.As(err, &refused) && refused.rejected():
 		out.RetryAfter = max(refused.RetryAfter, longestWait)
@@ -301,7 +301,7 @@ func Failed(what, setting string, err error) error {
 		}
 
 		return out.WithHint("check that a node in %s is reachable", setting)
-	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded), hub.KindOf(err) != "":
+	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded), core.KindOf(err) != "":
 		return err
 	case Is(err, http.StatusUnauthorized), Is(err, http.StatusForbidden):
 		out.Message += ": access denied"

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/cluster"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func TestParseTarget(t *testing.T) {
@@ -44,7 +44,7 @@ func TestParseTarget(t *testing.T) {
 	for _, bad := range []string{"", "opensearch:", "opensearch:dir", "opensearch://", "opensearch://a", "opensearch://a/", "opensearch:///n", "opensearch://a,/n",
 		"opensearch://a/Upper", "opensearch://a/n/m", "opensearch://a/..", "opensearch://a/*", "opensearch://secret:x y@a/n#f", "opensearch://a?b/n", "opensearch://a:99999x/n"} {
 		_, err := cluster.ParseTarget(bad, "9200", "a form")
-		if hub.KindOf(err) != hub.Invalid || strings.Contains(err.Error(), "secret") {
+		if core.KindOf(err) != core.Invalid || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%s: %v", bad, err)
 		}
 	}
@@ -120,8 +120,8 @@ func TestFailures(t *testing.T) {
 
 			err := cluster.Failed("the index cannot be read", "--search", stand(t, tt.handler).Read(ctx, http.MethodGet, "/", nil, &out))
 
-			var e *hub.Error
-			if hub.KindOf(err) != hub.Unavailable || !errors.As(err, &e) || !strings.Contains(e.Hint, tt.hint) {
+			var e *core.Error
+			if core.KindOf(err) != core.Unavailable || !errors.As(err, &e) || !strings.Contains(e.Hint, tt.hint) {
 				t.Errorf("%v, hint %q, want one of %q", err, e.Hint, tt.hint)
 			}
 		})
@@ -164,7 +164,7 @@ func TestRejected(t *testing.T) {
 				return
 			}
 
-			if got := hub.RetryAfter(cluster.Failed("the index cannot be changed", "--search", err)); got != tt.rest {
+			if got := core.RetryAfter(cluster.Failed("the index cannot be changed", "--search", err)); got != tt.rest {
 				t.Errorf("RetryAfter %s, want %s", got, tt.rest)
 			}
 
@@ -187,7 +187,7 @@ func TestCaller(t *testing.T) {
 	})
 
 	err := cluster.Failed("the index cannot be read", "--search", c.Read(ctx, http.MethodPost, "/", map[string]int{}, nil))
-	if !errors.Is(err, context.DeadlineExceeded) || hub.KindOf(err) != "" {
+	if !errors.Is(err, context.DeadlineExceeded) || core.KindOf(err) != "" {
 		t.Errorf("the caller's deadline became %v", err)
 	}
 }

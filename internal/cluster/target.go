@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 )
 
@@ -25,7 +25,7 @@ var nameRE = lazyregexp.New(`^[a-z][a-z0-9_-]{0,99}$`)
 func ParseTarget(address, port, form string) (Target, error) {
 	scheme, rest, ok := strings.Cut(address, "://")
 	bad := func(format string, args ...any) (Target, error) {
-		return Target{}, hub.Errorf(hub.Invalid, "the %s address %s", scheme, fmt.Sprintf(format, args...)).WithHint("use %s", form)
+		return Target{}, core.Errorf(core.Invalid, "the %s address %s", scheme, fmt.Sprintf(format, args...)).WithHint("use %s", form)
 	}
 
 	if !ok {

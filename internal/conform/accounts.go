@@ -5,11 +5,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
-func account(name string) *hub.Account {
-	return &hub.Account{ID: id(), Name: name, Email: name + "@mail.example", PasswordHash: "$argon2id$x", Role: hub.RoleUser,
+func account(name string) *core.Account {
+	return &core.Account{ID: id(), Name: name, Email: name + "@mail.example", PasswordHash: "$argon2id$x", Role: core.RoleUser,
 		CreatedAt: time.Date(2025, 4, 1, 8, 0, 0, 1000, time.UTC)}
 }
 
@@ -26,7 +26,7 @@ func accounts(t *testing.T, open func(t *testing.T) Backend) {
 
 		for _, ref := range []string{"", "adam", id()} {
 			_, err := f.Account(f.ctx, ref)
-			f.kind(err, hub.NotFound)
+			f.kind(err, core.NotFound)
 		}
 	})
 	each(t, open, "Account: an ID comes before a name of the same letters", func(f *fixture) {
@@ -45,7 +45,7 @@ func accounts(t *testing.T, open func(t *testing.T) Backend) {
 		}
 
 		_, err := f.Account(f.ctx, "")
-		f.kind(err, hub.NotFound)
+		f.kind(err, core.NotFound)
 	})
 	each(t, open, "Accounts returns all by name", func(f *fixture) {
 		for _, name := range []string{"carl", "ada-2", "ada", "bob"} {
@@ -64,24 +64,24 @@ func accounts(t *testing.T, open func(t *testing.T) Backend) {
 	})
 	each(t, open, "CreateAccount gives it its own namespace and appends ev", func(f *fixture) {
 		a := account("ada")
-		f.ok(f.CreateAccount(f.ctx, a, event(hub.ActionAccountCreated)))
+		f.ok(f.CreateAccount(f.ctx, a, event(core.ActionAccountCreated)))
 		n, err := f.Namespace(f.ctx, "ada")
 		f.ok(err)
 		equal(f, "owner", []string{n.AccountID, n.ClaimedBy}, []string{a.ID, a.ID})
 		evs := f.all()
-		equal(f, "event", []string{evs[0].Action, evs[0].Subject}, []string{hub.ActionAccountCreated, a.ID})
+		equal(f, "event", []string{evs[0].Action, evs[0].Subject}, []string{core.ActionAccountCreated, a.ID})
 	})
 	each(t, open, "CreateAccount: Exists when the name, the email or the namespace is taken", func(f *fixture) {
 		a := account("ada")
 		f.ok(f.CreateAccount(f.ctx, a, event("")))
-		f.ok(f.ClaimNamespace(f.ctx, hub.Namespace{Scope: "acme", AccountID: a.ID, ClaimedBy: a.ID}, event("")))
+		f.ok(f.ClaimNamespace(f.ctx, core.Namespace{Scope: "acme", AccountID: a.ID, ClaimedBy: a.ID}, event("")))
 		n := len(f.all())
 		mail := account("bob")
 
 		mail.Email = "ADA@mail.example"
-		for what, b := range map[string]*hub.Account{"name": account("ada"), "email": mail, "namespace": account("acme")} {
+		for what, b := range map[string]*core.Account{"name": account("ada"), "email": mail, "namespace": account("acme")} {
 			err := f.CreateAccount(f.ctx, b, event(""))
-			f.kind(err, hub.Exists)
+			f.kind(err, core.Exists)
 
 			if !strings.Contains(err.Error(), what) {
 				f.Fatalf("%q does not say that the %s is taken", err, what)
@@ -95,7 +95,7 @@ func accounts(t *testing.T, open func(t *testing.T) Backend) {
 	})
 	each(t, open, "CreateAccount: of many with one name exactly one wins", func(f *fixture) {
 		got := Together(10, func(int) error { return f.CreateAccount(f.ctx, account("ada"), event("")) })
-		equal(f, "results", got, map[hub.Kind]int{"": 1, hub.Exists: 9})
+		equal(f, "results", got, map[core.Kind]int{"": 1, core.Exists: 9})
 	})
 	accountChanges(t, open)
 	namespaces(t, open)
@@ -105,8 +105,8 @@ func accountChanges(t *testing.T, open func(t *testing.T) Backend) {
 	each(t, open, "UpdateAccount stores role, password hash, email and the disabled mark and appends ev", func(f *fixture) {
 		a := account("ada")
 		f.ok(f.CreateAccount(f.ctx, a, event("")))
-		a.Role, a.PasswordHash, a.Email, a.Disabled = hub.RoleAdmin, "new", "new@mail.example", true
-		f.ok(f.UpdateAccount(f.ctx, a, event(hub.ActionAccountUpdated)))
+		a.Role, a.PasswordHash, a.Email, a.Disabled = core.RoleAdmin, "new", "new@mail.example", true
+		f.ok(f.UpdateAccount(f.ctx, a, event(core.ActionAccountUpdated)))
 		got, err := f.Account(f.ctx, a.ID)
 		f.ok(err)
 		equal(f, "account", got, a)
@@ -114,24 +114,24 @@ func accountChanges(t *testing.T, open func(t *testing.T) Backend) {
 	})
 	each(t, open, "UpdateAccount: disabling deletes its tokens", func(f *fixture) {
 		a, b := account("ada"), account("bob")
-		for _, x := range []*hub.Account{a, b} {
+		for _, x := range []*core.Account{a, b} {
 			f.ok(f.CreateAccount(f.ctx, x, event("")))
-			f.ok(f.CreateToken(f.ctx, token(x.ID, hub.TokenAPIKey, "h-"+x.Name), event("")))
+			f.ok(f.CreateToken(f.ctx, token(x.ID, core.TokenAPIKey, "h-"+x.Name), event("")))
 		}
 
 		a.Disabled = true
 		f.ok(f.UpdateAccount(f.ctx, a, event("")))
 		_, err := f.TokenByHash(f.ctx, "h-ada", time.Now())
-		f.kind(err, hub.NotFound)
+		f.kind(err, core.NotFound)
 		_, err = f.TokenByHash(f.ctx, "h-bob", time.Now())
 		f.ok(err)
 	})
 	each(t, open, "UpdateAccount: a new password hash deletes its refresh tokens, and keeps its keys", func(f *fixture) {
 		a := account("ada")
 		f.ok(f.CreateAccount(f.ctx, a, event("")))
-		f.ok(f.CreateToken(f.ctx, token(a.ID, hub.TokenAPIKey, "h-key"), event("")))
-		f.ok(f.CreateToken(f.ctx, token(a.ID, hub.TokenRefresh, "h-login"), event("")))
-		a.Role = hub.RoleAdmin
+		f.ok(f.CreateToken(f.ctx, token(a.ID, core.TokenAPIKey, "h-key"), event("")))
+		f.ok(f.CreateToken(f.ctx, token(a.ID, core.TokenRefresh, "h-login"), event("")))
+		a.Role = core.RoleAdmin
 		f.ok(f.UpdateAccount(f.ctx, a, event("")))
 		_, err := f.TokenByHash(f.ctx, "h-login", time.Now())
 		f.ok(err) // the hash is the same
@@ -139,17 +139,17 @@ func accountChanges(t *testing.T, open func(t *testing.T) Backend) {
 		a.PasswordHash = "another"
 		f.ok(f.UpdateAccount(f.ctx, a, event("")))
 		_, err = f.TokenByHash(f.ctx, "h-login", time.Now())
-		f.kind(err, hub.NotFound)
+		f.kind(err, core.NotFound)
 		_, err = f.TokenByHash(f.ctx, "h-key", time.Now())
 		f.ok(err)
 	})
 	each(t, open, "UpdateAccount: NotFound when there is none, Exists when the email is another's", func(f *fixture) {
-		f.kind(f.UpdateAccount(f.ctx, account("ada"), event("")), hub.NotFound)
+		f.kind(f.UpdateAccount(f.ctx, account("ada"), event("")), core.NotFound)
 		a, b := account("ada"), account("bob")
 		f.ok(f.CreateAccount(f.ctx, a, event("")))
 		f.ok(f.CreateAccount(f.ctx, b, event("")))
 		b.Email = a.Email
-		f.kind(f.UpdateAccount(f.ctx, b, event("")), hub.Exists)
+		f.kind(f.UpdateAccount(f.ctx, b, event("")), core.Exists)
 		equal(f, "events", len(f.all()), 2)
 	})
 }
@@ -157,15 +157,15 @@ func accountChanges(t *testing.T, open func(t *testing.T) Backend) {
 func namespaces(t *testing.T, open func(t *testing.T) Backend) {
 	each(t, open, "Namespace: NotFound when it has no owner", func(f *fixture) {
 		_, err := f.Namespace(f.ctx, "acme")
-		f.kind(err, hub.NotFound)
+		f.kind(err, core.NotFound)
 	})
 	each(t, open, "ClaimNamespace gives a free scope, appends ev, and NamespacesOf is sorted", func(f *fixture) {
 		a := account("mm")
 		f.ok(f.CreateAccount(f.ctx, a, event("")))
 
 		for _, scope := range []string{"zz", "io.github.acme", "aa"} {
-			n := hub.Namespace{Scope: scope, AccountID: a.ID, ClaimedBy: "admin", CreatedAt: a.CreatedAt}
-			f.ok(f.ClaimNamespace(f.ctx, n, event(hub.ActionNamespaceClaimed)))
+			n := core.Namespace{Scope: scope, AccountID: a.ID, ClaimedBy: "admin", CreatedAt: a.CreatedAt}
+			f.ok(f.ClaimNamespace(f.ctx, n, event(core.ActionNamespaceClaimed)))
 			got, err := f.Namespace(f.ctx, scope)
 			f.ok(err)
 			equal(f, scope, *got, n)
@@ -175,13 +175,13 @@ func namespaces(t *testing.T, open func(t *testing.T) Backend) {
 		f.ok(err)
 		equal(f, "scopes", strings.Join(got, " "), "aa io.github.acme mm zz")
 		evs := f.all()
-		equal(f, "event", []string{evs[1].Action, evs[1].Subject}, []string{hub.ActionNamespaceClaimed, "zz"})
+		equal(f, "event", []string{evs[1].Action, evs[1].Subject}, []string{core.ActionNamespaceClaimed, "zz"})
 	})
 	each(t, open, "ClaimNamespace: Exists when it is taken, and one of many wins", func(f *fixture) {
 		got := Together(10, func(int) error {
-			return f.ClaimNamespace(f.ctx, hub.Namespace{Scope: "acme", AccountID: id()}, event(""))
+			return f.ClaimNamespace(f.ctx, core.Namespace{Scope: "acme", AccountID: id()}, event(""))
 		})
-		equal(f, "results", got, map[hub.Kind]int{"": 1, hub.Exists: 9})
+		equal(f, "results", got, map[core.Kind]int{"": 1, core.Exists: 9})
 		equal(f, "events", len(f.all()), 1)
 	})
 }

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"testing/iotest"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func digestOf(s string) string {
@@ -24,7 +24,7 @@ func digestOf(s string) string {
 // blobFixture is a store for blobs with test helpers.
 type blobFixture struct {
 	*testing.T
-	hub.Blobs
+	core.Blobs
 	ctx context.Context
 }
 
@@ -68,8 +68,8 @@ func (f *blobFixture) listed() []string {
 	return got
 }
 
-// Blobs runs the suite of hub.Blobs.
-func Blobs(t *testing.T, open func(t *testing.T) hub.Blobs) {
+// Blobs runs the suite of core.Blobs.
+func Blobs(t *testing.T, open func(t *testing.T) core.Blobs) {
 	run := func(promise string, test func(f *blobFixture)) {
 		t.Run(promise, func(t *testing.T) { test(&blobFixture{T: t, Blobs: open(t), ctx: context.Background()}) })
 	}
@@ -96,7 +96,7 @@ func Blobs(t *testing.T, open func(t *testing.T) hub.Blobs) {
 	})
 	run("Write: TooLarge when there are more than max bytes, and nothing is kept", func(f *blobFixture) {
 		_, _, err := f.Write(f.ctx, strings.NewReader("12345"), 4)
-		if hub.KindOf(err) != hub.TooLarge || len(f.listed()) != 0 {
+		if core.KindOf(err) != core.TooLarge || len(f.listed()) != 0 {
 			f.Fatalf("%v, %v", err, f.listed())
 		}
 
@@ -133,18 +133,18 @@ func Blobs(t *testing.T, open func(t *testing.T) hub.Blobs) {
 
 func blobErrors(run func(string, func(f *blobFixture))) {
 	run("Open and Size: NotFound when there is no such blob", func(f *blobFixture) {
-		if _, err := f.Open(f.ctx, digestOf("none"), 0, -1); hub.KindOf(err) != hub.NotFound {
+		if _, err := f.Open(f.ctx, digestOf("none"), 0, -1); core.KindOf(err) != core.NotFound {
 			f.Errorf("Open: %v", err)
 		}
 
-		if _, err := f.Size(f.ctx, digestOf("none")); hub.KindOf(err) != hub.NotFound {
+		if _, err := f.Size(f.ctx, digestOf("none")); core.KindOf(err) != core.NotFound {
 			f.Errorf("Size: %v", err)
 		}
 	})
 	run("Open: Invalid when digest is not sha256: and 64 hex digits", func(f *blobFixture) {
 		hex := strings.Repeat("a", 64)
 		for _, d := range []string{"", hex, "sha512:" + hex, "sha256:" + hex[1:], "sha256:" + strings.ToUpper(hex), "sha256:../../" + hex[6:], "sha256:" + hex + "a"} {
-			if _, err := f.Open(f.ctx, d, 0, -1); hub.KindOf(err) != hub.Invalid {
+			if _, err := f.Open(f.ctx, d, 0, -1); core.KindOf(err) != core.Invalid {
 				f.Errorf("%q: %v", d, err)
 			}
 		}
@@ -157,7 +157,7 @@ func blobErrors(run func(string, func(f *blobFixture))) {
 			}
 		}
 
-		if _, err := f.Size(f.ctx, d); hub.KindOf(err) != hub.NotFound {
+		if _, err := f.Size(f.ctx, d); core.KindOf(err) != core.NotFound {
 			f.Fatal(err)
 		}
 	})

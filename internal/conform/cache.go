@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Clock is a clock that a test advances. Backends of Cache and Limiter must use it.
@@ -21,8 +21,8 @@ func (c *Clock) Now() time.Time { return c.at }
 // Add advances the clock.
 func (c *Clock) Add(d time.Duration) { c.at = c.at.Add(d) }
 
-// Cache runs the suite of hub.Cache.
-func Cache(t *testing.T, open func(t *testing.T, c *Clock) hub.Cache) {
+// Cache runs the suite of core.Cache.
+func Cache(t *testing.T, open func(t *testing.T, c *Clock) core.Cache) {
 	ctx := context.Background()
 
 	t.Run("Get returns the value and true, until its time is over", func(t *testing.T) {
@@ -84,23 +84,23 @@ func Cache(t *testing.T, open func(t *testing.T, c *Clock) hub.Cache) {
 	})
 }
 
-// Limiter runs the suite of hub.Limiter.
-func Limiter(t *testing.T, open func(t *testing.T, c *Clock) hub.Limiter) {
+// Limiter runs the suite of core.Limiter.
+func Limiter(t *testing.T, open func(t *testing.T, c *Clock) core.Limiter) {
 	ctx := context.Background()
-	rate := hub.Rate{Limit: 5, Window: 10 * time.Second}
+	rate := core.Rate{Limit: 5, Window: 10 * time.Second}
 
 	t.Run("Allow: a burst of up to Limit is allowed, the next call is not", func(t *testing.T) {
 		l := open(t, NewClock())
 		for i := range 5 {
 			a := l.Allow(ctx, "k", rate)
 
-			want := hub.Allowance{OK: true, Limit: 5, Remaining: 4 - i, Reset: time.Duration(i+1) * 2 * time.Second}
+			want := core.Allowance{OK: true, Limit: 5, Remaining: 4 - i, Reset: time.Duration(i+1) * 2 * time.Second}
 			if a != want {
 				t.Fatalf("call %d: %+v, want %+v", i, a, want)
 			}
 		}
 
-		if a, want := l.Allow(ctx, "k", rate), (hub.Allowance{Limit: 5, Reset: 10 * time.Second, Retry: 2 * time.Second}); a != want {
+		if a, want := l.Allow(ctx, "k", rate), (core.Allowance{Limit: 5, Reset: 10 * time.Second, Retry: 2 * time.Second}); a != want {
 			t.Fatalf("%+v, want %+v", a, want)
 		}
 	})
@@ -130,7 +130,7 @@ func Limiter(t *testing.T, open func(t *testing.T, c *Clock) hub.Limiter) {
 		clock := NewClock()
 		l := open(t, clock)
 
-		odd := hub.Rate{Limit: 7, Window: time.Second}
+		odd := core.Rate{Limit: 7, Window: time.Second}
 		for i := range 100 {
 			if a := l.Allow(ctx, "k", odd); !a.OK {
 				t.Fatalf("call %d: %+v", i, a)
@@ -152,9 +152,9 @@ func Limiter(t *testing.T, open func(t *testing.T, c *Clock) hub.Limiter) {
 	limiterKeys(t, open)
 }
 
-func limiterKeys(t *testing.T, open func(t *testing.T, c *Clock) hub.Limiter) {
+func limiterKeys(t *testing.T, open func(t *testing.T, c *Clock) core.Limiter) {
 	ctx := context.Background()
-	rate := hub.Rate{Limit: 5, Window: 10 * time.Second}
+	rate := core.Rate{Limit: 5, Window: 10 * time.Second}
 
 	t.Run("Allow counts under each key alone", func(t *testing.T) {
 		l := open(t, NewClock())
@@ -172,17 +172,17 @@ func limiterKeys(t *testing.T, open func(t *testing.T, c *Clock) hub.Limiter) {
 
 		got := Together(20, func(int) error {
 			if !l.Allow(ctx, "k", rate).OK {
-				return hub.Errorf(hub.RateLimited, "no")
+				return core.Errorf(core.RateLimited, "no")
 			}
 
 			return nil
 		})
-		if got[""] != 5 || got[hub.RateLimited] != 15 {
+		if got[""] != 5 || got[core.RateLimited] != 15 {
 			t.Fatal(got)
 		}
 	})
 	t.Run("Allow: a rate of nothing allows nothing", func(t *testing.T) {
-		if a := open(t, NewClock()).Allow(ctx, "k", hub.Rate{Window: time.Second}); a.OK || a.Retry <= 0 {
+		if a := open(t, NewClock()).Allow(ctx, "k", core.Rate{Window: time.Second}); a.OK || a.Retry <= 0 {
 			t.Fatalf("%+v", a)
 		}
 	})

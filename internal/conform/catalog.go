@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func catalog(t *testing.T, open func(t *testing.T) Backend) {
@@ -34,39 +34,39 @@ func catalog(t *testing.T, open func(t *testing.T) Backend) {
 
 			return strings.Compare(av, bv)
 		})
-		equal(f, "one page", f.catalog(hub.CatalogQuery{Limit: 100}), want)
-		equal(f, "many pages", f.catalog(hub.CatalogQuery{Limit: 4}), want)
+		equal(f, "one page", f.catalog(core.CatalogQuery{Limit: 100}), want)
+		equal(f, "many pages", f.catalog(core.CatalogQuery{Limit: 4}), want)
 	})
 	each(t, open, "Page shows the stored bytes", func(f *fixture) {
 		s := server("acme/db")
 		v := f.publish(s, "1.0.0")
-		page, err := f.Page(f.ctx, hub.CatalogQuery{Limit: 1})
+		page, err := f.Page(f.ctx, core.CatalogQuery{Limit: 1})
 		f.ok(err)
 		equal(f, "server.json", string(page[0].ServerJSON), string(v.ServerJSON))
-		equal(f, "_meta", string(page[0].Meta), string(hub.RenderMeta(v, "")))
+		equal(f, "_meta", string(page[0].Meta), string(core.RenderMeta(v, "")))
 	})
 	each(t, open, "Page never shows what is not visible", func(f *fixture) {
 		s := server("acme/db")
 		v := f.submit(s, version(s, "1.0.0"))
 
-		for _, step := range []hub.State{hub.Validating, hub.Scanning, hub.InReview, hub.Rejected} {
+		for _, step := range []core.State{core.Validating, core.Scanning, core.InReview, core.Rejected} {
 			for _, asked := range []string{"", "1.0.0", "latest"} {
-				equal(f, string(v.State), f.catalog(hub.CatalogQuery{Limit: 10, Version: asked, IncludeDeleted: true}), nil)
+				equal(f, string(v.State), f.catalog(core.CatalogQuery{Limit: 10, Version: asked, IncludeDeleted: true}), nil)
 			}
 
 			v = f.move(v, step, "")
 		}
 
-		equal(f, "rejected", f.catalog(hub.CatalogQuery{Limit: 10, IncludeDeleted: true}), nil)
+		equal(f, "rejected", f.catalog(core.CatalogQuery{Limit: 10, IncludeDeleted: true}), nil)
 	})
 	each(t, open, "Page hides what is withdrawn unless IncludeDeleted", func(f *fixture) {
 		s := server("acme/db")
-		f.move(f.publish(s, "1.0.0"), hub.Yanked, "x")
-		f.move(f.publish(s, "1.1.0"), hub.Deprecated, "x")
-		f.move(f.publish(s, "1.2.0"), hub.Quarantined, "x")
+		f.move(f.publish(s, "1.0.0"), core.Yanked, "x")
+		f.move(f.publish(s, "1.1.0"), core.Deprecated, "x")
+		f.move(f.publish(s, "1.2.0"), core.Quarantined, "x")
 		f.publish(s, "1.3.0")
-		equal(f, "shown", f.catalog(hub.CatalogQuery{Limit: 2}), []string{"acme/db 1.1.0", "acme/db 1.3.0"})
-		equal(f, "all", len(f.catalog(hub.CatalogQuery{Limit: 2, IncludeDeleted: true})), 4)
+		equal(f, "shown", f.catalog(core.CatalogQuery{Limit: 2}), []string{"acme/db 1.1.0", "acme/db 1.3.0"})
+		equal(f, "all", len(f.catalog(core.CatalogQuery{Limit: 2, IncludeDeleted: true})), 4)
 	})
 	each(t, open, "Page filters by version: exact, latest or all", func(f *fixture) {
 		for _, name := range []string{"acme/aa", "acme/bb"} {
@@ -75,17 +75,17 @@ func catalog(t *testing.T, open func(t *testing.T) Backend) {
 			f.publish(s, "2.0.0")
 		}
 
-		equal(f, "latest", f.catalog(hub.CatalogQuery{Limit: 1, Version: "latest"}), []string{"acme/aa 2.0.0", "acme/bb 2.0.0"})
-		equal(f, "exact", f.catalog(hub.CatalogQuery{Limit: 1, Version: "1.0.0"}), []string{"acme/aa 1.0.0", "acme/bb 1.0.0"})
-		equal(f, "none", f.catalog(hub.CatalogQuery{Limit: 1, Version: "3.0.0"}), nil)
-		equal(f, "name", f.catalog(hub.CatalogQuery{Limit: 1, Name: "acme/bb"}), []string{"acme/bb 1.0.0", "acme/bb 2.0.0"})
-		equal(f, "both", f.catalog(hub.CatalogQuery{Limit: 1, Name: "acme/bb", Version: "latest"}), []string{"acme/bb 2.0.0"})
-		equal(f, "name is exact", f.catalog(hub.CatalogQuery{Limit: 1, Name: "acme/b"}), nil)
-		equal(f, "names", f.catalog(hub.CatalogQuery{Limit: 1, Names: []hub.Name{"acme/bb", "acme/none", "acme/aa"}, Version: "latest"}), []string{"acme/aa 2.0.0", "acme/bb 2.0.0"})
-		equal(f, "all versions of names", f.catalog(hub.CatalogQuery{Limit: 1, Names: []hub.Name{"acme/bb"}}), []string{"acme/bb 1.0.0", "acme/bb 2.0.0"})
+		equal(f, "latest", f.catalog(core.CatalogQuery{Limit: 1, Version: "latest"}), []string{"acme/aa 2.0.0", "acme/bb 2.0.0"})
+		equal(f, "exact", f.catalog(core.CatalogQuery{Limit: 1, Version: "1.0.0"}), []string{"acme/aa 1.0.0", "acme/bb 1.0.0"})
+		equal(f, "none", f.catalog(core.CatalogQuery{Limit: 1, Version: "3.0.0"}), nil)
+		equal(f, "name", f.catalog(core.CatalogQuery{Limit: 1, Name: "acme/bb"}), []string{"acme/bb 1.0.0", "acme/bb 2.0.0"})
+		equal(f, "both", f.catalog(core.CatalogQuery{Limit: 1, Name: "acme/bb", Version: "latest"}), []string{"acme/bb 2.0.0"})
+		equal(f, "name is exact", f.catalog(core.CatalogQuery{Limit: 1, Name: "acme/b"}), nil)
+		equal(f, "names", f.catalog(core.CatalogQuery{Limit: 1, Names: []core.Name{"acme/bb", "acme/none", "acme/aa"}, Version: "latest"}), []string{"acme/aa 2.0.0", "acme/bb 2.0.0"})
+		equal(f, "all versions of names", f.catalog(core.CatalogQuery{Limit: 1, Names: []core.Name{"acme/bb"}}), []string{"acme/bb 1.0.0", "acme/bb 2.0.0"})
 
-		_, err := f.Page(f.ctx, hub.CatalogQuery{Limit: 1, Names: make([]hub.Name, 101)})
-		f.kind(err, hub.Invalid)
+		_, err := f.Page(f.ctx, core.CatalogQuery{Limit: 1, Names: make([]core.Name, 101)})
+		f.kind(err, core.Invalid)
 	})
 	catalogSearch(t, open)
 	catalogServers(t, open)
@@ -97,17 +97,17 @@ func catalogServers(t *testing.T, open func(t *testing.T) Backend) {
 		f.publish(a, "1.0.0")
 		f.publish(a, "2.0.0")
 		v := f.publish(b, "1.0.0")
-		f.move(f.publish(gone, "1.0.0"), hub.Yanked, "x")
+		f.move(f.publish(gone, "1.0.0"), core.Yanked, "x")
 		f.submit(waiting, version(waiting, "1.0.0"))
 
-		rows, err := f.LatestOf(f.ctx, []string{b.ID, gone.ID, hub.NewID(), waiting.ID, a.ID})
+		rows, err := f.LatestOf(f.ctx, []string{b.ID, gone.ID, core.NewID(), waiting.ID, a.ID})
 		f.ok(err)
 
 		if len(rows) != 2 {
 			f.Fatalf("%d rows, want 2", len(rows))
 		}
 
-		equal(f, "first", rows[0], hub.CatalogRow{Name: b.Name, Version: "1.0.0", ServerJSON: v.ServerJSON, Meta: hub.RenderMeta(v, "")})
+		equal(f, "first", rows[0], core.CatalogRow{Name: b.Name, Version: "1.0.0", ServerJSON: v.ServerJSON, Meta: core.RenderMeta(v, "")})
 		equal(f, "second", string(rows[1].Name)+" "+rows[1].Version, "acme/aa 2.0.0")
 
 		none, err := f.LatestOf(f.ctx, nil)
@@ -115,7 +115,7 @@ func catalogServers(t *testing.T, open func(t *testing.T) Backend) {
 		equal(f, "of none", len(none), 0)
 
 		_, err = f.LatestOf(f.ctx, make([]string, 101))
-		f.kind(err, hub.Invalid)
+		f.kind(err, core.Invalid)
 	})
 	each(t, open, "Names has all servers, sorted by bytes, and new ones are named in the event log", func(f *fixture) {
 		names, err := f.Names(f.ctx)
@@ -130,11 +130,11 @@ func catalogServers(t *testing.T, open func(t *testing.T) Backend) {
 
 		names, err = f.Names(f.ctx)
 		f.ok(err)
-		equal(f, "names", names, []hub.Name{"acme/Hidden", "acme/bb", "io.github.x/tool"})
+		equal(f, "names", names, []core.Name{"acme/Hidden", "acme/bb", "io.github.x/tool"})
 
 		events := f.all()
 		for _, name := range names {
-			if !slices.ContainsFunc(events, func(ev hub.Event) bool { return ev.Name == name.String()+" 1.0.0" }) {
+			if !slices.ContainsFunc(events, func(ev core.Event) bool { return ev.Name == name.String()+" 1.0.0" }) {
 				f.Errorf("no event names %s", name)
 			}
 		}
@@ -148,8 +148,8 @@ func catalogSearch(t *testing.T, open func(t *testing.T) Backend) {
 		}
 
 		for search, want := range map[string]int{"TOOL": 2, "y_t": 1, "%": 0, "_": 1, "!": 0, "'": 0, "\\": 0, "github.x/m": 2, "x%m": 0, "acme/": 1, "zzz": 0} {
-			equal(f, search, len(f.catalog(hub.CatalogQuery{Limit: 10, Search: search})), want)
-			equal(f, search+" of the latest", len(f.catalog(hub.CatalogQuery{Limit: 10, Search: search, Version: "latest"})), want)
+			equal(f, search, len(f.catalog(core.CatalogQuery{Limit: 10, Search: search})), want)
+			equal(f, search+" of the latest", len(f.catalog(core.CatalogQuery{Limit: 10, Search: search, Version: "latest"})), want)
 		}
 	})
 	each(t, open, "Page: UpdatedSince is strictly after, to the microsecond", func(f *fixture) {
@@ -160,7 +160,7 @@ func catalogSearch(t *testing.T, open func(t *testing.T) Backend) {
 		f.ok(err)
 
 		for back, want := range map[time.Duration]int{0: 0, time.Microsecond: 2, -time.Hour: 0, time.Hour: 2} {
-			got := f.catalog(hub.CatalogQuery{Limit: 10, UpdatedSince: v.UpdatedAt.Add(-back), IncludeDeleted: true})
+			got := f.catalog(core.CatalogQuery{Limit: 10, UpdatedSince: v.UpdatedAt.Add(-back), IncludeDeleted: true})
 			equal(f, back.String(), len(got), want)
 		}
 	})
@@ -170,10 +170,10 @@ func catalogSearch(t *testing.T, open func(t *testing.T) Backend) {
 		f.publish(b, "1.0.0")
 		since := f.stored(b).UpdatedAt
 		f.publish(a, "2.0.0")
-		f.move(f.publish(b, "0.5.0"), hub.Yanked, "x")
-		equal(f, "changed", f.catalog(hub.CatalogQuery{Limit: 10, UpdatedSince: since, IncludeDeleted: true}),
+		f.move(f.publish(b, "0.5.0"), core.Yanked, "x")
+		equal(f, "changed", f.catalog(core.CatalogQuery{Limit: 10, UpdatedSince: since, IncludeDeleted: true}),
 			[]string{"acme/aa 1.0.0", "acme/aa 2.0.0", "acme/bb 0.5.0"})
-		equal(f, "shown", f.catalog(hub.CatalogQuery{Limit: 1, UpdatedSince: since}), []string{"acme/aa 1.0.0", "acme/aa 2.0.0"})
+		equal(f, "shown", f.catalog(core.CatalogQuery{Limit: 1, UpdatedSince: since}), []string{"acme/aa 1.0.0", "acme/aa 2.0.0"})
 	})
 	each(t, open, "Page: pages neither repeat nor leave out, while others publish", func(f *fixture) {
 		want := map[string]int{}
@@ -185,7 +185,7 @@ func catalogSearch(t *testing.T, open func(t *testing.T) Backend) {
 
 		got := map[string]int{}
 
-		q := hub.CatalogQuery{Limit: 3}
+		q := core.CatalogQuery{Limit: 3}
 		for i := 0; ; i++ {
 			page, err := f.Page(f.ctx, q)
 			f.ok(err)
@@ -213,7 +213,7 @@ func catalogSearch(t *testing.T, open func(t *testing.T) Backend) {
 }
 
 // catalog reads all pages and returns "name version" of each row; nil for none.
-func (f *fixture) catalog(q hub.CatalogQuery) []string {
+func (f *fixture) catalog(q core.CatalogQuery) []string {
 	f.Helper()
 
 	var out []string
@@ -235,20 +235,20 @@ func (f *fixture) catalog(q hub.CatalogQuery) []string {
 }
 
 func capabilities(t *testing.T, open func(t *testing.T) Backend) {
-	declare := func(f *fixture, name, number string, caps ...string) *hub.Server {
+	declare := func(f *fixture, name, number string, caps ...string) *core.Server {
 		s := server(name)
 		v := version(s, number)
 
 		for _, c := range caps {
 			kind, cname, _ := strings.Cut(c, ":")
-			v.Capabilities = append(v.Capabilities, hub.Capability{Type: hub.CapabilityType(kind), Name: cname})
+			v.Capabilities = append(v.Capabilities, core.Capability{Type: core.CapabilityType(kind), Name: cname})
 		}
 
 		f.publishVersion(s, v)
 
 		return s
 	}
-	count := func(f *fixture, q hub.CapabilityQuery) string {
+	count := func(f *fixture, q core.CapabilityQuery) string {
 		f.Helper()
 
 		var out []string
@@ -275,27 +275,27 @@ func capabilities(t *testing.T, open func(t *testing.T) Backend) {
 
 		want := "tool:read=3 tool:Write=2 prompt:read=1 resource:x=1 tool:a_b=1"
 		for _, limit := range []int{1, 2, 100} {
-			equal(f, fmt.Sprint("by ", limit), count(f, hub.CapabilityQuery{Limit: limit}), want)
+			equal(f, fmt.Sprint("by ", limit), count(f, core.CapabilityQuery{Limit: limit}), want)
 		}
 
-		equal(f, "type", count(f, hub.CapabilityQuery{Limit: 2, Type: hub.Prompt}), "prompt:read=1")
-		equal(f, "prefix", count(f, hub.CapabilityQuery{Limit: 2, Prefix: "re"}), "tool:read=3 prompt:read=1")
-		equal(f, "prefix is no pattern", count(f, hub.CapabilityQuery{Limit: 2, Prefix: "_"}), "")
-		equal(f, "prefix keeps case", count(f, hub.CapabilityQuery{Limit: 2, Prefix: "w"}), "")
+		equal(f, "type", count(f, core.CapabilityQuery{Limit: 2, Type: core.Prompt}), "prompt:read=1")
+		equal(f, "prefix", count(f, core.CapabilityQuery{Limit: 2, Prefix: "re"}), "tool:read=3 prompt:read=1")
+		equal(f, "prefix is no pattern", count(f, core.CapabilityQuery{Limit: 2, Prefix: "_"}), "")
+		equal(f, "prefix keeps case", count(f, core.CapabilityQuery{Limit: 2, Prefix: "w"}), "")
 	})
 	each(t, open, "CountCapabilities counts the latest version of each server only", func(f *fixture) {
 		s := declare(f, "acme/aa", "1.0.0", "tool:old", "tool:both")
 		v := version(s, "2.0.0")
-		v.Capabilities = []hub.Capability{{Type: hub.Tool, Name: "both"}, {Type: hub.Tool, Name: "new"}}
+		v.Capabilities = []core.Capability{{Type: core.Tool, Name: "both"}, {Type: core.Tool, Name: "new"}}
 		v = f.publishVersion(s, v)
-		equal(f, "after 2.0.0", count(f, hub.CapabilityQuery{Limit: 10}), "tool:both=1 tool:new=1")
-		f.move(v, hub.Yanked, "x")
-		equal(f, "after its withdrawal", count(f, hub.CapabilityQuery{Limit: 10}), "tool:both=1 tool:old=1")
+		equal(f, "after 2.0.0", count(f, core.CapabilityQuery{Limit: 10}), "tool:both=1 tool:new=1")
+		f.move(v, core.Yanked, "x")
+		equal(f, "after its withdrawal", count(f, core.CapabilityQuery{Limit: 10}), "tool:both=1 tool:old=1")
 
 		waiting := server("acme/bb")
 		w := version(waiting, "1.0.0")
-		w.Capabilities = []hub.Capability{{Type: hub.Tool, Name: "hidden"}}
+		w.Capabilities = []core.Capability{{Type: core.Tool, Name: "hidden"}}
 		f.submit(waiting, w)
-		equal(f, "with a submitted one", count(f, hub.CapabilityQuery{Limit: 10}), "tool:both=1 tool:old=1")
+		equal(f, "with a submitted one", count(f, core.CapabilityQuery{Limit: 10}), "tool:both=1 tool:old=1")
 	})
 }

@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // fill stores something of every kind.
-func fill(f *fixture) *hub.Server {
+func fill(f *fixture) *core.Server {
 	f.Helper()
 
 	s := fullServer()
@@ -22,14 +22,14 @@ func fill(f *fixture) *hub.Server {
 
 	a := account("ada")
 	f.ok(f.CreateAccount(f.ctx, a, event("")))
-	f.ok(f.CreateToken(f.ctx, token(a.ID, hub.TokenAPIKey, "h"), event(hub.ActionTokenCreated)))
-	f.ok(f.SetShare(f.ctx, hub.Share{Target: f.organization("globex", a).Name, HolderID: a.ID, Role: hub.Reader}, hub.Event{}))
-	f.ok(f.WriteRecords(f.ctx, hub.Event{}, hub.RecordChange{Record: hub.Record{Kind: "note", Key: "k", Data: []byte("1")}}))
+	f.ok(f.CreateToken(f.ctx, token(a.ID, core.TokenAPIKey, "h"), event(core.ActionTokenCreated)))
+	f.ok(f.SetShare(f.ctx, core.Share{Target: f.organization("globex", a).Name, HolderID: a.ID, Role: core.Reader}, core.Event{}))
+	f.ok(f.WriteRecords(f.ctx, core.Event{}, core.RecordChange{Record: core.Record{Kind: "note", Key: "k", Data: []byte("1")}}))
 	f.publish(server("acme/old"), "1.0.0")
-	f.ok(f.MoveServer(f.ctx, "acme/old", "acme/new", hub.Event{}))
+	f.ok(f.MoveServer(f.ctx, "acme/old", "acme/new", core.Event{}))
 	f.ok(f.SetSetting(f.ctx, "key", []byte{0, 255, 1}))
 	f.ok(f.SetCursor(f.ctx, "search", 3))
-	_, err := f.BeginReplay(f.ctx, hub.Replay{Key: "k", Digest: "d"}, time.Time{})
+	_, err := f.BeginReplay(f.ctx, core.Replay{Key: "k", Digest: "d"}, time.Time{})
 	f.ok(err)
 
 	return s
@@ -68,7 +68,7 @@ func dumps(t *testing.T, open func(t *testing.T) Backend) {
 
 		f.ok(f.SetSetting(f.ctx, "key", []byte("x")))
 		f.ok(f.Dump(f.ctx, &b))
-		f.kind(f.Load(f.ctx, &b), hub.Conflict)
+		f.kind(f.Load(f.ctx, &b), core.Conflict)
 	})
 	each(t, open, "Load: Invalid when the dump was cut off, and nothing is kept", func(f *fixture) {
 		fill(f)
@@ -82,7 +82,7 @@ func dumps(t *testing.T, open func(t *testing.T) Backend) {
 			"last line": strings.Join(lines[:len(lines)-1], ""), "half": b.String()[:b.Len()/2], "empty": "", "no dump": "{}\n",
 			"a row less": strings.Join(append(append([]string{}, lines[:3]...), lines[4:]...), ""), "strange table": lines[0] + `["sqlite_master",{}]` + "\n",
 		} {
-			if err := to.Load(f.ctx, strings.NewReader(text)); hub.KindOf(err) != hub.Invalid {
+			if err := to.Load(f.ctx, strings.NewReader(text)); core.KindOf(err) != core.Invalid {
 				f.Errorf("%s: %v", name, err)
 			}
 		}
@@ -101,7 +101,7 @@ func dumps(t *testing.T, open func(t *testing.T) Backend) {
 				o := server("acme/o" + id())
 				v := version(o, "1.0.0")
 
-				err := f.Submit(f.ctx, hub.Submission{Server: o, Version: v, Event: event(""), Job: hub.Job{Kind: "publish"}})
+				err := f.Submit(f.ctx, core.Submission{Server: o, Version: v, Event: event(""), Job: core.Job{Kind: "publish"}})
 				if err != nil || i == 29 {
 					done <- err
 					return

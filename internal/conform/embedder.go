@@ -9,13 +9,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // embedderFixture is an embedder with test helpers.
 type embedderFixture struct {
 	*testing.T
-	hub.Embedder
+	core.Embedder
 	ctx context.Context
 }
 
@@ -57,8 +57,8 @@ func length(v []float32) float64 {
 	return math.Sqrt(sum)
 }
 
-// Embedder runs the suite of hub.Embedder.
-func Embedder(t *testing.T, open func(t *testing.T) hub.Embedder) {
+// Embedder runs the suite of core.Embedder.
+func Embedder(t *testing.T, open func(t *testing.T) core.Embedder) {
 	run := func(promise string, test func(f *embedderFixture)) {
 		t.Run(promise, func(t *testing.T) { test(&embedderFixture{T: t, Embedder: open(t), ctx: context.Background()}) })
 	}

@@ -7,15 +7,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func events(t *testing.T, open func(t *testing.T) Backend) {
 	each(t, open, "EventsAfter returns whole events above seq, in order, at most limit", func(f *fixture) {
-		var want []hub.Event
+		var want []core.Event
 
 		for i := range 5 {
-			ev := hub.Event{At: time.Date(2025, 6, 1, 12, 0, i, 1000, time.UTC), Actor: "a", ActorName: "ada", Action: "x", Subject: fmt.Sprint("s", i%2),
+			ev := core.Event{At: time.Date(2025, 6, 1, 12, 0, i, 1000, time.UTC), Actor: "a", ActorName: "ada", Action: "x", Subject: fmt.Sprint("s", i%2),
 				Name: "n ?", Before: json.RawMessage(`{"a":"?"}`), After: json.RawMessage(`{"b":[1]}`), Reason: "it's", RequestID: "r"}
 			f.ok(f.Save(f.ctx, server(fmt.Sprintf("acme/s%d", i)), ev))
 			want = append(want, ev)
@@ -83,7 +83,7 @@ func followers(f *fixture) {
 	const writers, each = 8, 25
 
 	stop := make(chan struct{})
-	seen := make([][]hub.Event, 2)
+	seen := make([][]core.Event, 2)
 
 	var readers sync.WaitGroup
 	for i := range seen {
@@ -122,11 +122,11 @@ func followers(f *fixture) {
 			s := server(fmt.Sprintf("acme/w%d-%d", w, i))
 
 			v := version(s, "1.0.0")
-			if err := f.Submit(f.ctx, hub.Submission{Server: s, Version: v, Event: event(""), Job: hub.Job{Kind: "publish"}}); err != nil {
+			if err := f.Submit(f.ctx, core.Submission{Server: s, Version: v, Event: event(""), Job: core.Job{Kind: "publish"}}); err != nil {
 				return err
 			}
 
-			_, err := f.Transition(f.ctx, hub.Transition{VersionID: v.ID, From: hub.Submitted, Steps: toPublished, Event: event("")})
+			_, err := f.Transition(f.ctx, core.Transition{VersionID: v.ID, From: core.Submitted, Steps: toPublished, Event: event("")})
 			if err != nil {
 				return err
 			}
@@ -137,7 +137,7 @@ func followers(f *fixture) {
 
 	close(stop)
 	readers.Wait()
-	equal(f, "writers", got, map[hub.Kind]int{"": writers})
+	equal(f, "writers", got, map[core.Kind]int{"": writers})
 
 	for _, evs := range seen {
 		equal(f, "events seen", len(evs), writers*each*4)

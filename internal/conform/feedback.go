@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func feedback(t *testing.T, open func(t *testing.T) Backend) {
@@ -31,18 +31,18 @@ func feedback(t *testing.T, open func(t *testing.T) Backend) {
 		f.publish(one, "1.0.0")
 		f.publish(two, "1.0.0")
 
-		var all []hub.Report
+		var all []core.Report
 
-		for i, kind := range []hub.ReportKind{hub.ReportProblem, hub.ReportFailure, hub.ReportFailure, hub.ReportFailure} {
-			r := hub.Report{ID: id(), ServerID: one.ID, Kind: kind, Version: "1.0.0", Platform: "linux/amd64", Message: "it's ?", At: time.Unix(int64(1000+i), 0).UTC()}
+		for i, kind := range []core.ReportKind{core.ReportProblem, core.ReportFailure, core.ReportFailure, core.ReportFailure} {
+			r := core.Report{ID: id(), ServerID: one.ID, Kind: kind, Version: "1.0.0", Platform: "linux/amd64", Message: "it's ?", At: time.Unix(int64(1000+i), 0).UTC()}
 			all = append(all, r)
 			f.ok(f.AddReport(f.ctx, r, 2))
 		}
 
-		f.ok(f.AddReport(f.ctx, hub.Report{ID: id(), ServerID: two.ID, Kind: hub.ReportFailure, At: time.Now()}, 2))
+		f.ok(f.AddReport(f.ctx, core.Report{ID: id(), ServerID: two.ID, Kind: core.ReportFailure, At: time.Now()}, 2))
 
 		got, err := f.Reports(f.ctx, one.ID)
 		f.ok(err)
-		equal(f, "reports", got, []hub.Report{all[3], all[2], all[0]})
+		equal(f, "reports", got, []core.Report{all[3], all[2], all[0]})
 	})
 }

@@ -12,35 +12,35 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Backend is everything in which a hub stores its records.
 type Backend interface {
-	hub.Servers
-	hub.Statistics
-	hub.Feedback
-	hub.Versions
-	hub.Removals
-	hub.Bundles
-	hub.Matches
-	hub.Catalog
-	hub.Capabilities
-	hub.Accounts
-	hub.Namespaces
-	hub.Tokens
-	hub.Sessions
-	hub.Records
-	hub.Members
-	hub.Ownership
-	hub.Oversight
-	hub.Renames
-	hub.Succession
-	hub.Settings
-	hub.Events
-	hub.Jobs
-	hub.Replays
-	hub.Pinger
+	core.Servers
+	core.Statistics
+	core.Feedback
+	core.Versions
+	core.Removals
+	core.Bundles
+	core.Matches
+	core.Catalog
+	core.Capabilities
+	core.Accounts
+	core.Namespaces
+	core.Tokens
+	core.Sessions
+	core.Records
+	core.Members
+	core.Ownership
+	core.Oversight
+	core.Renames
+	core.Succession
+	core.Settings
+	core.Events
+	core.Jobs
+	core.Replays
+	core.Pinger
 	Dumper
 }
 
@@ -91,16 +91,16 @@ func (f *fixture) ok(err error) {
 	f.Helper()
 
 	if err != nil {
-		f.Fatalf("%v (kind %q)", err, hub.KindOf(err))
+		f.Fatalf("%v (kind %q)", err, core.KindOf(err))
 	}
 }
 
 // kind fails the test when err is not of the kind.
-func (f *fixture) kind(err error, want hub.Kind) {
+func (f *fixture) kind(err error, want core.Kind) {
 	f.Helper()
 
-	if err == nil || hub.KindOf(err) != want {
-		f.Fatalf("got error %v of kind %q, want kind %q", err, hub.KindOf(err), want)
+	if err == nil || core.KindOf(err) != want {
+		f.Fatalf("got error %v of kind %q, want kind %q", err, core.KindOf(err), want)
 	}
 }
 
@@ -117,55 +117,55 @@ func equal[T any](f *fixture, what string, got, want T) {
 }
 
 // event is what a caller knows of an event.
-func event(action string) hub.Event {
-	return hub.Event{At: time.Now(), Actor: "account-1", ActorName: "ada", Action: action, RequestID: "req-1"}
+func event(action string) core.Event {
+	return core.Event{At: time.Now(), Actor: "account-1", ActorName: "ada", Action: action, RequestID: "req-1"}
 }
 
 // server returns a server that is not stored.
-func server(name string) *hub.Server {
-	return &hub.Server{ID: id(), Name: hub.Name(name), Title: "Title of " + name, Description: "What " + name + " does"}
+func server(name string) *core.Server {
+	return &core.Server{ID: id(), Name: core.Name(name), Title: "Title of " + name, Description: "What " + name + " does"}
 }
 
 // version returns a version of s that is not stored.
-func version(s *hub.Server, number string) *hub.Version {
+func version(s *core.Server, number string) *core.Version {
 	manifest := fmt.Appendf(nil, `{"name":%q,"version":%q}`, s.Name.String(), number)
 	sum := sha256.Sum256(manifest)
 
-	return &hub.Version{ID: id(), ServerID: s.ID, Name: s.Name, Version: number, State: hub.Submitted, Format: hub.FormatMCP,
+	return &core.Version{ID: id(), ServerID: s.ID, Name: s.Name, Version: number, State: core.Submitted, Format: core.FormatMCP,
 		Manifest: manifest, ManifestDigest: "sha256:" + hex.EncodeToString(sum[:]),
 		ServerJSON: fmt.Appendf(nil, `{"name":%q,"version":%q}`, s.Name, number), PublishedBy: "account-1"}
 }
 
 // submit stores a version as submitted.
-func (f *fixture) submit(s *hub.Server, v *hub.Version) *hub.Version {
+func (f *fixture) submit(s *core.Server, v *core.Version) *core.Version {
 	f.Helper()
-	f.ok(f.Submit(f.ctx, hub.Submission{Server: s, Version: v, Event: event(hub.ActionVersionSubmitted),
-		Job: hub.Job{ID: id(), Kind: hub.JobPublish, Subject: v.ID}}))
+	f.ok(f.Submit(f.ctx, core.Submission{Server: s, Version: v, Event: event(core.ActionVersionSubmitted),
+		Job: core.Job{ID: id(), Kind: core.JobPublish, Subject: v.ID}}))
 
 	return v
 }
 
-var toPublished = []hub.Step{{To: hub.Validating}, {To: hub.Scanning}, {To: hub.Published}}
+var toPublished = []core.Step{{To: core.Validating}, {To: core.Scanning}, {To: core.Published}}
 
 // publish stores a version and takes it to published.
-func (f *fixture) publish(s *hub.Server, number string) *hub.Version {
+func (f *fixture) publish(s *core.Server, number string) *core.Version {
 	f.Helper()
 	return f.publishVersion(s, version(s, number))
 }
 
-func (f *fixture) publishVersion(s *hub.Server, v *hub.Version) *hub.Version {
+func (f *fixture) publishVersion(s *core.Server, v *core.Version) *core.Version {
 	f.Helper()
 	f.submit(s, v)
-	out, err := f.Transition(f.ctx, hub.Transition{VersionID: v.ID, From: hub.Submitted, Steps: toPublished, Server: s, Event: event("")})
+	out, err := f.Transition(f.ctx, core.Transition{VersionID: v.ID, From: core.Submitted, Steps: toPublished, Server: s, Event: event("")})
 	f.ok(err)
 
 	return out
 }
 
 // move takes a version one step further.
-func (f *fixture) move(v *hub.Version, to hub.State, message string) *hub.Version {
+func (f *fixture) move(v *core.Version, to core.State, message string) *core.Version {
 	f.Helper()
-	out, err := f.Transition(f.ctx, hub.Transition{VersionID: v.ID, From: v.State, Steps: []hub.Step{{To: to, Reason: "test"}},
+	out, err := f.Transition(f.ctx, core.Transition{VersionID: v.ID, From: v.State, Steps: []core.Step{{To: to, Reason: "test"}},
 		Message: message, Event: event("")})
 	f.ok(err)
 
@@ -173,7 +173,7 @@ func (f *fixture) move(v *hub.Version, to hub.State, message string) *hub.Versio
 }
 
 // stored returns a server as it is stored.
-func (f *fixture) stored(s *hub.Server) *hub.Server {
+func (f *fixture) stored(s *core.Server) *core.Server {
 	f.Helper()
 	out, err := f.Server(f.ctx, s.ID)
 	f.ok(err)
@@ -182,7 +182,7 @@ func (f *fixture) stored(s *hub.Server) *hub.Server {
 }
 
 // all returns every event.
-func (f *fixture) all() []hub.Event {
+func (f *fixture) all() []core.Event {
 	f.Helper()
 	evs, err := f.EventsAfter(f.ctx, 0, 10000)
 	f.ok(err)

@@ -10,17 +10,17 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // indexFixture is an index with test helpers.
 type indexFixture struct {
 	*testing.T
-	hub.Index
+	core.Index
 	ctx context.Context
 }
 
-func (f *indexFixture) put(docs ...hub.Document) {
+func (f *indexFixture) put(docs ...core.Document) {
 	f.Helper()
 
 	if err := f.Put(f.ctx, docs); err != nil {
@@ -29,7 +29,7 @@ func (f *indexFixture) put(docs ...hub.Document) {
 }
 
 // search returns the IDs found, best first, with spaces between.
-func (f *indexFixture) search(q hub.SearchQuery) string {
+func (f *indexFixture) search(q core.SearchQuery) string {
 	f.Helper()
 
 	if q.Limit == 0 {
@@ -49,7 +49,7 @@ func (f *indexFixture) search(q hub.SearchQuery) string {
 	return strings.Join(ids, " ")
 }
 
-func (f *indexFixture) want(q hub.SearchQuery, want string) {
+func (f *indexFixture) want(q core.SearchQuery, want string) {
 	f.Helper()
 
 	if got := f.search(q); got != want {
@@ -65,21 +65,21 @@ func (f *indexFixture) count(want int64) {
 	}
 }
 
-func doc(id, name, description string) hub.Document {
-	return hub.Document{ID: id, Name: hub.Name(name), Description: description}
+func doc(id, name, description string) core.Document {
+	return core.Document{ID: id, Name: core.Name(name), Description: description}
 }
 
-// Index runs the suite of hub.Index.
-func Index(t *testing.T, open func(t *testing.T) hub.Index) {
+// Index runs the suite of core.Index.
+func Index(t *testing.T, open func(t *testing.T) core.Index) {
 	run := func(promise string, test func(f *indexFixture)) {
 		t.Run(promise, func(t *testing.T) { test(&indexFixture{T: t, Index: open(t), ctx: context.Background()}) })
 	}
 	run("Put adds documents, which are found when it returns, or replaces them", func(f *indexFixture) {
 		f.put(doc("1", "acme/db", "stores rows"))
-		f.want(hub.SearchQuery{Text: "rows"}, "1")
+		f.want(core.SearchQuery{Text: "rows"}, "1")
 		f.put(doc("1", "acme/db", "keeps columns"))
-		f.want(hub.SearchQuery{Text: "rows"}, "")
-		f.want(hub.SearchQuery{Text: "columns"}, "1")
+		f.want(core.SearchQuery{Text: "rows"}, "")
+		f.want(core.SearchQuery{Text: "columns"}, "1")
 		f.count(1)
 	})
 	run("Delete removes documents; unknown IDs are no error", func(f *indexFixture) {
@@ -89,11 +89,11 @@ func Index(t *testing.T, open func(t *testing.T) hub.Index) {
 			f.Fatal(err)
 		}
 
-		f.want(hub.SearchQuery{}, "2")
+		f.want(core.SearchQuery{}, "2")
 		f.count(1)
 	})
 	run("an empty text matches everything, by score and installs, ties by ID", func(f *indexFixture) {
-		var docs []hub.Document
+		var docs []core.Document
 
 		for i, s := range []struct {
 			score    int
@@ -105,8 +105,8 @@ func Index(t *testing.T, open func(t *testing.T) hub.Index) {
 		}
 
 		f.put(docs...)
-		f.want(hub.SearchQuery{}, "5 8 6 7 9")
-		f.want(hub.SearchQuery{Text: "  ", Limit: 2, Offset: 1}, "8 6")
+		f.want(core.SearchQuery{}, "5 8 6 7 9")
+		f.want(core.SearchQuery{Text: "  ", Limit: 2, Offset: 1}, "8 6")
 	})
 	indexRanks(run)
 	indexWords(run)
@@ -129,17 +129,17 @@ func indexRanks(run func(string, func(f *indexFixture))) {
 		)
 
 		for _, text := range []string{"postgres", "Postgres", " postgres "} {
-			f.want(hub.SearchQuery{Text: text}, "exact prefix words")
+			f.want(core.SearchQuery{Text: text}, "exact prefix words")
 		}
 
 		for _, text := range []string{"io.github.someone/postgres", "IO.github.someone/Post_gres"} {
-			if got := f.search(hub.SearchQuery{Text: text}); !strings.HasPrefix(got, "exact") {
+			if got := f.search(core.SearchQuery{Text: text}); !strings.HasPrefix(got, "exact") {
 				f.Errorf("%s: %s", text, got)
 			}
 		}
 
 		for _, text := range []string{"@zeta/postgres-backup", "zeta/postgres-backup", "postgres-backup", "postgres backup", "post", "postgresb"} {
-			if got := f.search(hub.SearchQuery{Text: text}); !strings.Contains(got, "prefix") {
+			if got := f.search(core.SearchQuery{Text: text}); !strings.Contains(got, "prefix") {
 				f.Errorf("%s: %q", text, got)
 			}
 		}
@@ -147,47 +147,47 @@ func indexRanks(run func(string, func(f *indexFixture))) {
 	run("words are found in name, title, keywords, capabilities and description", func(f *indexFixture) {
 		d := doc("1", "acme/readFile2db", "Copies documents, quickly")
 		d.Title, d.Keywords, d.Readme = "The Great Copier", []string{"data-warehouse"}, "# Copy\n\nBack up *photographs* at midnight."
-		d.Labels = hub.Labels{hub.FacetCategory: {"storage"}}
-		d.Capabilities = []hub.Capability{{Type: hub.Tool, Name: "list_tables", Description: "shows schemas"}, {Type: hub.Prompt, Name: "explainQuery", Schema: json.RawMessage(`[{"name":"dialect"}]`)},
-			{Type: hub.Tool, Name: "z", Schema: json.RawMessage(`{"type":"object","properties":{"maxRows":{"type":"integer"}}}`)}}
+		d.Labels = core.Labels{core.FacetCategory: {"storage"}}
+		d.Capabilities = []core.Capability{{Type: core.Tool, Name: "list_tables", Description: "shows schemas"}, {Type: core.Prompt, Name: "explainQuery", Schema: json.RawMessage(`[{"name":"dialect"}]`)},
+			{Type: core.Tool, Name: "z", Schema: json.RawMessage(`{"type":"object","properties":{"maxRows":{"type":"integer"}}}`)}}
 		f.put(d, doc("2", "beta/nothing", "unrelated"))
 
 		for _, text := range []string{"read", "file", "db", "readfile2db", "acme", "copier", "warehouse", "data warehouse", "storage", "tables", "list_tables",
 			"schema", "schemas", "explain", "explainQuery", "query", "document", "copying", "COPIES", "documents quickly",
 			"photograph", "dialect", "maxRows", "rows"} {
-			f.want(hub.SearchQuery{Text: text}, "1")
+			f.want(core.SearchQuery{Text: text}, "1")
 		}
 
-		f.want(hub.SearchQuery{Text: "zebra"}, "")
+		f.want(core.SearchQuery{Text: "zebra"}, "")
 	})
 	run("words that mean the same are found", func(f *indexFixture) {
 		f.put(doc("1", "acme/a", "talks to a kubernetes cluster"), doc("2", "acme/b", "reviews a pull request"), doc("3", "acme/c", "queries any database"))
 
 		for text, want := range map[string]string{"k8s": "1", "merge request": "2", "datenbank": "3", "base de datos": "3", "数据库": "3", "Datenbank abfragen": "3"} {
-			f.want(hub.SearchQuery{Text: text}, want)
+			f.want(core.SearchQuery{Text: text}, want)
 		}
 	})
 	run("a word in the name weighs more than one in the description", func(f *indexFixture) {
 		f.put(doc("text", "acme/files", "reads mail"), doc("name", "acme/the-mail", "reads files"))
-		f.want(hub.SearchQuery{Text: "mail"}, "name text")
+		f.want(core.SearchQuery{Text: "mail"}, "name text")
 	})
 	run("text in other writings is found", func(f *indexFixture) {
 		f.put(doc("1", "acme/cn", "数据库查询工具"), doc("2", "acme/ru", "Поиск файлов"), doc("3", "acme/de", "Übersicht über Daten"))
-		f.want(hub.SearchQuery{Text: "数据库"}, "1")
-		f.want(hub.SearchQuery{Text: "查询"}, "1")
-		f.want(hub.SearchQuery{Text: "ПОИСК"}, "2")
-		f.want(hub.SearchQuery{Text: "übersicht"}, "3")
+		f.want(core.SearchQuery{Text: "数据库"}, "1")
+		f.want(core.SearchQuery{Text: "查询"}, "1")
+		f.want(core.SearchQuery{Text: "ПОИСК"}, "2")
+		f.want(core.SearchQuery{Text: "übersicht"}, "3")
 	})
 	run("a query of common words alone still finds", func(f *indexFixture) {
 		f.put(doc("1", "acme/it-is", "x"))
-		f.want(hub.SearchQuery{Text: "it is"}, "1")
+		f.want(core.SearchQuery{Text: "it is"}, "1")
 	})
 }
 
 func indexPages(run func(string, func(f *indexFixture))) {
 	run("ties are broken by ID, so that pages do not overlap", func(f *indexFixture) {
 		var (
-			docs []hub.Document
+			docs []core.Document
 			want []string
 		)
 
@@ -204,7 +204,7 @@ func indexPages(run func(string, func(f *indexFixture))) {
 			var got []string
 
 			for offset := 0; ; offset += 20 {
-				res, err := f.Search(f.ctx, hub.SearchQuery{Text: text, Limit: 20, Offset: offset})
+				res, err := f.Search(f.ctx, core.SearchQuery{Text: text, Limit: 20, Offset: offset})
 				if err != nil {
 					f.Fatal(err)
 				}
@@ -228,13 +228,13 @@ func indexPages(run func(string, func(f *indexFixture))) {
 		}
 	})
 	run("Search refuses a limit or offset out of range", func(f *indexFixture) {
-		for _, q := range []hub.SearchQuery{{Limit: -1}, {Limit: 1001}, {Limit: 1, Offset: 1000}, {Limit: 10, Offset: -1}, {Limit: 1, Sort: "x"}, {Filter: hub.Labels{"x": {"y"}}}, {Facets: []hub.Facet{"x"}}} {
-			if _, err := f.Search(f.ctx, q); hub.KindOf(err) != hub.Invalid {
+		for _, q := range []core.SearchQuery{{Limit: -1}, {Limit: 1001}, {Limit: 1, Offset: 1000}, {Limit: 10, Offset: -1}, {Limit: 1, Sort: "x"}, {Filter: core.Labels{"x": {"y"}}}, {Facets: []core.Facet{"x"}}} {
+			if _, err := f.Search(f.ctx, q); core.KindOf(err) != core.Invalid {
 				f.Errorf("%+v: %v", q, err)
 			}
 		}
 
-		if _, err := f.Search(f.ctx, hub.SearchQuery{Limit: 10, Offset: 990}); err != nil {
+		if _, err := f.Search(f.ctx, core.SearchQuery{Limit: 10, Offset: 990}); err != nil {
 			f.Error(err)
 		}
 	})
@@ -243,42 +243,42 @@ func indexPages(run func(string, func(f *indexFixture))) {
 func indexFilters(run func(string, func(f *indexFixture))) {
 	run("filters keep what has any value of each facet", func(f *indexFixture) {
 		a, b := doc("a", "acme/aa", "word"), doc("b", "io.github.x/bb", "word")
-		a.Labels = hub.Labels{hub.FacetPackage: {"npm", "oci"}, hub.FacetTransport: {"stdio"}, hub.FacetLicense: {"MIT OR Apache-2.0"}, hub.FacetTool: {"run_query"}}
-		b.Labels = hub.Labels{hub.FacetPackage: {"pypi"}, hub.FacetTransport: {"sse"}, hub.FacetPublisher: {"io.github.x"}}
+		a.Labels = core.Labels{core.FacetPackage: {"npm", "oci"}, core.FacetTransport: {"stdio"}, core.FacetLicense: {"MIT OR Apache-2.0"}, core.FacetTool: {"run_query"}}
+		b.Labels = core.Labels{core.FacetPackage: {"pypi"}, core.FacetTransport: {"sse"}, core.FacetPublisher: {"io.github.x"}}
 		f.put(a, b)
 
 		for _, text := range []string{"", "word"} {
-			for want, filters := range map[string][]hub.Labels{
-				"a": {{hub.FacetPackage: {"npm"}}, {hub.FacetPackage: {"oci", "cargo"}}, {hub.FacetLicense: {"MIT OR Apache-2.0"}}, {hub.FacetTool: {"run_query"}},
-					{hub.FacetPackage: {"npm"}, hub.FacetTransport: {"stdio"}}},
-				"b":   {{hub.FacetPackage: {"pypi"}}, {hub.FacetPublisher: {"io.github.x"}}},
-				"a b": {{hub.FacetPackage: {"npm", "pypi"}}, {hub.FacetPackage: {}}},
-				"":    {{hub.FacetPackage: {"np"}}, {hub.FacetLicense: {"MIT"}}, {hub.FacetPackage: {"npm"}, hub.FacetTransport: {"sse"}}},
+			for want, filters := range map[string][]core.Labels{
+				"a": {{core.FacetPackage: {"npm"}}, {core.FacetPackage: {"oci", "cargo"}}, {core.FacetLicense: {"MIT OR Apache-2.0"}}, {core.FacetTool: {"run_query"}},
+					{core.FacetPackage: {"npm"}, core.FacetTransport: {"stdio"}}},
+				"b":   {{core.FacetPackage: {"pypi"}}, {core.FacetPublisher: {"io.github.x"}}},
+				"a b": {{core.FacetPackage: {"npm", "pypi"}}, {core.FacetPackage: {}}},
+				"":    {{core.FacetPackage: {"np"}}, {core.FacetLicense: {"MIT"}}, {core.FacetPackage: {"npm"}, core.FacetTransport: {"sse"}}},
 			} {
 				for _, filter := range filters {
-					f.want(hub.SearchQuery{Text: text, Filter: filter}, want)
+					f.want(core.SearchQuery{Text: text, Filter: filter}, want)
 				}
 			}
 
-			f.want(hub.SearchQuery{Text: text, Among: []string{"b", "unknown"}}, "b")
-			f.want(hub.SearchQuery{Text: text, Among: []string{}}, "")
+			f.want(core.SearchQuery{Text: text, Among: []string{"b", "unknown"}}, "b")
+			f.want(core.SearchQuery{Text: text, Among: []string{}}, "")
 		}
 	})
 	run("what Also returns is counted, is no hit for it, and obeys the filter", func(f *indexFixture) {
 		a, b, c := doc("a", "acme/aa", "word"), doc("b", "acme/bb", "other"), doc("c", "acme/cc", "word word")
-		a.Labels, b.Labels = hub.Labels{hub.FacetPackage: {"npm"}}, hub.Labels{hub.FacetPackage: {"npm"}}
+		a.Labels, b.Labels = core.Labels{core.FacetPackage: {"npm"}}, core.Labels{core.FacetPackage: {"npm"}}
 		f.put(a, b, c)
 
-		res, err := f.Search(f.ctx, hub.SearchQuery{Text: "word", Also: func() []string { return []string{"a", "b", "x"} }, Limit: 9, Facets: []hub.Facet{hub.FacetPackage}})
+		res, err := f.Search(f.ctx, core.SearchQuery{Text: "word", Also: func() []string { return []string{"a", "b", "x"} }, Limit: 9, Facets: []core.Facet{core.FacetPackage}})
 		if err != nil {
 			f.Fatal(err)
 		}
 
-		if len(res.Hits) != 2 || res.Total != 3 || slices.ContainsFunc(res.Hits, func(h hub.Hit) bool { return h.ID == "b" || h.Score <= 0 }) || res.Facets[hub.FacetPackage][0].Count != 2 {
+		if len(res.Hits) != 2 || res.Total != 3 || slices.ContainsFunc(res.Hits, func(h core.Hit) bool { return h.ID == "b" || h.Score <= 0 }) || res.Facets[core.FacetPackage][0].Count != 2 {
 			f.Errorf("%+v", res)
 		}
 
-		res, err = f.Search(f.ctx, hub.SearchQuery{Text: "word", Also: func() []string { return []string{"b", "c"} }, Filter: hub.Labels{hub.FacetPackage: {"npm"}}, Limit: 9})
+		res, err = f.Search(f.ctx, core.SearchQuery{Text: "word", Also: func() []string { return []string{"b", "c"} }, Filter: core.Labels{core.FacetPackage: {"npm"}}, Limit: 9})
 		if err != nil || len(res.Hits) != 1 || res.Hits[0].ID != "a" || res.Total != 2 {
 			f.Errorf("%+v %v", res, err)
 		}
@@ -287,35 +287,35 @@ func indexFilters(run func(string, func(f *indexFixture))) {
 
 func indexFacets(run func(string, func(f *indexFixture))) {
 	run("facets count the values of all matches, most frequent first, ties by value", func(f *indexFixture) {
-		var docs []hub.Document
+		var docs []core.Document
 
 		for i := range 30 {
 			d := doc(fmt.Sprint(i), fmt.Sprintf("acme/d%d", i), []string{"even", "odd"}[i%2])
-			d.Labels = hub.Labels{hub.FacetLanguage: {[]string{"go", "python", "rust"}[i%3]}, hub.FacetTool: {fmt.Sprintf("t%02d", i), fmt.Sprintf("u%02d", i), fmt.Sprintf("v%02d", i)}}
+			d.Labels = core.Labels{core.FacetLanguage: {[]string{"go", "python", "rust"}[i%3]}, core.FacetTool: {fmt.Sprintf("t%02d", i), fmt.Sprintf("u%02d", i), fmt.Sprintf("v%02d", i)}}
 			docs = append(docs, d)
 		}
 
-		docs[0].Labels[hub.FacetLanguage] = []string{"python"}
+		docs[0].Labels[core.FacetLanguage] = []string{"python"}
 		f.put(docs...)
 
-		res, err := f.Search(f.ctx, hub.SearchQuery{Facets: []hub.Facet{hub.FacetLanguage, hub.FacetTool, hub.FacetLicense}})
+		res, err := f.Search(f.ctx, core.SearchQuery{Facets: []core.Facet{core.FacetLanguage, core.FacetTool, core.FacetLicense}})
 		if err != nil {
 			f.Fatal(err)
 		}
 
-		if got, want := fmt.Sprint(res.Facets[hub.FacetLanguage]), "[{python 11} {rust 10} {go 9}]"; got != want {
+		if got, want := fmt.Sprint(res.Facets[core.FacetLanguage]), "[{python 11} {rust 10} {go 9}]"; got != want {
 			f.Errorf("%s, want %s", got, want)
 		}
 
-		if got := res.Facets[hub.FacetTool]; len(got) != hub.MaxFacetValues || got[0].Value != "t00" {
+		if got := res.Facets[core.FacetTool]; len(got) != core.MaxFacetValues || got[0].Value != "t00" {
 			f.Errorf("%v", got)
 		}
 
-		if len(res.Hits) != 0 || res.Total != 30 || len(res.Facets[hub.FacetLicense]) != 0 {
+		if len(res.Hits) != 0 || res.Total != 30 || len(res.Facets[core.FacetLicense]) != 0 {
 			f.Errorf("%+v", res)
 		}
 
-		res, err = f.Search(f.ctx, hub.SearchQuery{Text: "odd", Limit: 1, Facets: []hub.Facet{hub.FacetLanguage}, Filter: hub.Labels{hub.FacetLanguage: {"go", "rust"}}})
+		res, err = f.Search(f.ctx, core.SearchQuery{Text: "odd", Limit: 1, Facets: []core.Facet{core.FacetLanguage}, Filter: core.Labels{core.FacetLanguage: {"go", "rust"}}})
 		if got, want := fmt.Sprint(res.Facets), "map[lang:[{go 5} {rust 5}]]"; err != nil || got != want {
 			f.Errorf("%s %v, want %s", got, err, want)
 		}
@@ -329,27 +329,27 @@ func indexTyping(run func(string, func(f *indexFixture))) {
 		f.put(d, doc("2", "acme/other", "postgres tables"))
 
 		for _, text := range []string{"p", "pos", "postgres m", "great ta", "Tab", "postgresm"} {
-			f.want(hub.SearchQuery{Text: text, Typing: true}, "1")
+			f.want(core.SearchQuery{Text: text, Typing: true}, "1")
 		}
 
-		f.want(hub.SearchQuery{Text: "postgres x", Typing: true}, "")
+		f.want(core.SearchQuery{Text: "postgres x", Typing: true}, "")
 	})
 	run("while typing, the beginning of a publisher's name is enough, and what a server is called comes first", func(f *indexFixture) {
 		f.put(doc("1", "io.github.modelmakers/time", "clock"), doc("2", "modelmakers/clock", "clock"), doc("3", "io.github.other/model-viewer", "models"))
 
 		for _, text := range []string{"modelm", "modelmakers"} {
-			f.want(hub.SearchQuery{Text: text, Typing: true}, "1 2")
+			f.want(core.SearchQuery{Text: text, Typing: true}, "1 2")
 		}
 
-		f.want(hub.SearchQuery{Text: "model", Typing: true}, "3 1 2")
-		f.want(hub.SearchQuery{Text: "modelmakers tim", Typing: true}, "1")
-		f.want(hub.SearchQuery{Text: "githu", Typing: true}, "")
+		f.want(core.SearchQuery{Text: "model", Typing: true}, "3 1 2")
+		f.want(core.SearchQuery{Text: "modelmakers tim", Typing: true}, "1")
+		f.want(core.SearchQuery{Text: "githu", Typing: true}, "")
 	})
 }
 
 func indexSorts(run func(string, func(f *indexFixture))) {
 	run("an order is kept, ties by ID", func(f *indexFixture) {
-		var docs []hub.Document
+		var docs []core.Document
 
 		for i, name := range []string{"acme/b", "acme/c", "acme/a"} {
 			d := doc(fmt.Sprint(i), name, "word")
@@ -360,15 +360,15 @@ func indexSorts(run func(string, func(f *indexFixture))) {
 		f.put(docs...)
 
 		for _, text := range []string{"", "word"} {
-			for sort, want := range map[hub.SearchSort]string{hub.ByInstalls: "1 0 2", hub.ByScore: "1 2 0", hub.ByUpdated: "2 0 1", hub.ByName: "2 0 1", hub.ByID: "0 1 2"} {
-				f.want(hub.SearchQuery{Text: text, Sort: sort}, want)
+			for sort, want := range map[core.SearchSort]string{core.ByInstalls: "1 0 2", core.ByScore: "1 2 0", core.ByUpdated: "2 0 1", core.ByName: "2 0 1", core.ByID: "0 1 2"} {
+				f.want(core.SearchQuery{Text: text, Sort: sort}, want)
 			}
 		}
 	})
 	run("hits tell how their names match", func(f *indexFixture) {
 		f.put(doc("e", "acme/notes", "x"), doc("p", "acme/notes-pro", "x"), doc("w", "acme/other", "notes"))
 
-		res, err := f.Search(f.ctx, hub.SearchQuery{Text: "notes", Limit: 10})
+		res, err := f.Search(f.ctx, core.SearchQuery{Text: "notes", Limit: 10})
 		if err != nil {
 			f.Fatal(err)
 		}
@@ -409,28 +409,28 @@ func indexHostile(run func(string, func(f *indexFixture))) {
 
 		for _, text := range []string{`"`, `word"`, "(", "+word -db", "name:word", "*", "?", "~2", "word~", "^", "a^1e9", `\`, "\x00", "\xff\xfe", "/re.*/", "@", "/", "//", "@/",
 			"a/b/c", strings.Repeat("word ", 5000), strings.Repeat("x", 100_000), strings.Repeat("字", 5000), strings.Repeat("aB1", 3000), "\u202e", "🙂"} {
-			if _, err := f.Search(f.ctx, hub.SearchQuery{Text: text, Limit: 10}); err != nil {
+			if _, err := f.Search(f.ctx, core.SearchQuery{Text: text, Limit: 10}); err != nil {
 				f.Errorf("%.40q: %v", text, err)
 			}
 		}
 
-		f.want(hub.SearchQuery{Text: strings.Repeat("word ", 5000)}, "1")
+		f.want(core.SearchQuery{Text: strings.Repeat("word ", 5000)}, "1")
 	})
 	run("hostile documents never fail", func(f *indexFixture) {
 		d := doc("1", "acme/"+strings.Repeat("n", 200), strings.Repeat("x", 1<<20)+"\x00\xff")
-		d.Keywords, d.Labels = []string{"", "\x00", strings.Repeat("k", 100_000)}, hub.Labels{hub.FacetLicense: {"\x00", "", strings.Repeat("l", 100_000)}}
-		d.Capabilities = []hub.Capability{{Schema: json.RawMessage("{")}, {Schema: json.RawMessage("[1]")}, {Name: strings.Repeat("n", 1<<20)}}
-		f.put(d, hub.Document{ID: "2"})
+		d.Keywords, d.Labels = []string{"", "\x00", strings.Repeat("k", 100_000)}, core.Labels{core.FacetLicense: {"\x00", "", strings.Repeat("l", 100_000)}}
+		d.Capabilities = []core.Capability{{Schema: json.RawMessage("{")}, {Schema: json.RawMessage("[1]")}, {Name: strings.Repeat("n", 1<<20)}}
+		f.put(d, core.Document{ID: "2"})
 		f.count(2)
 	})
 	run("many may search while others put", func(f *indexFixture) {
 		got := Together(6, func(i int) error {
 			for j := range 15 {
 				if i == 0 {
-					if err := f.Put(f.ctx, []hub.Document{doc(fmt.Sprint(j), fmt.Sprintf("acme/d%d", j), "word")}); err != nil {
+					if err := f.Put(f.ctx, []core.Document{doc(fmt.Sprint(j), fmt.Sprintf("acme/d%d", j), "word")}); err != nil {
 						return err
 					}
-				} else if _, err := f.Search(f.ctx, hub.SearchQuery{Text: "word", Limit: 10}); err != nil {
+				} else if _, err := f.Search(f.ctx, core.SearchQuery{Text: "word", Limit: 10}); err != nil {
 					return err
 				}
 			}

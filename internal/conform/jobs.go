@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 var (
@@ -21,13 +21,13 @@ func (f *fixture) job(kind string, runAt time.Time) string {
 
 	s := server("acme/j" + id())
 	v := version(s, "1.0.0")
-	j := hub.Job{ID: id(), Kind: kind, Subject: v.ID, Payload: []byte(`{"a":"?"}`), RunAt: runAt, CreatedAt: jobNow.Add(-time.Hour)}
-	f.ok(f.Submit(f.ctx, hub.Submission{Server: s, Version: v, Event: event(""), Job: j}))
+	j := core.Job{ID: id(), Kind: kind, Subject: v.ID, Payload: []byte(`{"a":"?"}`), RunAt: runAt, CreatedAt: jobNow.Add(-time.Hour)}
+	f.ok(f.Submit(f.ctx, core.Submission{Server: s, Version: v, Event: event(""), Job: j}))
 
 	return j.ID
 }
 
-func (f *fixture) claim(worker string, now, till time.Time) *hub.Job {
+func (f *fixture) claim(worker string, now, till time.Time) *core.Job {
 	f.Helper()
 	j, err := f.ClaimJob(f.ctx, worker, kinds, now, till)
 	f.ok(err)
@@ -65,23 +65,23 @@ func jobs(t *testing.T, open func(t *testing.T) Backend) {
 
 		for _, k := range [][]string{kinds, nil, {}, {"x"}} {
 			_, err := f.ClaimJob(f.ctx, "w1", k, jobNow, jobTill)
-			f.kind(err, hub.NotFound)
+			f.kind(err, core.NotFound)
 		}
 	})
 	each(t, open, "ClaimJob: a lease that ended is no lease", func(f *fixture) {
 		f.job("publish", jobNow)
 		f.claim("w1", jobNow, jobTill)
 		_, err := f.ClaimJob(f.ctx, "w2", kinds, jobTill.Add(-time.Microsecond), jobTill)
-		f.kind(err, hub.NotFound)
+		f.kind(err, core.NotFound)
 		equal(f, "worker", f.claim("w2", jobTill, jobTill.Add(time.Minute)).LeaseBy, "w2")
 	})
 	each(t, open, "Submit: a job may be leased to the caller already", func(f *fixture) {
 		s := server("acme/db")
 		v := version(s, "1.0.0")
-		j := hub.Job{ID: id(), Kind: "publish", LeaseBy: "me", LeaseTill: jobTill, Attempts: 1}
-		f.ok(f.Submit(f.ctx, hub.Submission{Server: s, Version: v, Event: event(""), Job: j}))
+		j := core.Job{ID: id(), Kind: "publish", LeaseBy: "me", LeaseTill: jobTill, Attempts: 1}
+		f.ok(f.Submit(f.ctx, core.Submission{Server: s, Version: v, Event: event(""), Job: j}))
 		_, err := f.ClaimJob(f.ctx, "w2", kinds, jobNow, jobTill)
-		f.kind(err, hub.NotFound)
+		f.kind(err, core.NotFound)
 		f.ok(f.CompleteJob(f.ctx, j.ID, "me"))
 	})
 	each(t, open, "ClaimJob: no two workers get the same job at once", func(f *fixture) {
@@ -95,7 +95,7 @@ func jobs(t *testing.T, open func(t *testing.T) Backend) {
 		results := Together(8, func(i int) error {
 			for {
 				j, err := f.ClaimJob(f.ctx, fmt.Sprint("w", i), kinds, jobNow, jobTill)
-				if hub.KindOf(err) == hub.NotFound {
+				if core.KindOf(err) == core.NotFound {
 					if _, leased, _, err := f.JobCounts(f.ctx, jobNow); err != nil || leased == 30 {
 						return err
 					}
@@ -112,7 +112,7 @@ func jobs(t *testing.T, open func(t *testing.T) Backend) {
 				mu.Unlock()
 			}
 		})
-		equal(f, "workers", results, map[hub.Kind]int{"": 8})
+		equal(f, "workers", results, map[core.Kind]int{"": 8})
 		equal(f, "jobs", len(got), 30)
 
 		for id, n := range got {
@@ -125,34 +125,34 @@ func jobs(t *testing.T, open func(t *testing.T) Backend) {
 func jobEnds(t *testing.T, open func(t *testing.T) Backend) {
 	each(t, open, "CompleteJob deletes a job that worker holds, Conflict when it holds it no more", func(f *fixture) {
 		j := f.job("publish", jobNow)
-		f.kind(f.CompleteJob(f.ctx, j, "w1"), hub.Conflict)
-		f.kind(f.CompleteJob(f.ctx, j, ""), hub.Conflict)
+		f.kind(f.CompleteJob(f.ctx, j, "w1"), core.Conflict)
+		f.kind(f.CompleteJob(f.ctx, j, ""), core.Conflict)
 		f.claim("w1", jobNow, jobTill)
 		f.claim("w2", jobTill, jobTill.Add(time.Minute))
-		f.kind(f.CompleteJob(f.ctx, j, "w1"), hub.Conflict)
+		f.kind(f.CompleteJob(f.ctx, j, "w1"), core.Conflict)
 		f.ok(f.CompleteJob(f.ctx, j, "w2"))
-		f.kind(f.CompleteJob(f.ctx, j, "w2"), hub.Conflict)
+		f.kind(f.CompleteJob(f.ctx, j, "w2"), core.Conflict)
 		f.jobCounts(jobNow, "0 0 0")
 	})
 	each(t, open, "RetryJob gives a job back, to run at runAt, with the reason", func(f *fixture) {
 		j := f.job("publish", jobNow)
 		f.claim("w1", jobNow, jobTill)
-		f.kind(f.RetryJob(f.ctx, j, "w2", jobNow, "x"), hub.Conflict)
+		f.kind(f.RetryJob(f.ctx, j, "w2", jobNow, "x"), core.Conflict)
 		f.ok(f.RetryJob(f.ctx, j, "w1", jobNow.Add(time.Hour), "it's down"))
 		f.jobCounts(jobNow, "1 0 0")
 		_, err := f.ClaimJob(f.ctx, "w2", kinds, jobNow, jobTill)
-		f.kind(err, hub.NotFound)
+		f.kind(err, core.NotFound)
 		got := f.claim("w2", jobNow.Add(time.Hour), jobNow.Add(2*time.Hour))
 		equal(f, "job", []any{got.LastError, got.Attempts}, []any{"it's down", 2})
-		f.kind(f.RetryJob(f.ctx, j, "w1", jobNow, "x"), hub.Conflict)
+		f.kind(f.RetryJob(f.ctx, j, "w1", jobNow, "x"), core.Conflict)
 	})
 	each(t, open, "ParkJob keeps a job, visible and not run", func(f *fixture) {
 		j := f.job("publish", jobNow)
 		f.claim("w1", jobNow, jobTill)
-		f.kind(f.ParkJob(f.ctx, j, "w2", "x"), hub.Conflict)
+		f.kind(f.ParkJob(f.ctx, j, "w2", "x"), core.Conflict)
 		f.ok(f.ParkJob(f.ctx, j, "w1", "failed too often"))
 		_, err := f.ClaimJob(f.ctx, "w1", kinds, jobTill.Add(time.Hour), jobTill.Add(2*time.Hour))
-		f.kind(err, hub.NotFound)
+		f.kind(err, core.NotFound)
 		f.jobCounts(jobNow, "0 0 1")
 	})
 	each(t, open, "ReleaseJobs ends all leases of a worker", func(f *fixture) {

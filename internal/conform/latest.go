@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // latest tests that Transition updates the mark of the latest version.
@@ -24,18 +24,18 @@ func latest(t *testing.T, open func(t *testing.T) Backend) {
 	each(t, open, "a withdrawal moves the mark, a restoration moves it back", func(f *fixture) {
 		s := server("acme/db")
 
-		byNumber := map[string]*hub.Version{}
+		byNumber := map[string]*core.Version{}
 		for _, number := range []string{"1.0.0", "2.0.0", "3.0.0-beta.1"} {
 			byNumber[number] = f.publish(s, number)
 		}
 
 		for _, c := range []struct {
 			number string
-			to     hub.State
+			to     core.State
 			want   string
 		}{
-			{"2.0.0", hub.Deprecated, "2.0.0"}, {"2.0.0", hub.Yanked, "1.0.0"}, {"1.0.0", hub.Quarantined, "3.0.0-beta.1"},
-			{"3.0.0-beta.1", hub.Unpublished, "3.0.0-beta.1"}, {"2.0.0", hub.Published, "2.0.0"}, {"1.0.0", hub.Published, "2.0.0"},
+			{"2.0.0", core.Deprecated, "2.0.0"}, {"2.0.0", core.Yanked, "1.0.0"}, {"1.0.0", core.Quarantined, "3.0.0-beta.1"},
+			{"3.0.0-beta.1", core.Unpublished, "3.0.0-beta.1"}, {"2.0.0", core.Published, "2.0.0"}, {"1.0.0", core.Published, "2.0.0"},
 		} {
 			byNumber[c.number] = f.move(byNumber[c.number], c.to, "x")
 			f.latestIs(s, c.want)
@@ -46,20 +46,20 @@ func latest(t *testing.T, open func(t *testing.T) Backend) {
 		v := fullVersion(s)
 		f.publishVersion(s, v)
 		w := f.publish(s, "2.0.0")
-		f.move(w, hub.Yanked, "x")
+		f.move(w, core.Yanked, "x")
 		got := f.stored(s).Latest
 		want := v.Facts
-		want.VersionID, want.State = v.ID, hub.Published
+		want.VersionID, want.State = v.ID, core.Published
 		equal(f, "facts", got, want)
 
 		only := server("acme/only")
-		f.move(f.publish(only, "1.0.0"), hub.Deprecated, "old")
-		equal(f, "state", f.stored(only).Latest.State, hub.Deprecated)
+		f.move(f.publish(only, "1.0.0"), core.Deprecated, "old")
+		equal(f, "state", f.stored(only).Latest.State, core.Deprecated)
 	})
 	each(t, open, "the stored _meta says what the version is, also of the one that lost the mark", func(f *fixture) {
 		s := server("acme/db")
 		f.publish(s, "1.0.0")
-		f.move(f.publish(s, "2.0.0"), hub.Deprecated, "old")
+		f.move(f.publish(s, "2.0.0"), core.Deprecated, "old")
 		f.publish(s, "3.0.0")
 		f.metaIsTrue(s)
 	})
@@ -67,23 +67,23 @@ func latest(t *testing.T, open func(t *testing.T) Backend) {
 		s := server("acme/db")
 		f.publish(s, "0.0.1")
 
-		vs := make([]*hub.Version, 12)
+		vs := make([]*core.Version, 12)
 		for i := range vs {
 			vs[i] = f.submit(s, version(s, fmt.Sprintf("1.%d.0", i)))
 		}
 
 		got := Together(len(vs), func(i int) error {
-			_, err := f.Transition(f.ctx, hub.Transition{VersionID: vs[i].ID, From: hub.Submitted, Steps: toPublished, Server: s, Event: event("")})
+			_, err := f.Transition(f.ctx, core.Transition{VersionID: vs[i].ID, From: core.Submitted, Steps: toPublished, Server: s, Event: event("")})
 			return err
 		})
-		equal(f, "results", got, map[hub.Kind]int{"": 12})
+		equal(f, "results", got, map[core.Kind]int{"": 12})
 		f.latestIs(s, "1.11.0")
 		f.metaIsTrue(s)
 	})
 }
 
 // latestIs fails unless every way to see the latest version shows the number.
-func (f *fixture) latestIs(s *hub.Server, want string) {
+func (f *fixture) latestIs(s *core.Server, want string) {
 	f.Helper()
 	v, err := f.Version(f.ctx, s.ID, "latest", false)
 	f.ok(err)
@@ -101,7 +101,7 @@ func (f *fixture) latestIs(s *hub.Server, want string) {
 	}
 
 	equal(f, "marked", strings.Join(marked, " "), want)
-	page, err := f.Page(f.ctx, hub.CatalogQuery{Limit: 10, Version: "latest", Name: s.Name, IncludeDeleted: true})
+	page, err := f.Page(f.ctx, core.CatalogQuery{Limit: 10, Version: "latest", Name: s.Name, IncludeDeleted: true})
 	f.ok(err)
 
 	if len(page) != 1 || page[0].Version != want {
@@ -110,14 +110,14 @@ func (f *fixture) latestIs(s *hub.Server, want string) {
 }
 
 // metaIsTrue fails unless each version's stored _meta is what RenderMeta makes of it.
-func (f *fixture) metaIsTrue(s *hub.Server) {
+func (f *fixture) metaIsTrue(s *core.Server) {
 	f.Helper()
-	page, err := f.Page(f.ctx, hub.CatalogQuery{Limit: 100, Name: s.Name, IncludeDeleted: true})
+	page, err := f.Page(f.ctx, core.CatalogQuery{Limit: 100, Name: s.Name, IncludeDeleted: true})
 	f.ok(err)
 
 	for _, row := range page {
 		v, err := f.Version(f.ctx, s.ID, row.Version, false)
 		f.ok(err)
-		equal(f, row.Version+" _meta", json.RawMessage(row.Meta), json.RawMessage(hub.RenderMeta(v, s.Origin)))
+		equal(f, row.Version+" _meta", json.RawMessage(row.Meta), json.RawMessage(core.RenderMeta(v, s.Origin)))
 	}
 }

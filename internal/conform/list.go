@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
-var sorts = []hub.Sort{hub.SortName, hub.SortUpdated, hub.SortInstalls, hub.SortScore}
+var sorts = []core.Sort{core.SortName, core.SortUpdated, core.SortInstalls, core.SortScore}
 
 func lists(t *testing.T, open func(t *testing.T) Backend) {
 	each(t, open, "List returns one page in the order asked for, ties by name", func(f *fixture) {
@@ -21,10 +21,10 @@ func lists(t *testing.T, open func(t *testing.T) Backend) {
 		}
 
 		for _, sort := range sorts {
-			got := f.pages(hub.ServerQuery{Sort: sort, Limit: 100})
+			got := f.pages(core.ServerQuery{Sort: sort, Limit: 100})
 			equal(f, "count", len(got), 8)
 
-			if !slices.IsSortedFunc(got, func(a, b *hub.Server) int { return compare(sort, a, b) }) {
+			if !slices.IsSortedFunc(got, func(a, b *core.Server) int { return compare(sort, a, b) }) {
 				f.Fatalf("%s: %s", sort, strings.Join(names(got), " "))
 			}
 		}
@@ -35,19 +35,19 @@ func lists(t *testing.T, open func(t *testing.T) Backend) {
 		f.submit(s, version(s, "1.0.0"))
 
 		y := server("acme/yanked")
-		f.move(f.publish(y, "1.0.0"), hub.Yanked, "broken")
+		f.move(f.publish(y, "1.0.0"), core.Yanked, "broken")
 
 		gone := server("acme/gone")
-		f.move(f.publish(gone, "1.0.0"), hub.Unpublished, "mistake")
-		equal(f, "names", names(f.pages(hub.ServerQuery{Sort: hub.SortName, Limit: 10})), []string{"@acme/yanked"})
+		f.move(f.publish(gone, "1.0.0"), core.Unpublished, "mistake")
+		equal(f, "names", names(f.pages(core.ServerQuery{Sort: core.SortName, Limit: 10})), []string{"@acme/yanked"})
 		servers, _, err := f.CountServers(f.ctx)
 		f.ok(err)
 		equal(f, "count", servers, 1)
 	})
 	each(t, open, "List refuses a limit below 1 or above 101 and an unknown order", func(f *fixture) {
-		for _, q := range []hub.ServerQuery{{Limit: 0}, {Limit: 102}, {Limit: 10, Sort: "size"}} {
+		for _, q := range []core.ServerQuery{{Limit: 0}, {Limit: 102}, {Limit: 10, Sort: "size"}} {
 			_, err := f.List(f.ctx, q)
-			f.kind(err, hub.Invalid)
+			f.kind(err, core.Invalid)
 		}
 	})
 	each(t, open, "List: AsOf leaves out servers updated after it", func(f *fixture) {
@@ -56,7 +56,7 @@ func lists(t *testing.T, open func(t *testing.T) Backend) {
 		f.publish(b, "1.0.0")
 		asOf := f.stored(b).UpdatedAt
 		f.publish(server("acme/cc"), "1.0.0")
-		equal(f, "names", names(f.pages(hub.ServerQuery{Sort: hub.SortUpdated, Limit: 10, AsOf: asOf})), []string{"@acme/bb", "@acme/aa"})
+		equal(f, "names", names(f.pages(core.ServerQuery{Sort: core.SortUpdated, Limit: 10, AsOf: asOf})), []string{"@acme/bb", "@acme/aa"})
 	})
 	listPages(t, open)
 	listFilters(t, open)
@@ -65,7 +65,7 @@ func lists(t *testing.T, open func(t *testing.T) Backend) {
 func listPages(t *testing.T, open func(t *testing.T) Backend) {
 	for _, sort := range sorts {
 		each(t, open, "List: pages by "+string(sort)+" neither repeat nor leave out, while others publish", func(f *fixture) {
-			want := map[hub.Name]int{}
+			want := map[core.Name]int{}
 
 			for i := range 23 {
 				s := server(fmt.Sprintf("acme/s%02d", i))
@@ -74,8 +74,8 @@ func listPages(t *testing.T, open func(t *testing.T) Backend) {
 				want[s.Name]++
 			}
 
-			q := hub.ServerQuery{Sort: sort, Limit: 5}
-			got := map[hub.Name]int{}
+			q := core.ServerQuery{Sort: sort, Limit: 5}
+			got := map[core.Name]int{}
 
 			for i := 0; ; i++ {
 				page, err := f.List(f.ctx, q)
@@ -109,37 +109,37 @@ func listFilters(t *testing.T, open func(t *testing.T) Backend) {
 		a := server("acme/aa")
 		a.License, a.Keywords, a.Categories = "MIT", []string{"sql", "data base"}, []string{"database"}
 		v := version(a, "1.0.0")
-		v.Facts = hub.LatestFacts{PackageTypes: []string{"npm", "oci"}, Transports: []string{"stdio"}, Runtime: "node", Tools: 3, Resources: 2, Prompts: 1}
+		v.Facts = core.LatestFacts{PackageTypes: []string{"npm", "oci"}, Transports: []string{"stdio"}, Runtime: "node", Tools: 3, Resources: 2, Prompts: 1}
 		f.publishVersion(a, v)
 
 		b := server("beta/bb")
 		w := version(b, "1.0.0")
-		w.Facts = hub.LatestFacts{PackageTypes: []string{"npmx"}, Transports: []string{"sse", "streamable-http"}, Runtime: "remote"}
+		w.Facts = core.LatestFacts{PackageTypes: []string{"npmx"}, Transports: []string{"sse", "streamable-http"}, Runtime: "remote"}
 		f.publishVersion(b, w)
 		imported(f, "io.github.x/cc", "1.0.0")
 
 		yes, no := true, false
 		for _, c := range []struct {
-			q    hub.ServerQuery
+			q    core.ServerQuery
 			want string
 		}{
-			{hub.ServerQuery{Scope: "acme"}, "@acme/aa"},
-			{hub.ServerQuery{PackageType: "npm"}, "@acme/aa"},
-			{hub.ServerQuery{PackageType: "oci"}, "@acme/aa"},
-			{hub.ServerQuery{PackageType: "NPM"}, ""},
-			{hub.ServerQuery{PackageType: "%"}, ""},
-			{hub.ServerQuery{Transport: "sse"}, "@beta/bb"},
-			{hub.ServerQuery{Runtime: "node"}, "@acme/aa"},
-			{hub.ServerQuery{License: "MIT"}, "@acme/aa"},
-			{hub.ServerQuery{Category: "database"}, "@acme/aa"},
-			{hub.ServerQuery{Keyword: "data base"}, "@acme/aa"},
-			{hub.ServerQuery{Keyword: "data"}, ""},
-			{hub.ServerQuery{Keyword: `"`}, ""},
-			{hub.ServerQuery{Mirrored: &yes}, "io.github.x/cc"},
-			{hub.ServerQuery{Mirrored: &no}, "@acme/aa @beta/bb"},
-			{hub.ServerQuery{Runtime: "node", Mirrored: &yes}, ""},
+			{core.ServerQuery{Scope: "acme"}, "@acme/aa"},
+			{core.ServerQuery{PackageType: "npm"}, "@acme/aa"},
+			{core.ServerQuery{PackageType: "oci"}, "@acme/aa"},
+			{core.ServerQuery{PackageType: "NPM"}, ""},
+			{core.ServerQuery{PackageType: "%"}, ""},
+			{core.ServerQuery{Transport: "sse"}, "@beta/bb"},
+			{core.ServerQuery{Runtime: "node"}, "@acme/aa"},
+			{core.ServerQuery{License: "MIT"}, "@acme/aa"},
+			{core.ServerQuery{Category: "database"}, "@acme/aa"},
+			{core.ServerQuery{Keyword: "data base"}, "@acme/aa"},
+			{core.ServerQuery{Keyword: "data"}, ""},
+			{core.ServerQuery{Keyword: `"`}, ""},
+			{core.ServerQuery{Mirrored: &yes}, "io.github.x/cc"},
+			{core.ServerQuery{Mirrored: &no}, "@acme/aa @beta/bb"},
+			{core.ServerQuery{Runtime: "node", Mirrored: &yes}, ""},
 		} {
-			c.q.Sort, c.q.Limit = hub.SortName, 10
+			c.q.Sort, c.q.Limit = core.SortName, 10
 			equal(f, fmt.Sprintf("%+v", c.q), strings.Join(names(f.pages(c.q)), " "), c.want)
 		}
 
@@ -149,10 +149,10 @@ func listFilters(t *testing.T, open func(t *testing.T) Backend) {
 }
 
 // pages reads all pages of a list.
-func (f *fixture) pages(q hub.ServerQuery) []*hub.Server {
+func (f *fixture) pages(q core.ServerQuery) []*core.Server {
 	f.Helper()
 
-	var out []*hub.Server
+	var out []*core.Server
 
 	for {
 		page, err := f.List(f.ctx, q)
@@ -168,16 +168,16 @@ func (f *fixture) pages(q hub.ServerQuery) []*hub.Server {
 }
 
 // after points behind a server.
-func after(sort hub.Sort, s *hub.Server) *hub.ServerAfter {
-	a := &hub.ServerAfter{Name: s.Name, Number: s.Installs, Time: s.UpdatedAt}
-	if sort == hub.SortScore {
+func after(sort core.Sort, s *core.Server) *core.ServerAfter {
+	a := &core.ServerAfter{Name: s.Name, Number: s.Installs, Time: s.UpdatedAt}
+	if sort == core.SortScore {
 		a.Number = int64(s.Score)
 	}
 
 	return a
 }
 
-func names(list []*hub.Server) []string {
+func names(list []*core.Server) []string {
 	out := []string{}
 	for _, s := range list {
 		out = append(out, s.Name.String())
@@ -186,15 +186,15 @@ func names(list []*hub.Server) []string {
 	return out
 }
 
-func compare(sort hub.Sort, a, b *hub.Server) int {
+func compare(sort core.Sort, a, b *core.Server) int {
 	c := 0
 
 	switch sort {
-	case hub.SortUpdated:
+	case core.SortUpdated:
 		c = b.UpdatedAt.Compare(a.UpdatedAt)
-	case hub.SortInstalls:
+	case core.SortInstalls:
 		c = int(b.Installs - a.Installs)
-	case hub.SortScore:
+	case core.SortScore:
 		c = b.Score - a.Score
 	}
 

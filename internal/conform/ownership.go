@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
-func (f *fixture) person(name string) *hub.Account {
+func (f *fixture) person(name string) *core.Account {
 	f.Helper()
 
 	a := account(name)
@@ -20,16 +20,16 @@ func (f *fixture) person(name string) *hub.Account {
 	return a
 }
 
-func (f *fixture) organization(name string, owner *hub.Account) *hub.Account {
+func (f *fixture) organization(name string, owner *core.Account) *core.Account {
 	f.Helper()
 
-	org := &hub.Account{ID: id(), Name: name}
+	org := &core.Account{ID: id(), Name: name}
 	f.ok(f.CreateOrganization(f.ctx, org, owner.ID, event("organization.created")))
 
 	return org
 }
 
-func (f *fixture) grantsAre(a *hub.Account, want ...string) {
+func (f *fixture) grantsAre(a *core.Account, want ...string) {
 	f.Helper()
 
 	_, grants, err := f.GrantsOf(f.ctx, a.ID)
@@ -49,29 +49,29 @@ func members(t *testing.T, open func(t *testing.T) Backend) {
 		ada, bob := f.person("ada"), f.person("bob")
 
 		f.organization("acme", ada)
-		f.ok(f.SetShare(f.ctx, hub.Share{Target: "acme", HolderID: bob.ID, Role: hub.Reader}, hub.Event{Actor: ada.ID}))
+		f.ok(f.SetShare(f.ctx, core.Share{Target: "acme", HolderID: bob.ID, Role: core.Reader}, core.Event{Actor: ada.ID}))
 		f.grantsAre(bob, "reader acme")
-		f.ok(f.SuspendAccount(f.ctx, ada.ID, hub.Event{}))
+		f.ok(f.SuspendAccount(f.ctx, ada.ID, core.Event{}))
 		f.grantsAre(bob)
 
 		shares, err := f.OutsideShares(f.ctx, "")
 		f.ok(err)
-		equal(f, "outside shares", shares, []hub.OutsideShare{{Target: "acme", Holder: "bob", Role: hub.Reader, GivenBy: "ada", Lapsed: true}})
+		equal(f, "outside shares", shares, []core.OutsideShare{{Target: "acme", Holder: "bob", Role: core.Reader, GivenBy: "ada", Lapsed: true}})
 	})
 	each(t, open, "roles come from organizations, teams, and shares, and end with the membership", func(f *fixture) {
 		ada, bob := f.person("ada"), f.person("bob")
 		org, db := f.organization("acme", ada), server("acme/db")
-		team := hub.TeamID(org.ID, "data")
+		team := core.TeamID(org.ID, "data")
 
 		f.publish(db, "1.0.0")
-		f.ok(f.SetMember(f.ctx, hub.Member{GroupID: org.ID, AccountID: bob.ID, Role: hub.Reader}, hub.Event{}))
-		f.ok(f.SetMember(f.ctx, hub.Member{GroupID: team, AccountID: bob.ID}, hub.Event{}))
-		f.ok(f.SetShare(f.ctx, hub.Share{Target: db.ID, HolderID: team, Role: hub.Maintainer}, hub.Event{}))
-		f.ok(f.SetShare(f.ctx, hub.Share{Target: "acme", HolderID: bob.ID, Role: hub.Auditor}, hub.Event{}))
-		f.ok(f.SetShare(f.ctx, hub.Share{Target: "ada", HolderID: bob.ID, Role: hub.Publisher}, hub.Event{}))
+		f.ok(f.SetMember(f.ctx, core.Member{GroupID: org.ID, AccountID: bob.ID, Role: core.Reader}, core.Event{}))
+		f.ok(f.SetMember(f.ctx, core.Member{GroupID: team, AccountID: bob.ID}, core.Event{}))
+		f.ok(f.SetShare(f.ctx, core.Share{Target: db.ID, HolderID: team, Role: core.Maintainer}, core.Event{}))
+		f.ok(f.SetShare(f.ctx, core.Share{Target: "acme", HolderID: bob.ID, Role: core.Auditor}, core.Event{}))
+		f.ok(f.SetShare(f.ctx, core.Share{Target: "ada", HolderID: bob.ID, Role: core.Publisher}, core.Event{}))
 		f.grantsAre(bob, "auditor acme", "maintainer acme/db", "publisher ada", "reader acme")
 
-		holders, err := f.HoldersOf(f.ctx, hub.MayMaintain, "acme/db")
+		holders, err := f.HoldersOf(f.ctx, core.MayMaintain, "acme/db")
 		f.ok(err)
 		equal(f, "maintainers", holders, []string{ada.ID, bob.ID})
 
@@ -83,18 +83,18 @@ func members(t *testing.T, open func(t *testing.T) Backend) {
 		f.ok(err)
 		equal(f, "members", []string{all[0].Name, all[1].Organization, all[2].Team()}, []string{"ada", "acme", "data"})
 
-		f.ok(f.RemoveMember(f.ctx, org.ID, bob.ID, hub.Event{}))
+		f.ok(f.RemoveMember(f.ctx, org.ID, bob.ID, core.Event{}))
 		f.grantsAre(bob, "publisher ada")
 	})
 	each(t, open, "an organization keeps an owner", func(f *fixture) {
 		ada := f.person("ada")
 		org := f.organization("acme", ada)
 
-		f.kind(f.CreateOrganization(f.ctx, &hub.Account{ID: id(), Name: "ada"}, ada.ID, hub.Event{}), hub.Exists)
-		f.kind(f.SetMember(f.ctx, hub.Member{GroupID: org.ID, AccountID: ada.ID, Role: hub.Reader}, hub.Event{}), hub.Conflict)
-		f.kind(f.RemoveMember(f.ctx, org.ID, ada.ID, hub.Event{}), hub.Conflict)
-		f.kind(f.DeleteAccount(f.ctx, ada.ID, time.Now(), hub.Event{}), hub.Conflict)
-		f.ok(f.DeleteAccount(f.ctx, org.ID, time.Now(), hub.Event{}))
+		f.kind(f.CreateOrganization(f.ctx, &core.Account{ID: id(), Name: "ada"}, ada.ID, core.Event{}), core.Exists)
+		f.kind(f.SetMember(f.ctx, core.Member{GroupID: org.ID, AccountID: ada.ID, Role: core.Reader}, core.Event{}), core.Conflict)
+		f.kind(f.RemoveMember(f.ctx, org.ID, ada.ID, core.Event{}), core.Conflict)
+		f.kind(f.DeleteAccount(f.ctx, ada.ID, time.Now(), core.Event{}), core.Conflict)
+		f.ok(f.DeleteAccount(f.ctx, org.ID, time.Now(), core.Event{}))
 		f.grantsAre(ada)
 	})
 }
@@ -105,15 +105,15 @@ func moves(t *testing.T, open func(t *testing.T) Backend) {
 		before := f.publish(db, "1.0.0")
 
 		f.publish(server("acme/other"), "1.0.0")
-		f.ok(f.SetShare(f.ctx, hub.Share{Target: db.ID, HolderID: bob.ID, Role: hub.Reader}, hub.Event{}))
-		f.ok(f.MoveServer(f.ctx, "acme/db", "acme/sql", hub.Event{}))
+		f.ok(f.SetShare(f.ctx, core.Share{Target: db.ID, HolderID: bob.ID, Role: core.Reader}, core.Event{}))
+		f.ok(f.MoveServer(f.ctx, "acme/db", "acme/sql", core.Event{}))
 		f.grantsAre(bob, "reader acme/sql")
-		f.ok(f.MoveServer(f.ctx, "acme/sql", "globex/sql", hub.Event{}))
+		f.ok(f.MoveServer(f.ctx, "acme/sql", "globex/sql", core.Event{}))
 		f.grantsAre(bob)
 
-		f.kind(f.MoveServer(f.ctx, "acme/db", "acme/new", hub.Event{}), hub.Conflict)
-		f.kind(f.MoveServer(f.ctx, "acme/other", "acme/d-b", hub.Event{}), hub.Exists)
-		f.kind(f.MoveServer(f.ctx, "acme/other", "globex/sql", hub.Event{}), hub.Exists)
+		f.kind(f.MoveServer(f.ctx, "acme/db", "acme/new", core.Event{}), core.Conflict)
+		f.kind(f.MoveServer(f.ctx, "acme/other", "acme/d-b", core.Event{}), core.Exists)
+		f.kind(f.MoveServer(f.ctx, "acme/other", "globex/sql", core.Event{}), core.Exists)
 
 		srv, err := f.Server(f.ctx, "acme/db")
 		f.ok(err)
@@ -158,18 +158,18 @@ func moves(t *testing.T, open func(t *testing.T) Backend) {
 		f.publish(server("ada/db"), "1.0.0")
 		f.publish(server("bob/db"), "1.0.0")
 		f.ok(f.RenameAccount(f.ctx, ada.ID, "grace", future, event("account.renamed")))
-		f.kind(f.RenameAccount(f.ctx, bob.ID, "ada", future, event("account.renamed")), hub.Exists)
-		f.ok(f.DeleteAccount(f.ctx, bob.ID, past, hub.Event{}))
-		f.ok(f.DeleteAccount(f.ctx, cleo.ID, past, hub.Event{}))
+		f.kind(f.RenameAccount(f.ctx, bob.ID, "ada", future, event("account.renamed")), core.Exists)
+		f.ok(f.DeleteAccount(f.ctx, bob.ID, past, core.Event{}))
+		f.ok(f.DeleteAccount(f.ctx, cleo.ID, past, core.Event{}))
 		f.ok(f.PurgeExpired(f.ctx))
 
-		for name, want := range map[string]hub.Kind{"ada": hub.Exists, "bob": hub.Exists, "cleo": ""} {
+		for name, want := range map[string]core.Kind{"ada": core.Exists, "bob": core.Exists, "cleo": ""} {
 			a := account(name)
 			a.Email = "new-" + a.Email
-			equal(f, name, hub.KindOf(f.CreateAccount(f.ctx, a, event(""))), want)
+			equal(f, name, core.KindOf(f.CreateAccount(f.ctx, a, event(""))), want)
 		}
 
-		for ref, want := range map[string]hub.Name{"ada/db": "grace/db", "bob/db": "bob/db"} {
+		for ref, want := range map[string]core.Name{"ada/db": "grace/db", "bob/db": "bob/db"} {
 			srv, err := f.Server(f.ctx, ref)
 			f.ok(err)
 			equal(f, ref, srv.Name, want)
@@ -180,17 +180,17 @@ func moves(t *testing.T, open func(t *testing.T) Backend) {
 	each(t, open, "a namespace moves without its shares, and without its history", func(f *fixture) {
 		ada, bob := f.person("ada"), f.person("bob")
 
-		f.ok(f.ClaimNamespace(f.ctx, hub.Namespace{Scope: "com.acme", AccountID: ada.ID}, hub.Event{}))
-		f.ok(f.SetShare(f.ctx, hub.Share{Target: "com.acme", HolderID: bob.ID, Role: hub.Reader}, hub.Event{}))
-		f.kind(f.MoveNamespace(f.ctx, "com.acme", bob.ID, bob.ID, hub.Event{}), hub.Conflict)
-		f.ok(f.MoveNamespace(hub.WithClient(f.ctx, hub.Client{Address: "192.0.2.7"}), "com.acme", ada.ID, bob.ID, hub.Event{Action: "moved", Subject: "com.acme"}))
+		f.ok(f.ClaimNamespace(f.ctx, core.Namespace{Scope: "com.acme", AccountID: ada.ID}, core.Event{}))
+		f.ok(f.SetShare(f.ctx, core.Share{Target: "com.acme", HolderID: bob.ID, Role: core.Reader}, core.Event{}))
+		f.kind(f.MoveNamespace(f.ctx, "com.acme", bob.ID, bob.ID, core.Event{}), core.Conflict)
+		f.ok(f.MoveNamespace(core.WithClient(f.ctx, core.Client{Address: "192.0.2.7"}), "com.acme", ada.ID, bob.ID, core.Event{Action: "moved", Subject: "com.acme"}))
 		f.grantsAre(bob)
 
 		all, err := f.AllNamespaces(f.ctx, "acme", 10)
 		f.ok(err)
 
 		for text, want := range map[string]int{"": 2, "192.0.2": 1, "MOVED": 1, "%": 0} { // the other one created the account
-			events, err := f.SearchEvents(f.ctx, hub.EventQuery{Text: text, Limit: 10, OfAccount: bob.ID, Namespaces: all})
+			events, err := f.SearchEvents(f.ctx, core.EventQuery{Text: text, Limit: 10, OfAccount: bob.ID, Namespaces: all})
 			f.ok(err)
 			equal(f, "events with "+text, len(events), want)
 		}
@@ -201,25 +201,25 @@ func visibility(t *testing.T, open func(t *testing.T) Backend) {
 	each(t, open, "every query leaves out what its viewer cannot see", func(f *fixture) {
 		var ids []string
 
-		for name, v := range map[string]hub.Visibility{"acme/open": hub.Public, "acme/inner": hub.Internal, "acme/secret": hub.Private, "com.Globex/secret": hub.Private} {
+		for name, v := range map[string]core.Visibility{"acme/open": core.Public, "acme/inner": core.Internal, "acme/secret": core.Private, "com.Globex/secret": core.Private} {
 			s := server(name)
 			first := version(s, "1.0.0")
-			first.Capabilities = []hub.Capability{{Type: hub.Tool, Name: "query"}}
+			first.Capabilities = []core.Capability{{Type: core.Tool, Name: "query"}}
 
 			f.publishVersion(s, first)
-			f.ok(f.SetVisibility(f.ctx, s.ID, v, hub.Event{}))
+			f.ok(f.SetVisibility(f.ctx, s.ID, v, core.Event{}))
 			f.ok(f.AddInstalls(f.ctx, map[string]int64{s.ID: 1}))
 			ids = append(ids, s.ID)
 		}
 
-		for want, viewers := range map[int][]hub.Viewer{
+		for want, viewers := range map[int][]core.Viewer{
 			1: {{}, {Namespaces: []string{"other"}}},
 			2: {{Internal: true}, {Servers: []string{"acme/secret"}}, {Namespaces: []string{"com.globex"}}},
 			3: {{Namespaces: []string{"acme"}}},
 			4: {{All: true}, {Internal: true, Namespaces: []string{"com.globex"}, Servers: []string{"acme/secret"}}},
 		} {
 			for _, v := range viewers {
-				counts := f.countsFor(hub.WithViewer(f.ctx, v), ids)
+				counts := f.countsFor(core.WithViewer(f.ctx, v), ids)
 				equal(f, fmt.Sprintf("%+v", v), counts, slices.Repeat([]int{want}, len(counts)))
 			}
 		}
@@ -230,26 +230,26 @@ func visibility(t *testing.T, open func(t *testing.T) Backend) {
 func (f *fixture) countsFor(ctx context.Context, ids []string) []int {
 	f.Helper()
 
-	list, err := f.List(ctx, hub.ServerQuery{Limit: 100})
+	list, err := f.List(ctx, core.ServerQuery{Limit: 100})
 	f.ok(err)
 	byID, err := f.ServersByID(ctx, ids)
 	f.ok(err)
-	page, err := f.Page(ctx, hub.CatalogQuery{Limit: 100})
+	page, err := f.Page(ctx, core.CatalogQuery{Limit: 100})
 	f.ok(err)
-	searched, err := f.Page(ctx, hub.CatalogQuery{Limit: 100, Search: "/", Version: "latest", UpdatedSince: time.Unix(1, 0)})
+	searched, err := f.Page(ctx, core.CatalogQuery{Limit: 100, Search: "/", Version: "latest", UpdatedSince: time.Unix(1, 0)})
 	f.ok(err)
 	latest, err := f.LatestOf(ctx, ids)
 	f.ok(err)
 	trending, err := f.Trending(ctx, time.Unix(1, 0), 100)
 	f.ok(err)
-	tools, err := f.CountCapabilities(ctx, hub.CapabilityQuery{Limit: 100})
+	tools, err := f.CountCapabilities(ctx, core.CapabilityQuery{Limit: 100})
 	f.ok(err)
 	servers, versions, err := f.CountServers(ctx)
 	f.ok(err)
 
 	single := slices.DeleteFunc(slices.Clone(ids), func(id string) bool {
 		_, err := f.Server(ctx, id)
-		return hub.KindOf(err) == hub.NotFound
+		return core.KindOf(err) == core.NotFound
 	})
 
 	return []int{len(list), len(byID), len(page), len(searched), len(latest), len(trending), tools[0].Servers, int(servers), int(versions), len(single)}

@@ -4,23 +4,23 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // decide sets the state of a version as an administrator does: in an event about the version.
-func (f *fixture) decide(s *hub.Server, number string, to hub.State, message string) {
+func (f *fixture) decide(s *core.Server, number string, to core.State, message string) {
 	f.Helper()
 	v, err := f.Version(f.ctx, s.ID, number, false)
 	f.ok(err)
 
 	ev := event("")
 	ev.Subject = v.ID
-	_, err = f.Transition(f.ctx, hub.Transition{VersionID: v.ID, From: v.State, Steps: []hub.Step{{To: to, Reason: message}}, Message: message, Event: ev})
+	_, err = f.Transition(f.ctx, core.Transition{VersionID: v.ID, From: v.State, Steps: []core.Step{{To: to, Reason: message}}, Message: message, Event: ev})
 	f.ok(err)
 }
 
 // says imports a version again, in the state that its source says.
-func (f *fixture) says(name, number string, state hub.State, want hub.ImportResult) {
+func (f *fixture) says(name, number string, state core.State, want core.ImportResult) {
 	f.Helper()
 
 	s, v := mirror(name, number)
@@ -29,7 +29,7 @@ func (f *fixture) says(name, number string, state hub.State, want hub.ImportResu
 }
 
 // states returns "version state: message" of a server's versions, oldest number first.
-func (f *fixture) states(s *hub.Server, numbers ...string) []string {
+func (f *fixture) states(s *core.Server, numbers ...string) []string {
 	f.Helper()
 
 	var out []string
@@ -48,15 +48,15 @@ func removals(t *testing.T, open func(t *testing.T) Backend) {
 	const name = "io.github.x/tool"
 
 	each(t, open, "Import keeps what was removed here, whatever the source says", func(f *fixture) {
-		for number, to := range map[string]hub.State{"1.0.0": hub.Yanked, "1.1.0": hub.Unpublished, "1.2.0": hub.Quarantined} {
+		for number, to := range map[string]core.State{"1.0.0": core.Yanked, "1.1.0": core.Unpublished, "1.2.0": core.Quarantined} {
 			s, v := mirror(name+number, number)
-			f.imports(s, v, hub.Imported)
+			f.imports(s, v, core.Imported)
 			f.decide(s, number, to, "not allowed")
 
 			n := len(f.all())
 			for range 2 {
-				f.says(name+number, number, hub.Published, hub.Kept)
-				f.says(name+number, number, hub.Deprecated, hub.Kept)
+				f.says(name+number, number, core.Published, core.Kept)
+				f.says(name+number, number, core.Deprecated, core.Kept)
 			}
 
 			equal(f, "state", f.states(s, number), []string{number + " " + string(to) + ": not allowed"})
@@ -65,28 +65,28 @@ func removals(t *testing.T, open func(t *testing.T) Backend) {
 	})
 	each(t, open, "Import: later versions of a server that was removed here are removed, too", func(f *fixture) {
 		s := imported(f, name, "1.0.0")
-		f.decide(s, "1.0.0", hub.Yanked, "not allowed")
-		f.says(name, "1.1.0", hub.Published, hub.Kept)
-		f.says(name, "1.1.0", hub.Published, hub.Kept)
-		f.says(name, "1.2.0", hub.Yanked, hub.Updated) // its source withdrew it
+		f.decide(s, "1.0.0", core.Yanked, "not allowed")
+		f.says(name, "1.1.0", core.Published, core.Kept)
+		f.says(name, "1.1.0", core.Published, core.Kept)
+		f.says(name, "1.2.0", core.Yanked, core.Updated) // its source withdrew it
 		equal(f, "states", f.states(s, "1.0.0", "1.1.0"), []string{"1.0.0 yanked: not allowed", "1.1.0 yanked: not allowed"})
 		f.metaIsTrue(s)
 	})
 	each(t, open, "Import: a version that was removed here says nothing of the others", func(f *fixture) {
 		s := imported(f, name, "1.0.0")
-		f.says(name, "1.1.0", hub.Published, hub.Updated)
-		f.decide(s, "1.0.0", hub.Yanked, "has a hole")
-		f.says(name, "1.1.0", hub.Yanked, hub.Updated) // now nothing is offered, but the server was not removed here
-		f.says(name, "1.2.0", hub.Published, hub.Updated)
-		f.says(name, "1.0.0", hub.Published, hub.Kept)
+		f.says(name, "1.1.0", core.Published, core.Updated)
+		f.decide(s, "1.0.0", core.Yanked, "has a hole")
+		f.says(name, "1.1.0", core.Yanked, core.Updated) // now nothing is offered, but the server was not removed here
+		f.says(name, "1.2.0", core.Published, core.Updated)
+		f.says(name, "1.0.0", core.Published, core.Kept)
 		equal(f, "states", f.states(s, "1.0.0", "1.2.0"), []string{"1.0.0 yanked: has a hole", "1.2.0 published: "})
 	})
 	each(t, open, "Import: a source may withdraw what was only deprecated here", func(f *fixture) {
 		s := imported(f, name, "1.0.0")
-		f.decide(s, "1.0.0", hub.Deprecated, "old")
-		f.says(name, "1.0.0", hub.Published, hub.Unchanged)
-		f.says(name, "1.0.0", hub.Yanked, hub.Updated)
-		f.says(name, "1.0.0", hub.Published, hub.Updated)
+		f.decide(s, "1.0.0", core.Deprecated, "old")
+		f.says(name, "1.0.0", core.Published, core.Unchanged)
+		f.says(name, "1.0.0", core.Yanked, core.Updated)
+		f.says(name, "1.0.0", core.Published, core.Updated)
 		equal(f, "state", f.states(s, "1.0.0"), []string{"1.0.0 deprecated: old"})
 	})
 	allowed(t, open, name)
@@ -95,9 +95,9 @@ func removals(t *testing.T, open func(t *testing.T) Backend) {
 func allowed(t *testing.T, open func(t *testing.T) Backend, name string) {
 	each(t, open, "Allow reverses what was removed here, and nothing else", func(f *fixture) {
 		s := imported(f, name, "1.0.0")
-		f.says(name, "0.9.0", hub.Yanked, hub.Updated)
-		f.decide(s, "1.0.0", hub.Unpublished, "not allowed")
-		f.says(name, "1.1.0", hub.Published, hub.Kept)
+		f.says(name, "0.9.0", core.Yanked, core.Updated)
+		f.decide(s, "1.0.0", core.Unpublished, "not allowed")
+		f.says(name, "1.1.0", core.Published, core.Kept)
 		list, err := f.Removals(f.ctx)
 		f.ok(err)
 		equal(f, "removed", []any{len(list), list[0].Name, list[0].Whole, len(list[0].Versions), list[0].Back, list[0].Message, list[0].By},
@@ -109,39 +109,39 @@ func allowed(t *testing.T, open func(t *testing.T) Backend, name string) {
 		equal(f, "states", f.states(s, "0.9.0", "1.0.0", "1.1.0"), []string{"0.9.0 yanked: ", "1.0.0 published: ", "1.1.0 published: "})
 		f.latestIs(s, "1.1.0")
 		f.metaIsTrue(s)
-		f.says(name, "1.2.0", hub.Published, hub.Updated)
-		f.says(name, "1.0.0", hub.Yanked, hub.Updated)
+		f.says(name, "1.2.0", core.Published, core.Updated)
+		f.says(name, "1.0.0", core.Yanked, core.Updated)
 		list, err = f.Removals(f.ctx)
 		f.ok(err)
 		equal(f, "removed", len(list), 0)
 		_, err = f.Allow(f.ctx, id(), event(""))
-		f.kind(err, hub.NotFound)
+		f.kind(err, core.NotFound)
 	})
 	each(t, open, "Removals tells what an import brought back", func(f *fixture) {
 		old := func(number string) { // what an import did before it kept decisions: its events are about the server
 			v, err := f.Version(f.ctx, f.named(name).ID, number, false)
 			f.ok(err)
-			f.move(v, hub.Published, "")
+			f.move(v, core.Published, "")
 		}
-		back := func() []hub.Removal {
+		back := func() []core.Removal {
 			list, err := f.Removals(f.ctx)
 			f.ok(err)
 
 			return list
 		}
 		s := imported(f, name, "1.0.0")
-		f.says(name, "1.1.0", hub.Published, hub.Updated)
-		f.decide(s, "1.0.0", hub.Yanked, "has a hole")
+		f.says(name, "1.1.0", core.Published, core.Updated)
+		f.decide(s, "1.0.0", core.Yanked, "has a hole")
 		old("1.0.0")
 		equal(f, "a version", []any{back()[0].Whole, back()[0].Back}, []any{false, []string{"1.0.0"}})
-		f.decide(s, "1.0.0", hub.Yanked, "has a hole")
+		f.decide(s, "1.0.0", core.Yanked, "has a hole")
 		equal(f, "removed again", []any{back()[0].Whole, back()[0].Back}, []any{false, nil})
 
-		f.decide(s, "1.1.0", hub.Yanked, "not allowed")
+		f.decide(s, "1.1.0", core.Yanked, "not allowed")
 		old("1.1.0")
-		f.says(name, "1.2.0", hub.Published, hub.Updated)
+		f.says(name, "1.2.0", core.Published, core.Updated)
 		equal(f, "the server", []any{back()[0].Whole, back()[0].Versions, back()[0].Back}, []any{true, []string{"1.0.0"}, []string{"1.1.0", "1.2.0"}})
-		f.decide(s, "1.2.0", hub.Deprecated, "that is fine")
+		f.decide(s, "1.2.0", core.Deprecated, "that is fine")
 		equal(f, "decided again", []any{back()[0].Whole, back()[0].Back}, []any{false, []string{"1.1.0"}})
 		_, err := f.Allow(f.ctx, s.ID, event(""))
 		f.ok(err)
@@ -150,7 +150,7 @@ func allowed(t *testing.T, open func(t *testing.T) Backend, name string) {
 }
 
 // named returns the server of a name.
-func (f *fixture) named(name string) *hub.Server {
+func (f *fixture) named(name string) *core.Server {
 	f.Helper()
 	s, err := f.Server(f.ctx, name)
 	f.ok(err)
@@ -163,16 +163,16 @@ func bundles(t *testing.T, open func(t *testing.T) Backend) {
 		s := server("acme/db")
 		f.publish(s, "0.9.0") // without a bundle
 
-		var want []hub.BundleUse
+		var want []core.BundleUse
 
 		for _, number := range []string{"1.0.0", "1.1.0", "1.2.0"} {
 			v := version(s, number)
-			v.Bundle = &hub.Bundle{Digest: "sha256:" + number, Integrity: "sha512-x", Size: 7}
+			v.Bundle = &core.Bundle{Digest: "sha256:" + number, Integrity: "sha512-x", Size: 7}
 			f.submit(s, v)
-			want = append([]hub.BundleUse{{Name: s.Name, Version: number, Digest: v.Bundle.Digest, Size: 7}}, want...)
+			want = append([]core.BundleUse{{Name: s.Name, Version: number, Digest: v.Bundle.Digest, Size: 7}}, want...)
 		}
 
-		f.move(f.submit(s, version(s, "1.3.0")), hub.Rejected, "no")
+		f.move(f.submit(s, version(s, "1.3.0")), core.Rejected, "no")
 
 		for limit, n := range map[int]int{0: 3, 2: 2, 10: 3} {
 			got, err := f.Bundles(f.ctx, limit)

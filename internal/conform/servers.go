@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func servers(t *testing.T, open func(t *testing.T) Backend) {
@@ -31,7 +31,7 @@ func servers(t *testing.T, open func(t *testing.T) Backend) {
 	})
 	each(t, open, "Server: the stored spelling comes before the claim", func(f *fixture) {
 		a, b := imported(f, "io.github.x/my-tool", "1.0.0"), imported(f, "io.github.x/my_tool", "1.0.0")
-		for _, s := range []*hub.Server{a, b} {
+		for _, s := range []*core.Server{a, b} {
 			got, err := f.Server(f.ctx, string(s.Name))
 			f.ok(err)
 			equal(f, "name", got.Name, s.Name)
@@ -44,28 +44,28 @@ func servers(t *testing.T, open func(t *testing.T) Backend) {
 	each(t, open, "Server: NotFound when there is none", func(f *fixture) {
 		for _, ref := range []string{"acme/none", id(), "", "no slash", "a/b/c", "' OR 1=1 --"} {
 			_, err := f.Server(f.ctx, ref)
-			f.kind(err, hub.NotFound)
+			f.kind(err, core.NotFound)
 		}
 	})
 	each(t, open, "text that no database stores is not found, and not stored", func(f *fixture) {
 		for _, text := range []string{"\x00", "a/b\x00", "\xff\xfe"} {
 			_, err := f.Server(f.ctx, text)
-			f.kind(err, hub.NotFound)
+			f.kind(err, core.NotFound)
 			_, err = f.Account(f.ctx, text)
-			f.kind(err, hub.NotFound)
+			f.kind(err, core.NotFound)
 			_, err = f.Version(f.ctx, id(), text, false)
-			f.kind(err, hub.NotFound)
-			equal(f, "page", f.catalog(hub.CatalogQuery{Limit: 1, Search: text}), nil)
-			equal(f, "list", len(f.pages(hub.ServerQuery{Limit: 1, Sort: hub.SortName, Keyword: text, License: text})), 0)
-			counts, err := f.CountCapabilities(f.ctx, hub.CapabilityQuery{Limit: 1, Prefix: text})
+			f.kind(err, core.NotFound)
+			equal(f, "page", f.catalog(core.CatalogQuery{Limit: 1, Search: text}), nil)
+			equal(f, "list", len(f.pages(core.ServerQuery{Limit: 1, Sort: core.SortName, Keyword: text, License: text})), 0)
+			counts, err := f.CountCapabilities(f.ctx, core.CapabilityQuery{Limit: 1, Prefix: text})
 			f.ok(err)
 			equal(f, "capabilities", len(counts), 0)
 		}
 
 		s := server("acme/db")
 		s.Description = "zero \x00 byte"
-		f.kind(f.Save(f.ctx, s, event("")), hub.Invalid)
-		f.kind(f.Submit(f.ctx, hub.Submission{Server: s, Version: version(s, "1.0.0"), Event: event(""), Job: hub.Job{Kind: "x"}}), hub.Invalid)
+		f.kind(f.Save(f.ctx, s, event("")), core.Invalid)
+		f.kind(f.Submit(f.ctx, core.Submission{Server: s, Version: version(s, "1.0.0"), Event: event(""), Job: core.Job{Kind: "x"}}), core.Invalid)
 	})
 	serverSaves(t, open)
 	serverTags(t, open)
@@ -93,21 +93,21 @@ func serverSaves(t *testing.T, open func(t *testing.T) Backend) {
 	})
 	each(t, open, "Save appends ev", func(f *fixture) {
 		s := server("acme/db")
-		f.ok(f.Save(f.ctx, s, event(hub.ActionServerCreated)))
+		f.ok(f.Save(f.ctx, s, event(core.ActionServerCreated)))
 
 		evs := f.all()
-		if len(evs) != 1 || evs[0].Action != hub.ActionServerCreated || evs[0].Subject != s.ID || evs[0].ActorName != "ada" {
+		if len(evs) != 1 || evs[0].Action != core.ActionServerCreated || evs[0].Subject != s.ID || evs[0].ActorName != "ada" {
 			f.Fatalf("events: %+v", evs)
 		}
 	})
 	each(t, open, "Save: Exists when another server has the same claim", func(f *fixture) {
 		f.ok(f.Save(f.ctx, server("acme/data-base"), event("")))
-		f.kind(f.Save(f.ctx, server("acme/Data_Base"), event("")), hub.Exists)
+		f.kind(f.Save(f.ctx, server("acme/Data_Base"), event("")), core.Exists)
 		equal(f, "events", len(f.all()), 1)
 	})
 	each(t, open, "Save: one of many wins a claim", func(f *fixture) {
 		got := Together(10, func(int) error { return f.Save(f.ctx, server("acme/db"), event("")) })
-		equal(f, "results", got, map[hub.Kind]int{"": 1, hub.Exists: 9})
+		equal(f, "results", got, map[core.Kind]int{"": 1, core.Exists: 9})
 	})
 	each(t, open, "As many records are read at once as the ports promise", func(f *fixture) {
 		s := server("acme/db")
@@ -152,18 +152,18 @@ func standings(t *testing.T, open func(t *testing.T) Backend) {
 		a, b, c, d := server("acme/aa"), server("acme/bb"), server("acme/cc"), server("acme/dd")
 		a.Repository, b.Repository, c.Repository, d.Repository = "https://github.com/acme/x", "https://github.com/Acme/X", "https://github.com/acme/y", ""
 
-		for _, s := range []*hub.Server{b, a, c, d} {
+		for _, s := range []*core.Server{b, a, c, d} {
 			f.ok(f.Save(f.ctx, s, event("")))
 		}
 
-		got, err := f.InRepositories(f.ctx, []string{hub.RepositoryKey(b.Repository), "https://github.com/acme/none"})
+		got, err := f.InRepositories(f.ctx, []string{core.RepositoryKey(b.Repository), "https://github.com/acme/none"})
 		f.ok(err)
 		equal(f, "servers", names(got), []string{"@acme/aa", "@acme/bb"})
 		got, err = f.InRepositories(f.ctx, nil)
 		f.ok(err)
 		equal(f, "no repositories", len(got), 0)
 		_, err = f.InRepositories(f.ctx, make([]string, 101))
-		f.kind(err, hub.Invalid)
+		f.kind(err, core.Invalid)
 	})
 	each(t, open, "Standings leaves unknown ones out", func(f *fixture) {
 		a, b := server("acme/aa"), server("acme/bb")
@@ -173,12 +173,12 @@ func standings(t *testing.T, open func(t *testing.T) Backend) {
 		f.ok(f.AddInstalls(f.ctx, map[string]int64{b.ID: 3}))
 		got, err := f.Standings(f.ctx, []string{a.ID, id(), b.ID, a.ID})
 		f.ok(err)
-		equal(f, "standings", got, map[string]hub.Standing{a.ID: {Score: 70}, b.ID: {Installs: 3}})
+		equal(f, "standings", got, map[string]core.Standing{a.ID: {Score: 70}, b.ID: {Installs: 3}})
 		got, err = f.Standings(f.ctx, nil)
 		f.ok(err)
 		equal(f, "no IDs", len(got), 0)
 		_, err = f.Standings(f.ctx, make([]string, 101))
-		f.kind(err, hub.Invalid)
+		f.kind(err, core.Invalid)
 	})
 }
 
@@ -207,10 +207,10 @@ func serverTags(t *testing.T, open func(t *testing.T) Backend) {
 
 		n := len(f.all())
 		for _, v := range []string{"1.1.0", "9.9.9"} {
-			f.kind(f.SetTags(f.ctx, s.ID, map[string]string{"ok": "1.0.0", "x": v}, event("")), hub.NotFound)
+			f.kind(f.SetTags(f.ctx, s.ID, map[string]string{"ok": "1.0.0", "x": v}, event("")), core.NotFound)
 		}
 
-		f.kind(f.SetTags(f.ctx, id(), nil, event("")), hub.NotFound)
+		f.kind(f.SetTags(f.ctx, id(), nil, event("")), core.NotFound)
 		equal(f, "tags", len(f.stored(s).DistTags), 0)
 		equal(f, "events", len(f.all()), n)
 	})
@@ -222,7 +222,7 @@ func serverCounts(t *testing.T, open func(t *testing.T) Backend) {
 		f.publish(s, "1.0.0")
 		n, before := len(f.all()), f.stored(s).UpdatedAt
 		got := Together(10, func(int) error { return f.AddInstalls(f.ctx, map[string]int64{s.ID: 3, id(): 1}) })
-		equal(f, "results", got, map[hub.Kind]int{"": 10})
+		equal(f, "results", got, map[core.Kind]int{"": 10})
 		after := f.stored(s)
 		equal(f, "installs", after.Installs, 30)
 		equal(f, "updated", after.UpdatedAt, before)
@@ -257,7 +257,7 @@ func serverCounts(t *testing.T, open func(t *testing.T) Backend) {
 		equal(f, "later", len(later), 0)
 		top, err := f.Trending(f.ctx, since, 5)
 		f.ok(err)
-		equal(f, "trending", top, []hub.ServerCount{{ServerID: two.ID, Count: 10}, {ServerID: one.ID, Count: 4}})
+		equal(f, "trending", top, []core.ServerCount{{ServerID: two.ID, Count: 10}, {ServerID: one.ID, Count: 4}})
 		top, err = f.Trending(f.ctx, since, 1)
 		f.ok(err)
 		equal(f, "first", len(top), 1)
@@ -265,7 +265,7 @@ func serverCounts(t *testing.T, open func(t *testing.T) Backend) {
 	each(t, open, "CountServers counts servers with a visible version, and visible versions", func(f *fixture) {
 		s := server("acme/db")
 		f.publish(s, "1.0.0")
-		f.move(f.publish(s, "1.1.0"), hub.Yanked, "broken")
+		f.move(f.publish(s, "1.1.0"), core.Yanked, "broken")
 		f.submit(s, version(s, "1.2.0"))
 
 		o := server("acme/other")
@@ -277,7 +277,7 @@ func serverCounts(t *testing.T, open func(t *testing.T) Backend) {
 }
 
 // fullServer has a value in every field that Save stores.
-func fullServer() *hub.Server {
+func fullServer() *core.Server {
 	s := server("io.github.acme/full")
 	s.Title, s.Description = `it's "quoted" ? \ 漢字 🙂`, "line one\nline two"
 	s.License, s.Homepage, s.Repository = "MIT OR Apache-2.0", "https://acme.example", "https://git.example/acme"

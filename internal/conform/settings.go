@@ -6,13 +6,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func settings(t *testing.T, open func(t *testing.T) Backend) {
 	each(t, open, "Setting returns a value, NotFound when it was never set", func(f *fixture) {
 		_, err := f.Setting(f.ctx, "key")
-		f.kind(err, hub.NotFound)
+		f.kind(err, core.NotFound)
 
 		for _, value := range [][]byte{{0, 1, 255, '\'', '?'}, {}, []byte("text")} {
 			f.ok(f.SetSetting(f.ctx, "key", value))
@@ -30,7 +30,7 @@ func settings(t *testing.T, open func(t *testing.T) Backend) {
 			got[i], err = f.SetSettingOnce(f.ctx, "key", []byte{byte(i)})
 			return err
 		})
-		equal(f, "results", results, map[hub.Kind]int{"": 10})
+		equal(f, "results", results, map[core.Kind]int{"": 10})
 		stored, err := f.Setting(f.ctx, "key")
 		f.ok(err)
 
@@ -45,7 +45,7 @@ func settings(t *testing.T, open func(t *testing.T) Backend) {
 		f.ok(err)
 
 		_, err = f.Setting(f.ctx, "key")
-		if f.kind(err, hub.NotFound); swapped {
+		if f.kind(err, core.NotFound); swapped {
 			f.Fatal("swapped what was never set")
 		}
 
@@ -61,7 +61,7 @@ func settings(t *testing.T, open func(t *testing.T) Backend) {
 				}
 
 				return err
-			}), map[hub.Kind]int{"": 10})
+			}), map[core.Kind]int{"": 10})
 
 			if won.Load() != 1 {
 				f.Fatalf("%d swapped %x", won.Load(), old)
@@ -73,7 +73,7 @@ func settings(t *testing.T, open func(t *testing.T) Backend) {
 
 func replays(t *testing.T, open func(t *testing.T) Backend) {
 	now := time.Date(2025, 6, 1, 12, 0, 0, 0, time.UTC)
-	r := hub.Replay{Key: "acc key", Digest: "sha256:1", CreatedAt: now}
+	r := core.Replay{Key: "acc key", Digest: "sha256:1", CreatedAt: now}
 
 	each(t, open, "BeginReplay stores r as begun and returns nil, then the one stored before", func(f *fixture) {
 		got, err := f.BeginReplay(f.ctx, r, now.Add(-time.Minute))
@@ -132,7 +132,7 @@ func replays(t *testing.T, open func(t *testing.T) Backend) {
 
 			return err
 		})
-		equal(f, "results", got, map[hub.Kind]int{"": 10})
+		equal(f, "results", got, map[core.Kind]int{"": 10})
 
 		n := 0
 
@@ -146,14 +146,14 @@ func replays(t *testing.T, open func(t *testing.T) Backend) {
 	})
 	each(t, open, "DropReplay forgets a key and all keys from before olderThan", func(f *fixture) {
 		for i, key := range []string{"old", "new", "gone"} {
-			_, err := f.BeginReplay(f.ctx, hub.Replay{Key: key, CreatedAt: now.Add(time.Duration(i) * time.Hour)}, now)
+			_, err := f.BeginReplay(f.ctx, core.Replay{Key: key, CreatedAt: now.Add(time.Duration(i) * time.Hour)}, now)
 			f.ok(err)
 		}
 
 		f.ok(f.DropReplay(f.ctx, "gone", now.Add(time.Minute)))
 
 		for key, want := range map[string]bool{"old": false, "new": true, "gone": false} {
-			got, err := f.BeginReplay(f.ctx, hub.Replay{Key: key, CreatedAt: now}, now)
+			got, err := f.BeginReplay(f.ctx, core.Replay{Key: key, CreatedAt: now}, now)
 			f.ok(err)
 			equal(f, key, got != nil, want)
 		}

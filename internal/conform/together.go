@@ -4,12 +4,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Together runs n goroutines and returns how many ended with each kind of error ("" for none).
-func Together(n int, do func(i int) error) map[hub.Kind]int {
-	kinds := make([]hub.Kind, n)
+func Together(n int, do func(i int) error) map[core.Kind]int {
+	kinds := make([]core.Kind, n)
 
 	var ready atomic.Int32
 
@@ -24,15 +24,15 @@ func Together(n int, do func(i int) error) map[hub.Kind]int {
 			}
 
 			err := do(i)
-			if kinds[i] = hub.KindOf(err); err != nil && kinds[i] == "" {
-				kinds[i] = hub.Kind("internal: " + err.Error())
+			if kinds[i] = core.KindOf(err); err != nil && kinds[i] == "" {
+				kinds[i] = core.Kind("internal: " + err.Error())
 			}
 
 			done <- struct{}{}
 		}()
 	}
 
-	out := map[hub.Kind]int{}
+	out := map[core.Kind]int{}
 
 	for range n {
 		<-done

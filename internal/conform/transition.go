@@ -5,17 +5,17 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func transitions(t *testing.T, open func(t *testing.T) Backend) {
 	each(t, open, "Transition applies the steps and appends one event for each", func(f *fixture) {
 		s := server("acme/db")
 		v := f.submit(s, version(s, "1.0.0"))
-		got, err := f.Transition(f.ctx, hub.Transition{VersionID: v.ID, From: hub.Submitted, Event: event(""),
-			Steps: []hub.Step{{To: hub.Validating, Reason: "r1"}, {To: hub.Scanning, Reason: "r2"}, {To: hub.InReview, Reason: "r3"}, {To: hub.Published, Reason: "r4"}}})
+		got, err := f.Transition(f.ctx, core.Transition{VersionID: v.ID, From: core.Submitted, Event: event(""),
+			Steps: []core.Step{{To: core.Validating, Reason: "r1"}, {To: core.Scanning, Reason: "r2"}, {To: core.InReview, Reason: "r3"}, {To: core.Published, Reason: "r4"}}})
 		f.ok(err)
-		equal(f, "state", got.State, hub.Published)
+		equal(f, "state", got.State, core.Published)
 
 		var seen []string
 
@@ -29,11 +29,11 @@ func transitions(t *testing.T, open func(t *testing.T) Backend) {
 
 			last = ev.Seq
 
-			var before, after struct{ State hub.State }
+			var before, after struct{ State core.State }
 			f.ok(json.Unmarshal(ev.Before, &before))
 			f.ok(json.Unmarshal(ev.After, &after))
 
-			if !before.State.CanBecome(after.State) || ev.Action != hub.ActionOf(after.State) {
+			if !before.State.CanBecome(after.State) || ev.Action != core.ActionOf(after.State) {
 				f.Fatalf("event %s: %s -> %s", ev.Action, before.State, after.State)
 			}
 		}
@@ -52,40 +52,40 @@ func transitions(t *testing.T, open func(t *testing.T) Backend) {
 		s := server("acme/db")
 		v := f.publish(s, "1.0.0")
 		n := len(f.all())
-		_, err := f.Transition(f.ctx, hub.Transition{VersionID: v.ID, From: hub.Scanning, Steps: []hub.Step{{To: hub.Published}}, Event: event("")})
-		f.kind(err, hub.Conflict)
+		_, err := f.Transition(f.ctx, core.Transition{VersionID: v.ID, From: core.Scanning, Steps: []core.Step{{To: core.Published}}, Event: event("")})
+		f.kind(err, core.Conflict)
 		equal(f, "events", len(f.all()), n)
 	})
 	each(t, open, "Transition: Conflict when a step is not allowed", func(f *fixture) {
 		s := server("acme/db")
 		v := f.submit(s, version(s, "1.0.0"))
-		_, err := f.Transition(f.ctx, hub.Transition{VersionID: v.ID, From: hub.Submitted, Steps: []hub.Step{{To: hub.Validating}, {To: hub.Published}}, Event: event("")})
-		f.kind(err, hub.Conflict)
-		_, err = f.Transition(f.ctx, hub.Transition{VersionID: v.ID, From: hub.Submitted, Event: event("")})
-		f.kind(err, hub.Invalid)
+		_, err := f.Transition(f.ctx, core.Transition{VersionID: v.ID, From: core.Submitted, Steps: []core.Step{{To: core.Validating}, {To: core.Published}}, Event: event("")})
+		f.kind(err, core.Conflict)
+		_, err = f.Transition(f.ctx, core.Transition{VersionID: v.ID, From: core.Submitted, Event: event("")})
+		f.kind(err, core.Invalid)
 		got, err := f.VersionByID(f.ctx, v.ID)
 		f.ok(err)
-		equal(f, "state", got.State, hub.Submitted)
+		equal(f, "state", got.State, core.Submitted)
 	})
 	each(t, open, "Transition: NotFound when there is no such version", func(f *fixture) {
-		_, err := f.Transition(f.ctx, hub.Transition{VersionID: id(), From: hub.Submitted, Steps: toPublished, Event: event("")})
-		f.kind(err, hub.NotFound)
+		_, err := f.Transition(f.ctx, core.Transition{VersionID: id(), From: core.Submitted, Steps: toPublished, Event: event("")})
+		f.kind(err, core.NotFound)
 	})
 	each(t, open, "Transition: of many at once exactly one wins", func(f *fixture) {
 		s := server("acme/db")
 		v := f.publish(s, "1.0.0")
 		got := Together(10, func(int) error {
-			_, err := f.Transition(f.ctx, hub.Transition{VersionID: v.ID, From: hub.Published, Steps: []hub.Step{{To: hub.Yanked}}, Event: event("")})
+			_, err := f.Transition(f.ctx, core.Transition{VersionID: v.ID, From: core.Published, Steps: []core.Step{{To: core.Yanked}}, Event: event("")})
 			return err
 		})
-		equal(f, "results", got, map[hub.Kind]int{"": 1, hub.Conflict: 9})
+		equal(f, "results", got, map[core.Kind]int{"": 1, core.Conflict: 9})
 	})
 	each(t, open, "Transition completes DoneJob", func(f *fixture) {
 		s := server("acme/db")
 		v := version(s, "1.0.0")
-		job := hub.Job{ID: id(), Kind: hub.JobPublish, Subject: v.ID}
-		f.ok(f.Submit(f.ctx, hub.Submission{Server: s, Version: v, Event: event(""), Job: job}))
-		_, err := f.Transition(f.ctx, hub.Transition{VersionID: v.ID, From: hub.Submitted, Steps: toPublished, Event: event(""), DoneJob: job.ID})
+		job := core.Job{ID: id(), Kind: core.JobPublish, Subject: v.ID}
+		f.ok(f.Submit(f.ctx, core.Submission{Server: s, Version: v, Event: event(""), Job: job}))
+		_, err := f.Transition(f.ctx, core.Transition{VersionID: v.ID, From: core.Submitted, Steps: toPublished, Event: event(""), DoneJob: job.ID})
 		f.ok(err)
 		waiting, leased, parked, err := f.JobCounts(f.ctx, s.UpdatedAt)
 		f.ok(err)
@@ -104,7 +104,7 @@ func transitionFields(t *testing.T, open func(t *testing.T) Backend) {
 			f.Fatal("PublishedAt is zero")
 		}
 
-		w := f.move(f.move(v, hub.Yanked, "broken"), hub.Published, "")
+		w := f.move(f.move(v, core.Yanked, "broken"), core.Published, "")
 		equal(f, "PublishedAt", w.PublishedAt, v.PublishedAt)
 
 		if !w.StatusChangedAt.After(v.StatusChangedAt) {
@@ -114,17 +114,17 @@ func transitionFields(t *testing.T, open func(t *testing.T) Backend) {
 	each(t, open, "Transition stores the message of a withdrawal and clears it after", func(f *fixture) {
 		s := server("acme/db")
 		v := f.publish(s, "1.0.0")
-		out, err := f.Transition(f.ctx, hub.Transition{VersionID: v.ID, From: hub.Published, Steps: []hub.Step{{To: hub.Deprecated}},
+		out, err := f.Transition(f.ctx, core.Transition{VersionID: v.ID, From: core.Published, Steps: []core.Step{{To: core.Deprecated}},
 			Message: "use the other", Replacement: "acme/other", Event: event("")})
 		f.ok(err)
 		equal(f, "deprecated", []string{out.Message, out.Replacement}, []string{"use the other", "acme/other"})
-		out = f.move(out, hub.Published, "not stored")
+		out = f.move(out, core.Published, "not stored")
 		equal(f, "published", []string{out.Message, out.Replacement}, []string{"", ""})
 	})
 	each(t, open, "Transition stores BundleFiles and Readme", func(f *fixture) {
 		s := server("acme/db")
 		v := f.submit(s, fullVersion(s))
-		_, err := f.Transition(f.ctx, hub.Transition{VersionID: v.ID, From: hub.Submitted, Steps: toPublished, Event: event(""), BundleFiles: 99, Readme: "# New"})
+		_, err := f.Transition(f.ctx, core.Transition{VersionID: v.ID, From: core.Submitted, Steps: toPublished, Event: event(""), BundleFiles: 99, Readme: "# New"})
 		f.ok(err)
 		got, err := f.VersionByID(f.ctx, v.ID)
 		f.ok(err)
@@ -151,9 +151,9 @@ func transitionFields(t *testing.T, open func(t *testing.T) Backend) {
 
 		for i := range 20 {
 			if i%2 == 0 {
-				v = f.move(v, hub.Yanked, "x")
+				v = f.move(v, core.Yanked, "x")
 			} else {
-				v = f.move(v, hub.Published, "")
+				v = f.move(v, core.Published, "")
 			}
 
 			now := f.stored(s).UpdatedAt
@@ -165,7 +165,7 @@ func transitionFields(t *testing.T, open func(t *testing.T) Backend) {
 		}
 
 		w := f.submit(s, version(s, "2.0.0"))
-		f.move(w, hub.Validating, "")
+		f.move(w, core.Validating, "")
 		equal(f, "after what nobody sees", f.stored(s).UpdatedAt, was)
 	})
 }
@@ -174,9 +174,9 @@ func transitionAll(t *testing.T, open func(t *testing.T) Backend) {
 	each(t, open, "TransitionAll applies several and returns them in order", func(f *fixture) {
 		s := server("acme/db")
 
-		var ts []hub.Transition
+		var ts []core.Transition
 		for _, number := range []string{"1.0.0", "3.0.0", "2.0.0"} {
-			ts = append(ts, hub.Transition{VersionID: f.publish(s, number).ID, From: hub.Published, Steps: []hub.Step{{To: hub.Yanked}}, Message: "all", Event: event("")})
+			ts = append(ts, core.Transition{VersionID: f.publish(s, number).ID, From: core.Published, Steps: []core.Step{{To: core.Yanked}}, Message: "all", Event: event("")})
 		}
 
 		n := len(f.all())
@@ -188,7 +188,7 @@ func transitionAll(t *testing.T, open func(t *testing.T) Backend) {
 			stored, err := f.VersionByID(f.ctx, ts[i].VersionID)
 			f.ok(err)
 			equal(f, "version", v, stored)
-			equal(f, "state", v.State, hub.Yanked)
+			equal(f, "state", v.State, core.Yanked)
 			equal(f, "latest", v.Latest, v.Version == "3.0.0")
 		}
 	})
@@ -196,14 +196,14 @@ func transitionAll(t *testing.T, open func(t *testing.T) Backend) {
 		s := server("acme/db")
 		v, w := f.publish(s, "1.0.0"), f.publish(s, "2.0.0")
 		n := len(f.all())
-		_, err := f.TransitionAll(f.ctx, []hub.Transition{
-			{VersionID: v.ID, From: hub.Published, Steps: []hub.Step{{To: hub.Yanked}}, Event: event("")},
-			{VersionID: w.ID, From: hub.Yanked, Steps: []hub.Step{{To: hub.Published}}, Event: event("")},
+		_, err := f.TransitionAll(f.ctx, []core.Transition{
+			{VersionID: v.ID, From: core.Published, Steps: []core.Step{{To: core.Yanked}}, Event: event("")},
+			{VersionID: w.ID, From: core.Yanked, Steps: []core.Step{{To: core.Published}}, Event: event("")},
 		})
-		f.kind(err, hub.Conflict)
+		f.kind(err, core.Conflict)
 		got, err := f.VersionByID(f.ctx, v.ID)
 		f.ok(err)
-		equal(f, "state", got.State, hub.Published)
+		equal(f, "state", got.State, core.Published)
 		equal(f, "events", len(f.all()), n)
 		out, err := f.TransitionAll(f.ctx, nil)
 		f.ok(err)
@@ -212,11 +212,11 @@ func transitionAll(t *testing.T, open func(t *testing.T) Backend) {
 	each(t, open, "TransitionAll: two over the same servers in any order both end", func(f *fixture) {
 		a, b := server("acme/aa"), server("acme/bb")
 		v, w := f.publish(a, "1.0.0"), f.publish(b, "1.0.0")
-		step := func(v *hub.Version, from, to hub.State) hub.Transition {
-			return hub.Transition{VersionID: v.ID, From: from, Steps: []hub.Step{{To: to}}, Event: event("")}
+		step := func(v *core.Version, from, to core.State) core.Transition {
+			return core.Transition{VersionID: v.ID, From: from, Steps: []core.Step{{To: to}}, Event: event("")}
 		}
 		got := Together(8, func(i int) error {
-			ts := []hub.Transition{step(v, hub.Published, hub.Yanked), step(w, hub.Published, hub.Yanked)}
+			ts := []core.Transition{step(v, core.Published, core.Yanked), step(w, core.Published, core.Yanked)}
 			if i%2 == 1 {
 				ts[0], ts[1] = ts[1], ts[0]
 			}
@@ -225,6 +225,6 @@ func transitionAll(t *testing.T, open func(t *testing.T) Backend) {
 
 			return err
 		})
-		equal(f, "results", got, map[hub.Kind]int{"": 1, hub.Conflict: 7})
+		equal(f, "results", got, map[core.Kind]int{"": 1, core.Conflict: 7})
 	})
 }

@@ -10,16 +10,16 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 type vectorFix struct {
 	*testing.T
-	hub.Vectors
+	core.Vectors
 	ctx context.Context
 }
 
-func (f *vectorFix) put(docs ...hub.VectorDoc) {
+func (f *vectorFix) put(docs ...core.VectorDoc) {
 	f.Helper()
 
 	if err := f.Put(f.ctx, docs); err != nil {
@@ -27,7 +27,7 @@ func (f *vectorFix) put(docs ...hub.VectorDoc) {
 	}
 }
 
-func (f *vectorFix) nearest(q hub.VectorQuery) []hub.Hit {
+func (f *vectorFix) nearest(q core.VectorQuery) []core.Hit {
 	f.Helper()
 
 	if q.Limit == 0 {
@@ -42,7 +42,7 @@ func (f *vectorFix) nearest(q hub.VectorQuery) []hub.Hit {
 	return hits
 }
 
-func (f *vectorFix) want(q hub.VectorQuery, want string) {
+func (f *vectorFix) want(q core.VectorQuery, want string) {
 	f.Helper()
 
 	var ids []string
@@ -71,82 +71,82 @@ func at(degrees float64) []float32 {
 // testID makes an ID of the form servers have; some engines accept no other.
 func testID(n int) string { return fmt.Sprintf("0198f000-0000-7000-8000-%012d", n) }
 
-// Vectors runs the suite of hub.Vectors.
-func Vectors(t *testing.T, open func(t *testing.T) hub.Vectors) {
+// Vectors runs the suite of core.Vectors.
+func Vectors(t *testing.T, open func(t *testing.T) core.Vectors) {
 	run := func(promise string, test func(f *vectorFix)) {
 		t.Run(promise, func(t *testing.T) { test(&vectorFix{T: t, Vectors: open(t), ctx: context.Background()}) })
 	}
 	a, b, c := testID(1), testID(2), testID(3)
 
 	run("Put adds servers, which are found when it returns, or replaces them", func(f *vectorFix) {
-		f.put(hub.VectorDoc{ID: a, Parts: [][]float32{at(0)}}, hub.VectorDoc{ID: b, Parts: [][]float32{at(80)}})
-		f.want(hub.VectorQuery{Vector: at(10)}, a+" "+b)
-		f.put(hub.VectorDoc{ID: a, Parts: [][]float32{at(170), at(175)}})
-		f.want(hub.VectorQuery{Vector: at(10)}, b+" "+a)
+		f.put(core.VectorDoc{ID: a, Parts: [][]float32{at(0)}}, core.VectorDoc{ID: b, Parts: [][]float32{at(80)}})
+		f.want(core.VectorQuery{Vector: at(10)}, a+" "+b)
+		f.put(core.VectorDoc{ID: a, Parts: [][]float32{at(170), at(175)}})
+		f.want(core.VectorQuery{Vector: at(10)}, b+" "+a)
 		f.count(2)
 	})
 	run("vectors of another length are refused", func(f *vectorFix) {
-		f.put(hub.VectorDoc{ID: a, Parts: [][]float32{at(0)}})
+		f.put(core.VectorDoc{ID: a, Parts: [][]float32{at(0)}})
 
-		if err := f.Put(f.ctx, []hub.VectorDoc{{ID: b, Parts: [][]float32{{1, 0}}}}); hub.KindOf(err) != hub.Invalid {
+		if err := f.Put(f.ctx, []core.VectorDoc{{ID: b, Parts: [][]float32{{1, 0}}}}); core.KindOf(err) != core.Invalid {
 			f.Error(err)
 		}
 
-		if _, err := f.Nearest(f.ctx, hub.VectorQuery{Vector: []float32{1}, Limit: 1}); hub.KindOf(err) != hub.Invalid {
+		if _, err := f.Nearest(f.ctx, core.VectorQuery{Vector: []float32{1}, Limit: 1}); core.KindOf(err) != core.Invalid {
 			f.Error(err)
 		}
 
 		f.count(1)
 	})
 	run("Delete removes servers; unknown IDs are no error", func(f *vectorFix) {
-		f.put(hub.VectorDoc{ID: a, Parts: [][]float32{at(0), at(1)}}, hub.VectorDoc{ID: b, Parts: [][]float32{at(5)}})
+		f.put(core.VectorDoc{ID: a, Parts: [][]float32{at(0), at(1)}}, core.VectorDoc{ID: b, Parts: [][]float32{at(5)}})
 
 		if err := f.Delete(f.ctx, []string{a, c}); err != nil {
 			f.Fatal(err)
 		}
 
-		f.want(hub.VectorQuery{Vector: at(0)}, b)
+		f.want(core.VectorQuery{Vector: at(0)}, b)
 		f.count(1)
 	})
 	run("the score is the cosine of the best part; ties by ID", func(f *vectorFix) {
-		f.put(hub.VectorDoc{ID: c, Parts: [][]float32{at(60)}}, hub.VectorDoc{ID: b, Parts: [][]float32{at(180), at(60), at(90)}},
-			hub.VectorDoc{ID: a, Parts: [][]float32{at(20), at(100)}})
+		f.put(core.VectorDoc{ID: c, Parts: [][]float32{at(60)}}, core.VectorDoc{ID: b, Parts: [][]float32{at(180), at(60), at(90)}},
+			core.VectorDoc{ID: a, Parts: [][]float32{at(20), at(100)}})
 
-		hits := f.nearest(hub.VectorQuery{Vector: at(0)})
+		hits := f.nearest(core.VectorQuery{Vector: at(0)})
 		for i, want := range []float64{math.Cos(20 * math.Pi / 180), 0.5, 0.5} {
 			if len(hits) != 3 || hits[i].ID != []string{a, b, c}[i] || math.Abs(hits[i].Score-want) > 0.01 {
 				f.Fatalf("%+v", hits)
 			}
 		}
 
-		f.want(hub.VectorQuery{Vector: at(0), Limit: 1}, a)
+		f.want(core.VectorQuery{Vector: at(0), Limit: 1}, a)
 	})
 	run("a server without vectors is nowhere near", func(f *vectorFix) {
-		f.put(hub.VectorDoc{ID: a, Parts: [][]float32{at(0)}}, hub.VectorDoc{ID: b})
-		f.want(hub.VectorQuery{Vector: at(0)}, a)
-		f.put(hub.VectorDoc{ID: a})
-		f.want(hub.VectorQuery{Vector: at(0)}, "")
+		f.put(core.VectorDoc{ID: a, Parts: [][]float32{at(0)}}, core.VectorDoc{ID: b})
+		f.want(core.VectorQuery{Vector: at(0)}, a)
+		f.put(core.VectorDoc{ID: a})
+		f.want(core.VectorQuery{Vector: at(0)}, "")
 	})
 	run("Nearest of nothing is nothing, and refuses a limit out of range", func(f *vectorFix) {
-		f.want(hub.VectorQuery{Vector: at(0)}, "")
+		f.want(core.VectorQuery{Vector: at(0)}, "")
 
-		for _, limit := range []int{-1, 0, hub.MaxSearch + 1} {
-			if _, err := f.Nearest(f.ctx, hub.VectorQuery{Vector: at(0), Limit: limit}); hub.KindOf(err) != hub.Invalid {
+		for _, limit := range []int{-1, 0, core.MaxSearch + 1} {
+			if _, err := f.Nearest(f.ctx, core.VectorQuery{Vector: at(0), Limit: limit}); core.KindOf(err) != core.Invalid {
 				f.Errorf("%d: %v", limit, err)
 			}
 		}
 	})
 	run("filters keep what has any value of each facet", func(f *vectorFix) {
-		f.put(hub.VectorDoc{ID: a, Parts: [][]float32{at(0)}, Labels: hub.Labels{hub.FacetPackage: {"npm", "oci"}, hub.FacetTool: {"x y"}}},
-			hub.VectorDoc{ID: b, Parts: [][]float32{at(5)}, Labels: hub.Labels{hub.FacetPackage: {"npm"}, hub.FacetLicense: {"MIT"}}},
-			hub.VectorDoc{ID: c, Parts: [][]float32{at(9)}})
+		f.put(core.VectorDoc{ID: a, Parts: [][]float32{at(0)}, Labels: core.Labels{core.FacetPackage: {"npm", "oci"}, core.FacetTool: {"x y"}}},
+			core.VectorDoc{ID: b, Parts: [][]float32{at(5)}, Labels: core.Labels{core.FacetPackage: {"npm"}, core.FacetLicense: {"MIT"}}},
+			core.VectorDoc{ID: c, Parts: [][]float32{at(9)}})
 
 		for _, t := range []struct {
-			filter hub.Labels
+			filter core.Labels
 			want   string
-		}{{hub.Labels{hub.FacetPackage: {"npm"}}, a + " " + b}, {hub.Labels{hub.FacetPackage: {"oci", "pypi"}}, a}, {hub.Labels{hub.FacetTool: {"x y"}}, a},
-			{hub.Labels{hub.FacetPackage: {"npm"}, hub.FacetLicense: {"MIT"}}, b}, {hub.Labels{hub.FacetPackage: {"np"}}, ""}, {hub.Labels{hub.FacetPackage: {}}, a + " " + b + " " + c}} {
-			f.want(hub.VectorQuery{Vector: at(0), Filter: t.filter}, t.want)
+		}{{core.Labels{core.FacetPackage: {"npm"}}, a + " " + b}, {core.Labels{core.FacetPackage: {"oci", "pypi"}}, a}, {core.Labels{core.FacetTool: {"x y"}}, a},
+			{core.Labels{core.FacetPackage: {"npm"}, core.FacetLicense: {"MIT"}}, b}, {core.Labels{core.FacetPackage: {"np"}}, ""}, {core.Labels{core.FacetPackage: {}}, a + " " + b + " " + c}} {
+			f.want(core.VectorQuery{Vector: at(0), Filter: t.filter}, t.want)
 		}
 	})
 	vectorRebuild(run)
@@ -157,11 +157,11 @@ func vectorRebuild(run func(string, func(f *vectorFix))) {
 	a, b := testID(1), testID(2)
 
 	run("Rebuild switches to what it filled, also of another length, and finds the old until then", func(f *vectorFix) {
-		f.put(hub.VectorDoc{ID: a, Parts: [][]float32{at(0)}})
+		f.put(core.VectorDoc{ID: a, Parts: [][]float32{at(0)}})
 
-		err := f.Rebuild(f.ctx, func(put func(context.Context, []hub.VectorDoc) error) error {
-			err := put(f.ctx, []hub.VectorDoc{{ID: b, Parts: [][]float32{{1, 0, 0}}}})
-			f.want(hub.VectorQuery{Vector: at(0)}, a)
+		err := f.Rebuild(f.ctx, func(put func(context.Context, []core.VectorDoc) error) error {
+			err := put(f.ctx, []core.VectorDoc{{ID: b, Parts: [][]float32{{1, 0, 0}}}})
+			f.want(core.VectorQuery{Vector: at(0)}, a)
 
 			return err
 		})
@@ -169,23 +169,23 @@ func vectorRebuild(run func(string, func(f *vectorFix))) {
 			f.Fatal(err)
 		}
 
-		f.want(hub.VectorQuery{Vector: []float32{1, 0, 0}}, b)
-		f.put(hub.VectorDoc{ID: a, Parts: [][]float32{{0, 1, 0}}})
+		f.want(core.VectorQuery{Vector: []float32{1, 0, 0}}, b)
+		f.put(core.VectorDoc{ID: a, Parts: [][]float32{{0, 1, 0}}})
 		f.count(2)
 	})
 	run("Rebuild leaves the old when fill fails", func(f *vectorFix) {
-		f.put(hub.VectorDoc{ID: a, Parts: [][]float32{at(0)}})
+		f.put(core.VectorDoc{ID: a, Parts: [][]float32{at(0)}})
 
 		broken := errors.New("broken")
 
-		err := f.Rebuild(f.ctx, func(put func(context.Context, []hub.VectorDoc) error) error {
-			return errors.Join(put(f.ctx, []hub.VectorDoc{{ID: b, Parts: [][]float32{at(1)}}}), broken)
+		err := f.Rebuild(f.ctx, func(put func(context.Context, []core.VectorDoc) error) error {
+			return errors.Join(put(f.ctx, []core.VectorDoc{{ID: b, Parts: [][]float32{at(1)}}}), broken)
 		})
 		if !errors.Is(err, broken) {
 			f.Error(err)
 		}
 
-		f.want(hub.VectorQuery{Vector: at(0)}, a)
+		f.want(core.VectorQuery{Vector: at(0)}, a)
 	})
 }
 
@@ -218,9 +218,9 @@ func vectorRecall(f *vectorFix) {
 		return out
 	}
 
-	docs := make([]hub.VectorDoc, n)
+	docs := make([]core.VectorDoc, n)
 	for i := range docs {
-		docs[i] = hub.VectorDoc{ID: testID(i), Parts: [][]float32{vector()}}
+		docs[i] = core.VectorDoc{ID: testID(i), Parts: [][]float32{vector()}}
 	}
 
 	for part := range slices.Chunk(docs, 500) {
@@ -232,7 +232,7 @@ func vectorRecall(f *vectorFix) {
 	const queries = 30
 	for range queries {
 		q := vector()
-		cosine := func(d hub.VectorDoc) (sum float32) {
+		cosine := func(d core.VectorDoc) (sum float32) {
 			for j, x := range d.Parts[0] {
 				sum += x * q[j]
 			}
@@ -240,7 +240,7 @@ func vectorRecall(f *vectorFix) {
 			return sum
 		}
 		best := slices.Clone(docs)
-		slices.SortFunc(best, func(a, b hub.VectorDoc) int {
+		slices.SortFunc(best, func(a, b core.VectorDoc) int {
 			if cosine(a) > cosine(b) {
 				return -1
 			}
@@ -248,8 +248,8 @@ func vectorRecall(f *vectorFix) {
 			return 1
 		})
 
-		for _, h := range f.nearest(hub.VectorQuery{Vector: q, Limit: 10}) {
-			if slices.ContainsFunc(best[:10], func(d hub.VectorDoc) bool { return d.ID == h.ID }) {
+		for _, h := range f.nearest(core.VectorQuery{Vector: q, Limit: 10}) {
+			if slices.ContainsFunc(best[:10], func(d core.VectorDoc) bool { return d.ID == h.ID }) {
 				found++
 			}
 		}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func versions(t *testing.T, open func(t *testing.T) Backend) {
@@ -19,7 +19,7 @@ func versions(t *testing.T, open func(t *testing.T) Backend) {
 			f.ok(err)
 
 			want := *v
-			want.State, want.Latest = hub.Published, true
+			want.State, want.Latest = core.Published, true
 			want.CreatedAt, want.PublishedAt, want.UpdatedAt, want.StatusChangedAt = got.CreatedAt, got.PublishedAt, got.UpdatedAt, got.StatusChangedAt
 			equal(f, asked, got, &want)
 
@@ -58,12 +58,12 @@ func versions(t *testing.T, open func(t *testing.T) Backend) {
 
 		for _, asked := range []string{"1.0.0", "latest"} {
 			_, err := f.Version(f.ctx, s.ID, asked, false)
-			f.kind(err, hub.NotFound)
+			f.kind(err, core.NotFound)
 		}
 
 		got, err := f.Version(f.ctx, s.ID, "1.0.0", true)
 		f.ok(err)
-		equal(f, "state", got.State, hub.Submitted)
+		equal(f, "state", got.State, core.Submitted)
 	})
 	each(t, open, "Version: NotFound otherwise", func(f *fixture) {
 		s := server("acme/db")
@@ -71,11 +71,11 @@ func versions(t *testing.T, open func(t *testing.T) Backend) {
 
 		for _, asked := range []string{"1.0", "v1.0.0", "nothing", "", "%"} {
 			_, err := f.Version(f.ctx, s.ID, asked, true)
-			f.kind(err, hub.NotFound)
+			f.kind(err, core.NotFound)
 		}
 
 		_, err := f.Version(f.ctx, id(), "1.0.0", true)
-		f.kind(err, hub.NotFound)
+		f.kind(err, core.NotFound)
 	})
 	versionLists(t, open)
 	submissions(t, open)
@@ -93,7 +93,7 @@ func versionLists(t *testing.T, open func(t *testing.T) Backend) {
 		equal(f, "readme", got.Readme, v.Readme)
 		equal(f, "capabilities", got.Capabilities, v.Capabilities)
 		_, err = f.VersionByID(f.ctx, id())
-		f.kind(err, hub.NotFound)
+		f.kind(err, core.NotFound)
 	})
 	each(t, open, "VersionsByID returns versions whole and Owners their servers, and both leave unknown ones out", func(f *fixture) {
 		s, other := server("acme/db"), server("acme/cache")
@@ -126,18 +126,18 @@ func versionLists(t *testing.T, open func(t *testing.T) Backend) {
 		f.submit(s, bare)
 		got, err := f.Texts(f.ctx, []string{v.ID, id(), bare.ID}, 3)
 		f.ok(err)
-		equal(f, "texts", got, map[string]hub.VersionTexts{v.ID: {Capabilities: v.Capabilities, Readme: "Gr"}, bare.ID: {}})
+		equal(f, "texts", got, map[string]core.VersionTexts{v.ID: {Capabilities: v.Capabilities, Readme: "Gr"}, bare.ID: {}})
 		_, err = f.Texts(f.ctx, make([]string, 101), 3)
-		f.kind(err, hub.Invalid)
+		f.kind(err, core.Invalid)
 	})
 	each(t, open, "Versions returns all visible ones, newest publication first", func(f *fixture) {
 		s := server("acme/db")
 		f.publish(s, "2.0.0")
-		f.move(f.publish(s, "1.0.0"), hub.Unpublished, "mistake")
+		f.move(f.publish(s, "1.0.0"), core.Unpublished, "mistake")
 		f.publish(s, "10.0.0")
 		f.submit(s, version(s, "3.0.0"))
 		r := f.submit(s, version(s, "4.0.0"))
-		f.move(r, hub.Rejected, "no")
+		f.move(r, core.Rejected, "no")
 		got, err := f.Versions(f.ctx, s.ID)
 		f.ok(err)
 
@@ -165,7 +165,7 @@ func submissions(t *testing.T, open func(t *testing.T) Backend) {
 		f.submit(s, version(s, "1.0.0"))
 		equal(f, "name", f.stored(s).Name, s.Name)
 		evs := f.all()
-		equal(f, "events", []string{evs[0].Action, evs[0].Subject}, []string{hub.ActionVersionSubmitted, s.ID})
+		equal(f, "events", []string{evs[0].Action, evs[0].Subject}, []string{core.ActionVersionSubmitted, s.ID})
 		waiting, _, _, err := f.JobCounts(f.ctx, evs[0].At)
 		f.ok(err)
 		equal(f, "jobs", waiting, 1)
@@ -177,24 +177,24 @@ func submissions(t *testing.T, open func(t *testing.T) Backend) {
 		w := version(o, "1.0.0")
 		w.ID = v.ID // cannot be stored
 
-		err := f.Submit(f.ctx, hub.Submission{Server: o, Version: w, Event: event(""), Job: hub.Job{Kind: "publish"}})
+		err := f.Submit(f.ctx, core.Submission{Server: o, Version: w, Event: event(""), Job: core.Job{Kind: "publish"}})
 		if err == nil {
 			f.Fatal("a second version with the same ID was stored")
 		}
 
 		_, err = f.Server(f.ctx, o.ID)
-		f.kind(err, hub.NotFound)
+		f.kind(err, core.NotFound)
 		equal(f, "events", len(f.all()), 1)
 	})
 	each(t, open, "Submit: Exists when the server ever had that version, and says its state", func(f *fixture) {
 		s := server("acme/db")
 		v := f.publish(s, "1.0.0")
-		f.move(v, hub.Unpublished, "mistake")
+		f.move(v, core.Unpublished, "mistake")
 		n := len(f.all())
-		err := f.Submit(f.ctx, hub.Submission{Server: s, Version: version(s, "1.0.0"), Event: event(""), Job: hub.Job{Kind: "publish"}})
-		f.kind(err, hub.Exists)
+		err := f.Submit(f.ctx, core.Submission{Server: s, Version: version(s, "1.0.0"), Event: event(""), Job: core.Job{Kind: "publish"}})
+		f.kind(err, core.Exists)
 
-		if !strings.Contains(err.Error(), string(hub.Unpublished)) {
+		if !strings.Contains(err.Error(), string(core.Unpublished)) {
 			f.Fatalf("the message does not say the state: %v", err)
 		}
 
@@ -205,63 +205,63 @@ func submissions(t *testing.T, open func(t *testing.T) Backend) {
 		f.submit(s, version(s, "1.0.0"))
 
 		o := server("acme/Data_Base")
-		f.kind(f.Submit(f.ctx, hub.Submission{Server: o, Version: version(o, "1.0.0"), Event: event(""), Job: hub.Job{Kind: "publish"}}), hub.Exists)
+		f.kind(f.Submit(f.ctx, core.Submission{Server: o, Version: version(o, "1.0.0"), Event: event(""), Job: core.Job{Kind: "publish"}}), core.Exists)
 		_, err := f.Server(f.ctx, o.ID)
-		f.kind(err, hub.NotFound)
+		f.kind(err, core.NotFound)
 	})
 	each(t, open, "Submit: a rejected version number may be used again", func(f *fixture) {
 		s := server("acme/db")
 		v := f.submit(s, version(s, "1.0.0"))
-		f.move(v, hub.Rejected, "no license")
+		f.move(v, core.Rejected, "no license")
 		w := f.submit(s, version(s, "1.0.0"))
 		got, err := f.Version(f.ctx, s.ID, "1.0.0", true)
 		f.ok(err)
-		equal(f, "version", []string{got.ID, string(got.State), got.Message}, []string{w.ID, string(hub.Submitted), ""})
+		equal(f, "version", []string{got.ID, string(got.State), got.Message}, []string{w.ID, string(core.Submitted), ""})
 		_, err = f.VersionByID(f.ctx, v.ID)
-		f.kind(err, hub.NotFound)
+		f.kind(err, core.NotFound)
 	})
 	each(t, open, "Submit: of many with the same version exactly one wins", func(f *fixture) {
 		s := server("acme/db")
 		f.submit(s, version(s, "0.1.0"))
 		rejected := f.submit(s, version(s, "2.0.0"))
-		f.move(rejected, hub.Rejected, "no")
+		f.move(rejected, core.Rejected, "no")
 
 		for _, number := range []string{"1.0.0", "2.0.0"} {
 			got := Together(20, func(int) error {
-				return f.Submit(f.ctx, hub.Submission{Server: s, Version: version(s, number), Event: event(""), Job: hub.Job{Kind: "publish"}})
+				return f.Submit(f.ctx, core.Submission{Server: s, Version: version(s, number), Event: event(""), Job: core.Job{Kind: "publish"}})
 			})
-			equal(f, number, got, map[hub.Kind]int{"": 1, hub.Exists: 19})
+			equal(f, number, got, map[core.Kind]int{"": 1, core.Exists: 19})
 		}
 	})
 	each(t, open, "Submit: of many new servers with one claim exactly one wins", func(f *fixture) {
 		got := Together(20, func(int) error {
 			s := server("acme/db")
-			return f.Submit(f.ctx, hub.Submission{Server: s, Version: version(s, "1.0.0"), Event: event(""), Job: hub.Job{Kind: "publish"}})
+			return f.Submit(f.ctx, core.Submission{Server: s, Version: version(s, "1.0.0"), Event: event(""), Job: core.Job{Kind: "publish"}})
 		})
-		equal(f, "results", got, map[hub.Kind]int{"": 1, hub.Exists: 19})
+		equal(f, "results", got, map[core.Kind]int{"": 1, core.Exists: 19})
 		equal(f, "events", len(f.all()), 1)
 	})
 }
 
 // fullVersion has a value in every field that Submit stores.
-func fullVersion(s *hub.Server) *hub.Version {
+func fullVersion(s *core.Server) *core.Version {
 	v := version(s, "1.0.0")
 	v.FullText, v.Readme = strings.Repeat("whole description ", 20), "# Readme\n\nit's \"?\" \\ 漢字\n"
-	v.Bundle = &hub.Bundle{Digest: "sha256:" + strings.Repeat("ab", 32), Integrity: "sha512-xyz==", Size: 12345, Files: 7}
-	v.Capabilities = []hub.Capability{
-		{Type: hub.Tool, Name: "query", Title: "Query", Description: "asks", Schema: json.RawMessage(`{"type":"object"}`)},
-		{Type: hub.Resource, Name: "table", URI: "db://{table}"},
-		{Type: hub.Prompt, Name: "explain"},
+	v.Bundle = &core.Bundle{Digest: "sha256:" + strings.Repeat("ab", 32), Integrity: "sha512-xyz==", Size: 12345, Files: 7}
+	v.Capabilities = []core.Capability{
+		{Type: core.Tool, Name: "query", Title: "Query", Description: "asks", Schema: json.RawMessage(`{"type":"object"}`)},
+		{Type: core.Resource, Name: "table", URI: "db://{table}"},
+		{Type: core.Prompt, Name: "explain"},
 	}
-	v.Facts = hub.LatestFacts{Version: "1.0.0", PackageTypes: []string{"npm", "oci"}, Transports: []string{"stdio"}, Runtime: "node", Tools: 1, Resources: 1, Prompts: 1}
+	v.Facts = core.LatestFacts{Version: "1.0.0", PackageTypes: []string{"npm", "oci"}, Transports: []string{"stdio"}, Runtime: "node", Tools: 1, Resources: 1, Prompts: 1}
 
 	return v
 }
 
 func submissionsWithSteps(t *testing.T, open func(t *testing.T) Backend) {
-	through := func(f *fixture, s *hub.Server, number string, steps ...hub.Step) (*hub.Version, error) {
+	through := func(f *fixture, s *core.Server, number string, steps ...core.Step) (*core.Version, error) {
 		v := version(s, number)
-		return v, f.Submit(f.ctx, hub.Submission{Server: s, Version: v, Event: event(hub.ActionVersionSubmitted), Steps: steps})
+		return v, f.Submit(f.ctx, core.Submission{Server: s, Version: v, Event: event(core.ActionVersionSubmitted), Steps: steps})
 	}
 	each(t, open, "Submit with Steps stores the state of the last one, an event for each, the mark and no job", func(f *fixture) {
 		s := server("acme/db")
@@ -273,7 +273,7 @@ func submissionsWithSteps(t *testing.T, open func(t *testing.T) Backend) {
 			stored, err := f.VersionByID(f.ctx, v.ID)
 			f.ok(err)
 			equal(f, "s.Version", v, stored)
-			equal(f, "state", []any{stored.State, stored.PublishedAt.IsZero()}, []any{hub.Published, false})
+			equal(f, "state", []any{stored.State, stored.PublishedAt.IsZero()}, []any{core.Published, false})
 
 			var actions []string
 			for _, ev := range f.all()[n:] {
@@ -300,32 +300,32 @@ func submissionsWithSteps(t *testing.T, open func(t *testing.T) Backend) {
 	})
 	each(t, open, "Submit with Steps: a version that stays hidden gets no mark and lists nothing", func(f *fixture) {
 		s := server("acme/db")
-		_, err := through(f, s, "1.0.0", hub.Step{To: hub.Validating}, hub.Step{To: hub.Scanning}, hub.Step{To: hub.InReview})
+		_, err := through(f, s, "1.0.0", core.Step{To: core.Validating}, core.Step{To: core.Scanning}, core.Step{To: core.InReview})
 		f.ok(err)
 		_, err = f.Version(f.ctx, s.ID, "latest", true)
-		f.kind(err, hub.NotFound)
-		equal(f, "list", len(f.pages(hub.ServerQuery{Limit: 1, Sort: hub.SortName})), 0)
+		f.kind(err, core.NotFound)
+		equal(f, "list", len(f.pages(core.ServerQuery{Limit: 1, Sort: core.SortName})), 0)
 		got, err := f.Version(f.ctx, s.ID, "1.0.0", true)
 		f.ok(err)
-		equal(f, "state", got.State, hub.InReview)
+		equal(f, "state", got.State, core.InReview)
 	})
 	each(t, open, "Submit with Steps: a rejected number may be used again, a taken one not, and one of many wins", func(f *fixture) {
 		s := server("acme/db")
-		_, err := through(f, s, "1.0.0", hub.Step{To: hub.Validating}, hub.Step{To: hub.Rejected, Reason: "no"})
+		_, err := through(f, s, "1.0.0", core.Step{To: core.Validating}, core.Step{To: core.Rejected, Reason: "no"})
 		f.ok(err)
 		_, err = through(f, s, "1.0.0", toPublished...)
 		f.ok(err)
 		n := len(f.all())
 		_, err = through(f, s, "1.0.0", toPublished...)
-		f.kind(err, hub.Exists)
+		f.kind(err, core.Exists)
 		_, err = through(f, server("acme/D-B"), "1.0.0", toPublished...)
-		f.kind(err, hub.Exists)
-		_, err = through(f, s, "1.1.0", hub.Step{To: hub.Published})
-		f.kind(err, hub.Conflict)
+		f.kind(err, core.Exists)
+		_, err = through(f, s, "1.1.0", core.Step{To: core.Published})
+		f.kind(err, core.Conflict)
 		equal(f, "events", len(f.all()), n)
 
 		got := Together(12, func(int) error { _, err := through(f, s, "2.0.0", toPublished...); return err })
-		equal(f, "results", got, map[hub.Kind]int{"": 1, hub.Exists: 11})
+		equal(f, "results", got, map[core.Kind]int{"": 1, core.Exists: 11})
 		f.latestIs(s, "2.0.0")
 	})
 }

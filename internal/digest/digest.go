@@ -12,7 +12,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 )
 
@@ -90,7 +90,7 @@ func CheckSRI(sri string, r io.Reader) error {
 
 			sum, err := base64.StdEncoding.DecodeString(value)
 			if err != nil || len(sum) != alg.new().Size() {
-				return hub.Errorf(hub.Invalid, "invalid integrity %q: expected %s in base64", clip(field), name)
+				return core.Errorf(core.Invalid, "invalid integrity %q: expected %s in base64", clip(field), name)
 			}
 
 			want = append(want, sum)
@@ -101,7 +101,7 @@ func CheckSRI(sri string, r io.Reader) error {
 		}
 	}
 
-	return hub.Errorf(hub.Invalid, "the integrity %q has no sha512, sha384 or sha256 digest", clip(sri)).
+	return core.Errorf(core.Invalid, "the integrity %q has no sha512, sha384 or sha256 digest", clip(sri)).
 		WithHint("use the format sha512-<base64>")
 }
 
@@ -122,7 +122,7 @@ func compare(name string, h hash.Hash, want [][]byte, r io.Reader) error {
 		expected = append(expected, name+"-"+base64.StdEncoding.EncodeToString(w))
 	}
 
-	return hub.Errorf(hub.Integrity, "digest mismatch: expected %s, got %s-%s",
+	return core.Errorf(core.Integrity, "digest mismatch: expected %s, got %s-%s",
 		strings.Join(expected, " or "), name, base64.StdEncoding.EncodeToString(got)).
 		WithHint("the file was changed after it was pinned; do not use it")
 }
@@ -130,7 +130,7 @@ func compare(name string, h hash.Hash, want [][]byte, r io.Reader) error {
 // CheckDigest verifies data read from r with a "sha256:<hex>" digest. It fails like CheckSRI.
 func CheckDigest(digest string, r io.Reader) error {
 	if !IsDigest(digest) {
-		return hub.Errorf(hub.Invalid, "invalid digest %q: expected sha256: and 64 lowercase hexadecimal digits", clip(digest))
+		return core.Errorf(core.Invalid, "invalid digest %q: expected sha256: and 64 lowercase hexadecimal digits", clip(digest))
 	}
 
 	h := sha256.New()
@@ -139,7 +139,7 @@ func CheckDigest(digest string, r io.Reader) error {
 	}
 
 	if got := "sha256:" + hex.EncodeToString(h.Sum(nil)); got != digest {
-		return hub.Errorf(hub.Integrity, "digest mismatch: expected %s, got %s", digest, got).
+		return core.Errorf(core.Integrity, "digest mismatch: expected %s, got %s", digest, got).
 			WithHint("the file was changed after it was pinned; do not use it")
 	}
 

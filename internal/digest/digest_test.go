@@ -7,8 +7,8 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 )
 
 const (
@@ -43,26 +43,26 @@ func TestCheckSRI(t *testing.T) {
 
 	tests := []struct {
 		name, sri string
-		kind      hub.Kind
+		kind      core.Kind
 		message   string
 	}{
 		{name: "right", sri: helloSRI512},
 		{name: "one of several", sri: wrong + " " + helloSRI512},
 		{name: "weaker algorithm alone", sri: helloSRI256},
 		{name: "options are ignored", sri: helloSRI512 + "?ct=text/plain"},
-		{name: "wrong", sri: wrong, kind: hub.Integrity,
+		{name: "wrong", sri: wrong, kind: core.Integrity,
 			message: "digest mismatch: expected " + wrong + ", got " + helloSRI512},
-		{name: "only the strongest counts", sri: helloSRI256 + " " + wrong, kind: hub.Integrity,
+		{name: "only the strongest counts", sri: helloSRI256 + " " + wrong, kind: core.Integrity,
 			message: "digest mismatch: expected " + wrong + ", got " + helloSRI512},
-		{name: "empty", sri: "", kind: hub.Invalid, message: `the integrity "" has no sha512, sha384 or sha256 digest`},
-		{name: "broken algorithm", sri: "md5-XUFAKrxLKna5cZ2REBfFkg==", kind: hub.Invalid,
+		{name: "empty", sri: "", kind: core.Invalid, message: `the integrity "" has no sha512, sha384 or sha256 digest`},
+		{name: "broken algorithm", sri: "md5-XUFAKrxLKna5cZ2REBfFkg==", kind: core.Invalid,
 			message: `the integrity "md5-XUFAKrxLKna5cZ2REBfFkg==" has no sha512, sha384 or sha256 digest`},
-		{name: "too short", sri: "sha512-AAAA", kind: hub.Invalid, message: `invalid integrity "sha512-AAAA": expected sha512 in base64`},
+		{name: "too short", sri: "sha512-AAAA", kind: core.Invalid, message: `invalid integrity "sha512-AAAA": expected sha512 in base64`},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			err := digest.CheckSRI(tt.sri, strings.NewReader("hello"))
-			if hub.KindOf(err) != tt.kind || err != nil && err.Error() != tt.message {
+			if core.KindOf(err) != tt.kind || err != nil && err.Error() != tt.message {
 				t.Errorf("got %v, want %s %q", err, tt.kind, tt.message)
 			}
 		})
@@ -80,11 +80,11 @@ func TestCheckDigest(t *testing.T) {
 	}
 
 	err := digest.CheckDigest(helloSHA256, strings.NewReader("hell"))
-	if hub.KindOf(err) != hub.Integrity || !strings.Contains(err.Error(), "expected "+helloSHA256+", got sha256:") {
+	if core.KindOf(err) != core.Integrity || !strings.Contains(err.Error(), "expected "+helloSHA256+", got sha256:") {
 		t.Error(err)
 	}
 
-	if err := digest.CheckDigest("sha256:ABC", strings.NewReader("")); hub.KindOf(err) != hub.Invalid {
+	if err := digest.CheckDigest("sha256:ABC", strings.NewReader("")); core.KindOf(err) != core.Invalid {
 		t.Error(err)
 	}
 }

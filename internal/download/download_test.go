@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/download"
-	"github.com/mcphub/mcphub/internal/hub"
 )
 
 var digest = strings.Repeat("a1", 32)
@@ -39,7 +39,7 @@ func TestParse(t *testing.T) {
 		"a path":       digest + "  ../mcpm_1.0.0_linux_amd64.tar.gz\n",
 		"a short one":  digest[:40] + "  mcpm_1.0.0_linux_amd64.tar.gz\n",
 	} {
-		if r, err := download.Parse(text); hub.KindOf(err) != hub.Invalid {
+		if r, err := download.Parse(text); core.KindOf(err) != core.Invalid {
 			t.Errorf("%s: %+v, %v", name, r, err)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // SumsFile lists the files of a release with their SHA-256 digests, like sha256sum.
@@ -43,7 +43,7 @@ func Parse(sums string) (*Release, error) {
 
 		m := line.FindStringSubmatch(text)
 		if m == nil {
-			return nil, hub.Errorf(hub.Invalid, "%s has the line %.100q, which is not a digest with a file name", SumsFile, text)
+			return nil, core.Errorf(core.Invalid, "%s has the line %.100q, which is not a digest with a file name", SumsFile, text)
 		}
 
 		if !strings.HasPrefix(m[2], "mcpm_") {
@@ -52,19 +52,19 @@ func Parse(sums string) (*Release, error) {
 
 		if a := archive.FindStringSubmatch(m[2]); a != nil {
 			if r.Version != "" && r.Version != a[1] {
-				return nil, hub.Errorf(hub.Invalid, "%s lists two versions of mcpm, %s and %s", SumsFile, r.Version, a[1])
+				return nil, core.Errorf(core.Invalid, "%s lists two versions of mcpm, %s and %s", SumsFile, r.Version, a[1])
 			}
 
 			r.Version = a[1]
 		}
 
 		if r.Files = append(r.Files, File{Name: m[2], SHA256: m[1]}); len(r.Files) > maxFiles {
-			return nil, hub.Errorf(hub.TooLarge, "%s lists more than %d files", SumsFile, maxFiles)
+			return nil, core.Errorf(core.TooLarge, "%s lists more than %d files", SumsFile, maxFiles)
 		}
 	}
 
 	if r.Version == "" {
-		return nil, hub.Errorf(hub.Invalid, "%s lists no archive of mcpm", SumsFile)
+		return nil, core.Errorf(core.Invalid, "%s lists no archive of mcpm", SumsFile)
 	}
 
 	return r, nil

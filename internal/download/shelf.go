@@ -11,13 +11,13 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Shelf keeps one release on a hub, for the people who use it.
 type Shelf struct {
-	Settings hub.Settings
-	Blobs    hub.Blobs
+	Settings core.Settings
+	Blobs    core.Blobs
 	BaseURL  string // of the hub
 }
 
@@ -31,7 +31,7 @@ const (
 func (s *Shelf) Import(ctx context.Context, dir string) (*Release, error) {
 	sums, err := os.ReadFile(filepath.Join(dir, SumsFile))
 	if err != nil {
-		return nil, hub.Errorf(hub.NotFound, "%s is not a release of mcpm: %v", dir, err).WithHint("download all files of a release to one directory")
+		return nil, core.Errorf(core.NotFound, "%s is not a release of mcpm: %v", dir, err).WithHint("download all files of a release to one directory")
 	}
 
 	r, err := Parse(string(sums))
@@ -46,7 +46,7 @@ func (s *Shelf) Import(ctx context.Context, dir string) (*Release, error) {
 	}
 
 	before, err := s.Release(ctx)
-	if err != nil && hub.KindOf(err) != hub.NotFound {
+	if err != nil && core.KindOf(err) != core.NotFound {
 		return nil, err
 	}
 
@@ -65,7 +65,7 @@ func (s *Shelf) Import(ctx context.Context, dir string) (*Release, error) {
 func (s *Shelf) store(ctx context.Context, dir string, file *File) error {
 	f, err := os.Open(filepath.Join(dir, file.Name))
 	if err != nil {
-		return hub.Errorf(hub.NotFound, "the release is incomplete: %v", err)
+		return core.Errorf(core.NotFound, "the release is incomplete: %v", err)
 	}
 	defer f.Close()
 
@@ -75,7 +75,7 @@ func (s *Shelf) store(ctx context.Context, dir string, file *File) error {
 	}
 
 	if got != "sha256:"+file.SHA256 {
-		return hub.Errorf(hub.Integrity, "%s is damaged: its digest is %s, but %s has sha256:%s", file.Name, got, SumsFile, file.SHA256).WithHint("download it again")
+		return core.Errorf(core.Integrity, "%s is damaged: its digest is %s, but %s has sha256:%s", file.Name, got, SumsFile, file.SHA256).WithHint("download it again")
 	}
 
 	file.Size = size
@@ -108,8 +108,8 @@ func (s *Shelf) drop(ctx context.Context, before, now *Release) error {
 // Release returns the release of the hub. It fails with NotFound if there is none.
 func (s *Shelf) Release(ctx context.Context) (*Release, error) {
 	text, err := s.Settings.Setting(ctx, setting)
-	if hub.KindOf(err) == hub.NotFound {
-		return nil, hub.Errorf(hub.NotFound, "this hub offers no release of mcpm").WithHint("an administrator can add one: mcphub admin client import DIR")
+	if core.KindOf(err) == core.NotFound {
+		return nil, core.Errorf(core.NotFound, "this hub offers no release of mcpm").WithHint("an administrator can add one: mcphub admin client import DIR")
 	}
 
 	if err != nil {
@@ -152,7 +152,7 @@ func (s *Shelf) Serve(w http.ResponseWriter, r *http.Request, name string) error
 
 	f := release.File(name)
 	if f == nil {
-		return hub.Errorf(hub.NotFound, "the release %s of mcpm has no file %.100q", release.Version, name)
+		return core.Errorf(core.NotFound, "the release %s of mcpm has no file %.100q", release.Version, name)
 	}
 
 	body, err := s.Blobs.Open(r.Context(), "sha256:"+f.SHA256, 0, -1)

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/wneessen/go-mail"
 )
 
@@ -46,7 +46,7 @@ type Outbox struct {
 // Open checks the settings and returns an outbox. It does not connect yet.
 func Open(c Config) (*Outbox, error) {
 	if err := mail.NewMsg().From(c.From); err != nil {
-		return nil, hub.Errorf(hub.Invalid, "mail-from %q is not an email address", c.From).WithHint("example: mcphub <hub@example.com>")
+		return nil, core.Errorf(core.Invalid, "mail-from %q is not an email address", c.From).WithHint("example: mcphub <hub@example.com>")
 	}
 
 	if c.Retries == nil {
@@ -71,7 +71,7 @@ func Open(c Config) (*Outbox, error) {
 }
 
 // Mail queues a message and returns at once. Messages that cannot be sent are logged.
-func (o *Outbox) Mail(_ context.Context, address string, n hub.Notice) {
+func (o *Outbox) Mail(_ context.Context, address string, n core.Notice) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
@@ -91,7 +91,7 @@ func (o *Outbox) Mail(_ context.Context, address string, n hub.Notice) {
 	})
 }
 
-func (o *Outbox) send(address string, n hub.Notice) error {
+func (o *Outbox) send(address string, n core.Notice) error {
 	m := mail.NewMsg(mail.WithNoDefaultUserAgent())
 	if err := errors.Join(m.From(o.config.From), m.To(address)); err != nil {
 		return err
@@ -160,6 +160,6 @@ func (o *Outbox) Close() error {
 	case <-done:
 		return nil
 	case <-time.After(closeGrace):
-		return hub.Errorf(hub.Unavailable, "the SMTP server does not respond; %s not sent", hub.Plural(len(o.waiting), "email"))
+		return core.Errorf(core.Unavailable, "the SMTP server does not respond; %s not sent", core.Plural(len(o.waiting), "email"))
 	}
 }

@@ -15,8 +15,8 @@ import (
 
 	"github.com/emersion/go-sasl"
 	"github.com/emersion/go-smtp"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/email"
-	"github.com/mcphub/mcphub/internal/hub"
 )
 
 // relay is an SMTP server that answers recipients with the codes that it is given.
@@ -91,7 +91,7 @@ func TestSMTP(t *testing.T) {
 		go server.Serve(l) //nolint:errcheck // it ends with Close
 
 		o, log := open(t, email.Config{URL: "smtp://hub:p%40ss@" + l.Addr().String(), Retries: []time.Duration{0, 0}})
-		o.Mail(t.Context(), "dev@example.com", hub.Notice{Subject: "Hello\r\nBcc: other@example.com", Text: "A text."}) // returns before any answer
+		o.Mail(t.Context(), "dev@example.com", core.Notice{Subject: "Hello\r\nBcc: other@example.com", Text: "A text."}) // returns before any answer
 
 		for _, code := range c.codes {
 			r.codes <- code
@@ -117,7 +117,7 @@ func TestFiles(t *testing.T) {
 	dir, link := filepath.Join(t.TempDir(), "mail"), "https://hub.example.com/signup/finish?token="+strings.Repeat("x", 200)
 
 	o, log := open(t, email.Config{Dir: dir})
-	o.Mail(t.Context(), "dev@example.com", hub.Notice{Subject: "Hello", Text: link})
+	o.Mail(t.Context(), "dev@example.com", core.Notice{Subject: "Hello", Text: link})
 
 	err := o.Close()
 
@@ -137,7 +137,7 @@ func TestFiles(t *testing.T) {
 
 func TestInvalidURL(t *testing.T) {
 	for _, url := range []string{"mail.example.com", "https://u:hunter2@example.com", "smtp://u:hunter2@", "smtp://u:hunter2@example.com:99999", "smtp://example.com?tls=no"} {
-		if _, err := email.Open(email.Config{URL: url, From: "hub@example.com"}); hub.KindOf(err) != hub.Invalid || strings.Contains(err.Error(), "hunter2") {
+		if _, err := email.Open(email.Config{URL: url, From: "hub@example.com"}); core.KindOf(err) != core.Invalid || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%s: %v", url, err)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/wneessen/go-mail"
 )
 
@@ -19,7 +19,7 @@ type server struct {
 // parseServer reads smtp://USER:PASSWORD@HOST:PORT or smtps://... TLS is required unless the server is on this machine or the
 // URL has ?tls=off. Errors do not repeat the URL, which may have a password.
 func parseServer(text string) (*server, error) {
-	invalid := hub.Errorf(hub.Invalid, "smtp-url is not a valid SMTP URL").
+	invalid := core.Errorf(core.Invalid, "smtp-url is not a valid SMTP URL").
 		WithHint("use smtp://USER:PASSWORD@HOST:587 or smtps://USER:PASSWORD@HOST:465, with special characters percent-encoded")
 
 	u, err := url.Parse(text)
@@ -42,7 +42,7 @@ func parseServer(text string) (*server, error) {
 	switch {
 	case u.Scheme == "smtps":
 		s.options = append(s.options, mail.WithSSL())
-	case u.RawQuery == "tls=off" || hub.Loopback(u.Host):
+	case u.RawQuery == "tls=off" || core.Loopback(u.Host):
 		s.options, auth = append(s.options, mail.WithTLSPolicy(mail.NoTLS)), mail.SMTPAuthPlainNoEnc
 	}
 

@@ -15,8 +15,8 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/neterr"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/neterr"
 )
 
 // Limits of requests and responses.
@@ -51,23 +51,23 @@ type Remote struct {
 	rests    atomic.Int64 // no requests until this time, in nanoseconds of the Unix epoch
 }
 
-var _ hub.Embedder = (*Remote)(nil)
+var _ core.Embedder = (*Remote)(nil)
 
 // NewRemote validates the options. It sends no request.
 func NewRemote(opts RemoteOptions) (*Remote, error) {
 	u, err := url.Parse(opts.URL)
 	if err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
-		return nil, hub.Errorf(hub.Invalid, "the embedding endpoint must be an http or https URL").
+		return nil, core.Errorf(core.Invalid, "the embedding endpoint must be an http or https URL").
 			WithHint("example: https://host/v1")
 	}
 
 	if u.User != nil || u.RawQuery != "" || u.Fragment != "" {
-		return nil, hub.Errorf(hub.Invalid, "the URL of the embedding endpoint at %s must not contain a user, query or fragment", u.Host).
+		return nil, core.Errorf(core.Invalid, "the URL of the embedding endpoint at %s must not contain a user, query or fragment", u.Host).
 			WithHint("set the API key with --embedding-key")
 	}
 
 	if opts.Model == "" {
-		return nil, hub.Errorf(hub.Invalid, "no model specified for the embedding endpoint at %s", u.Host)
+		return nil, core.Errorf(core.Invalid, "no model specified for the embedding endpoint at %s", u.Host)
 	}
 
 	if opts.Client == nil {
@@ -79,7 +79,7 @@ func NewRemote(opts RemoteOptions) (*Remote, error) {
 	}
 
 	if opts.Wait == nil {
-		opts.Wait = hub.Sleep
+		opts.Wait = core.Sleep
 	}
 
 	base := strings.TrimSuffix(strings.TrimRight(u.String(), "/"), "/v1")
@@ -206,14 +206,14 @@ func (r *Remote) batch(ctx context.Context, texts []string) ([][]float32, error)
 
 // failure is a failed attempt.
 type failure struct {
-	err   *hub.Error
+	err   *core.Error
 	again bool          // another attempt may succeed
 	after time.Duration // requested delay
 }
 
 func (r *Remote) fail(again bool, hint, format string, args ...any) *failure {
 	message := fmt.Sprintf("the embedding endpoint %s %s", r.name, fmt.Sprintf(format, args...))
-	return &failure{err: hub.Errorf(hub.Unavailable, "%s", message).WithHint("%s", hint), again: again}
+	return &failure{err: core.Errorf(core.Unavailable, "%s", message).WithHint("%s", hint), again: again}
 }
 
 // ask sends one request.
@@ -232,7 +232,7 @@ func (r *Remote) ask(ctx context.Context, body []byte, n int) ([][]float32, *fai
 
 	res, err := r.opts.Client.Do(req)
 	if err != nil {
-		var refused *hub.Error
+		var refused *core.Error
 		if errors.As(err, &refused) { // an error of the guarded client, whose text is safe
 			return nil, r.fail(false, refused.Hint, "is not allowed: %s", refused.Message)
 		}
@@ -277,7 +277,7 @@ func (r *Remote) refused(res *http.Response) *failure {
 	switch {
 	case code == http.StatusTooManyRequests || code >= 500:
 		f := r.fail(true, "try again later, or use the built-in model", "returned status %d", code)
-		f.after = hub.ParseRetryAfter(res.Header.Get("Retry-After"), time.Now())
+		f.after = core.ParseRetryAfter(res.Header.Get("Retry-After"), time.Now())
 
 		return f
 	case code == http.StatusUnauthorized || code == http.StatusForbidden:

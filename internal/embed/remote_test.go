@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/conform"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/embed"
-	"github.com/mcphub/mcphub/internal/hub"
 )
 
 const key = "sk-very-secret"
@@ -27,7 +27,7 @@ type request struct {
 }
 
 // vectors responds like OpenAI, but in reverse order and with another length than 1.
-func vectors(w http.ResponseWriter, r *http.Request, model hub.Embedder) {
+func vectors(w http.ResponseWriter, r *http.Request, model core.Embedder) {
 	var req request
 	if err := json.NewDecoder(r.Body).Decode(&req); err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
@@ -86,7 +86,7 @@ func builtIn(t *testing.T) *embed.Static {
 }
 
 func TestRemote(t *testing.T) {
-	conform.Embedder(t, func(t *testing.T) hub.Embedder {
+	conform.Embedder(t, func(t *testing.T) core.Embedder {
 		s := builtIn(t)
 		return remote(t, func(w http.ResponseWriter, r *http.Request) { vectors(w, r, s) }, nil)
 	})
@@ -203,7 +203,7 @@ func TestRemoteRests(t *testing.T) {
 				_, err := r.Embed(context.Background(), []string{"word"})
 				unavailable(t, err)
 
-				if rest := hub.RetryAfter(err); rest <= c.rest/2 || rest > c.rest {
+				if rest := core.RetryAfter(err); rest <= c.rest/2 || rest > c.rest {
 					t.Errorf("RetryAfter %s", rest)
 				}
 			}
@@ -219,8 +219,8 @@ func TestRemoteRests(t *testing.T) {
 func unavailable(t *testing.T, err error) {
 	t.Helper()
 
-	var e *hub.Error
-	if !errors.As(err, &e) || e.Kind != hub.Unavailable || e.Hint == "" {
+	var e *core.Error
+	if !errors.As(err, &e) || e.Kind != core.Unavailable || e.Hint == "" {
 		t.Errorf("%v is not Unavailable with a hint", err)
 		return
 	}
@@ -299,7 +299,7 @@ func TestRemoteDoesNotAnswer(t *testing.T) {
 type refuse struct{}
 
 func (refuse) RoundTrip(*http.Request) (*http.Response, error) {
-	return nil, hub.Errorf(hub.Forbidden, "127.0.0.1 is not public").WithHint("allow private addresses")
+	return nil, core.Errorf(core.Forbidden, "127.0.0.1 is not public").WithHint("allow private addresses")
 }
 
 func TestNewRemote(t *testing.T) {
@@ -313,7 +313,7 @@ func TestNewRemote(t *testing.T) {
 		{"https://ho\nst/" + key, "m", "must be an http or https URL"},
 	} {
 		_, err := embed.NewRemote(embed.RemoteOptions{URL: c.url, Model: c.model, Client: http.DefaultClient})
-		if hub.KindOf(err) != hub.Invalid || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), key) {
+		if core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), key) {
 			t.Errorf("%q: %v", c.url, err)
 		}
 	}

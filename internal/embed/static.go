@@ -6,7 +6,7 @@ import (
 	"math"
 	"sync"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // modelFile is the model created by tools/staticmodel. As a string, it stays in the read-only section of the
@@ -21,7 +21,7 @@ type Static struct {
 	scratch sync.Pool // of *tokenizer
 }
 
-var _ hub.Embedder = (*Static)(nil)
+var _ core.Embedder = (*Static)(nil)
 
 // New returns the built-in model. It only reads the header, so it is fast.
 func New() (*Static, error) {

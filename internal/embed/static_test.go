@@ -13,7 +13,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/mcphub/mcphub/internal/conform"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func open(t testing.TB) *Static {
@@ -28,7 +28,7 @@ func open(t testing.TB) *Static {
 }
 
 func TestStatic(t *testing.T) {
-	conform.Embedder(t, func(t *testing.T) hub.Embedder { return open(t) })
+	conform.Embedder(t, func(t *testing.T) core.Embedder { return open(t) })
 }
 
 // TestModelFile: the model file is complete and small enough.

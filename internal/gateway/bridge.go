@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/certs"
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/neterr"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/neterr"
 )
 
 // Bridge makes a remote server look like a local one: it sends each line from In to the server, and writes each message
@@ -283,7 +283,7 @@ func (b *Bridge) connectionError(err error) string {
 		text += ". " + trustHint
 	}
 
-	var told *hub.Error // from the HTTP client, with a better hint
+	var told *core.Error // from the HTTP client, with a better hint
 	if errors.As(err, &told) && told.Hint != "" {
 		text = told.Message + "; " + told.Hint
 	}
@@ -325,7 +325,7 @@ func (b *Bridge) waitForAnswers(ctx context.Context) {
 func (b *Bridge) request(ctx context.Context, method, target string, body []byte) (*http.Request, error) {
 	req, err := http.NewRequestWithContext(ctx, method, target, bytes.NewReader(body))
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "invalid server URL").WithCause(err)
+		return nil, core.Errorf(core.Invalid, "invalid server URL").WithCause(err)
 	}
 
 	if b.UserAgent != "" {

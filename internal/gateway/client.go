@@ -5,7 +5,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // exitTime is how long a server may take to exit by itself after its client ended. The official SDKs wait as long
@@ -13,7 +13,7 @@ import (
 const exitTime = 2 * time.Second
 
 // ErrClientGone is the cause of a context of WithClient that ended with the client.
-var ErrClientGone = hub.Errorf(hub.Unavailable, "the application that started this server has exited")
+var ErrClientGone = core.Errorf(core.Unavailable, "the application that started this server has exited")
 
 // WithClient returns a context that is canceled when the program ends that uses mcpm through in and out. The end of in
 // is not reliable, since other processes may have inherited its other end.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/report"
 )
 
@@ -38,7 +38,7 @@ func exitOf(server *spawned, copied <-chan struct{}) string {
 	case <-time.After(stopTime): // a process that it left behind holds the other end
 	}
 
-	if e, ok := errors.AsType[*hub.Error](server.err); ok && e.Hint != "" {
+	if e, ok := errors.AsType[*core.Error](server.err); ok && e.Hint != "" {
 		return e.Message + "; " + e.Hint
 	}
 

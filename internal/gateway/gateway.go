@@ -7,7 +7,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/sandbox"
 )
 
@@ -45,17 +45,17 @@ func (s *Server) Remote() bool { return s.URL != "" }
 func (s *Server) check() (*url.URL, error) {
 	u, err := url.Parse(s.URL)
 	if err != nil || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http") {
-		return nil, hub.Errorf(hub.Invalid, "the server URL %q must start with http:// or https://", redact(s.URL))
+		return nil, core.Errorf(core.Invalid, "the server URL %q must start with http:// or https://", redact(s.URL))
 	}
 
-	if u.Scheme == "http" && !s.AllowHTTP && !hub.Loopback(u.Hostname()) {
-		return nil, hub.Errorf(hub.Forbidden, "%s uses plain http, which others can read and change", u.Host).
+	if u.Scheme == "http" && !s.AllowHTTP && !core.Loopback(u.Hostname()) {
+		return nil, core.Errorf(core.Forbidden, "%s uses plain http, which others can read and change", u.Host).
 			WithHint("use https, or allow it with --allow-http")
 	}
 
 	for k, v := range s.Headers {
 		if strings.ContainsAny(k+v, "\r\n") {
-			return nil, hub.Errorf(hub.Invalid, "header %q contains a line break", strings.TrimSpace(k))
+			return nil, core.Errorf(core.Invalid, "header %q contains a line break", strings.TrimSpace(k))
 		}
 	}
 

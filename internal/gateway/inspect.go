@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/modelcontextprotocol/go-sdk/jsonrpc"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
@@ -25,16 +25,16 @@ const (
 
 // Report is what a server says of itself.
 type Report struct {
-	Name         string           `json:"name"`
-	Version      string           `json:"version"`
-	Protocol     string           `json:"protocol"`
-	Instructions string           `json:"instructions,omitempty"`
-	Capabilities []hub.Capability `json:"capabilities"`
-	Took         time.Duration    `json:"-"` // from start to the end of initialize
+	Name         string            `json:"name"`
+	Version      string            `json:"version"`
+	Protocol     string            `json:"protocol"`
+	Instructions string            `json:"instructions,omitempty"`
+	Capabilities []core.Capability `json:"capabilities"`
+	Took         time.Duration     `json:"-"` // from start to the end of initialize
 }
 
 // Inspect starts or reaches a server, lists its tools, resources (with templates) and prompts, and stops it. ctx limits
-// the whole time. Requests to remote servers use h, or a default client. If h fails with a hub.Error, such as a missing
+// the whole time. Requests to remote servers use h, or a default client. If h fails with a core.Error, such as a missing
 // login, that error is returned. If the server does not speak MCP or exits early, the error is Unavailable and has the
 // last lines of its stderr, after the one that names the error.
 func Inspect(ctx context.Context, s *Server, h *http.Client, client, version string) (*Report, error) {
@@ -69,11 +69,11 @@ func Explore(ctx context.Context, s *Server, h *http.Client, client, version str
 
 	defer session.Close()
 
-	r := &Report{Took: time.Since(begun), Capabilities: []hub.Capability{}}
+	r := &Report{Took: time.Since(begun), Capabilities: []core.Capability{}}
 
 	init := session.InitializeResult()
 	if init == nil {
-		return nil, hub.Errorf(hub.Unavailable, "the server did not answer initialize")
+		return nil, core.Errorf(core.Unavailable, "the server did not answer initialize")
 	}
 
 	r.Protocol, r.Instructions = init.ProtocolVersion, init.Instructions
@@ -92,7 +92,7 @@ func Explore(ctx context.Context, s *Server, h *http.Client, client, version str
 }
 
 // List asks a server again what it offers.
-func List(ctx context.Context, s *mcp.ClientSession) ([]hub.Capability, error) {
+func List(ctx context.Context, s *mcp.ClientSession) ([]core.Capability, error) {
 	var r Report
 
 	err := r.list(ctx, s, s.InitializeResult().Capabilities)
@@ -106,12 +106,12 @@ func (r *Report) list(ctx context.Context, s *mcp.ClientSession, has *mcp.Server
 	}
 
 	if has.Tools != nil {
-		err := appendCapabilities(r, tools(ctx, s), func(t *mcp.Tool) hub.Capability {
+		err := appendCapabilities(r, tools(ctx, s), func(t *mcp.Tool) core.Capability {
 			schema, _ := json.Marshal(t.InputSchema) // it came as JSON
-			c := hub.Capability{Type: hub.Tool, Name: t.Name, Title: t.Title, Description: t.Description, Schema: schema}
+			c := core.Capability{Type: core.Tool, Name: t.Name, Title: t.Title, Description: t.Description, Schema: schema}
 
 			if a := t.Annotations; a != nil && (a.ReadOnlyHint || a.DestructiveHint != nil && *a.DestructiveHint) {
-				c.Annotations = &hub.Annotations{ReadOnly: a.ReadOnlyHint, Destructive: a.DestructiveHint != nil && *a.DestructiveHint}
+				c.Annotations = &core.Annotations{ReadOnly: a.ReadOnlyHint, Destructive: a.DestructiveHint != nil && *a.DestructiveHint}
 			}
 
 			return c
@@ -122,15 +122,15 @@ func (r *Report) list(ctx context.Context, s *mcp.ClientSession, has *mcp.Server
 	}
 
 	if has.Resources != nil {
-		err := appendCapabilities(r, resources(ctx, s), func(x *mcp.Resource) hub.Capability {
-			return hub.Capability{Type: hub.Resource, Name: x.Name, Title: x.Title, Description: x.Description, URI: x.URI}
+		err := appendCapabilities(r, resources(ctx, s), func(x *mcp.Resource) core.Capability {
+			return core.Capability{Type: core.Resource, Name: x.Name, Title: x.Title, Description: x.Description, URI: x.URI}
 		})
 		if !answered(err) {
 			return err
 		}
 
-		err = appendCapabilities(r, templates(ctx, s), func(x *mcp.ResourceTemplate) hub.Capability {
-			return hub.Capability{Type: hub.Resource, Name: x.Name, Title: x.Title, Description: x.Description, URI: x.URITemplate}
+		err = appendCapabilities(r, templates(ctx, s), func(x *mcp.ResourceTemplate) core.Capability {
+			return core.Capability{Type: core.Resource, Name: x.Name, Title: x.Title, Description: x.Description, URI: x.URITemplate}
 		})
 		if !answered(err) {
 			return err
@@ -141,8 +141,8 @@ func (r *Report) list(ctx context.Context, s *mcp.ClientSession, has *mcp.Server
 		return nil
 	}
 
-	return appendCapabilities(r, prompts(ctx, s), func(p *mcp.Prompt) hub.Capability {
-		c := hub.Capability{Type: hub.Prompt, Name: p.Name, Title: p.Title, Description: p.Description}
+	return appendCapabilities(r, prompts(ctx, s), func(p *mcp.Prompt) core.Capability {
+		c := core.Capability{Type: core.Prompt, Name: p.Name, Title: p.Title, Description: p.Description}
 		if len(p.Arguments) > 0 {
 			c.Schema, _ = json.Marshal(p.Arguments) // plain strings and booleans
 		}
@@ -158,7 +158,7 @@ func answered(err error) bool {
 	return err == nil || refused
 }
 
-func appendCapabilities[T any](r *Report, all iter.Seq2[*T, error], convert func(*T) hub.Capability) error {
+func appendCapabilities[T any](r *Report, all iter.Seq2[*T, error], convert func(*T) core.Capability) error {
 	for item, err := range all {
 		if err != nil {
 			return err
@@ -174,11 +174,11 @@ func appendCapabilities[T any](r *Report, all iter.Seq2[*T, error], convert func
 	return nil
 }
 
-// errorRecorder keeps the hub.Error of a request, since the protocol only passes its text on.
+// errorRecorder keeps the core.Error of a request, since the protocol only passes its text on.
 type errorRecorder struct {
 	next http.RoundTripper
 	mu   sync.Mutex
-	err  *hub.Error
+	err  *core.Error
 }
 
 // wrap returns a copy of h that records errors.
@@ -200,7 +200,7 @@ func (r *errorRecorder) wrap(h *http.Client) *http.Client {
 // RoundTrip implements [http.RoundTripper].
 func (r *errorRecorder) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := r.next.RoundTrip(req)
-	if he := (*hub.Error)(nil); errors.As(err, &he) {
+	if he := (*core.Error)(nil); errors.As(err, &he) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 
@@ -228,7 +228,7 @@ func noAnswerError(ctx context.Context, s *Server, err error, tail *tailWriter) 
 		what = redact(s.URL)
 	}
 
-	e := hub.Errorf(hub.Unavailable, "%s does not answer as an MCP server", what).WithCause(err)
+	e := core.Errorf(core.Unavailable, "%s does not answer as an MCP server", what).WithCause(err)
 
 	switch {
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
@@ -244,11 +244,11 @@ func noAnswerError(ctx context.Context, s *Server, err error, tail *tailWriter) 
 	}
 
 	for _, line := range tail.errorFirst(maxOutputLines) {
-		e.Issues = append(e.Issues, hub.Issue{Message: line})
+		e.Issues = append(e.Issues, core.Issue{Message: line})
 	}
 
 	if len(e.Issues) == 0 && ctx.Err() == nil {
-		e.Issues = append(e.Issues, hub.Issue{Message: err.Error()})
+		e.Issues = append(e.Issues, core.Issue{Message: err.Error()})
 	}
 
 	return e

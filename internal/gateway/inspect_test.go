@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
@@ -68,15 +68,15 @@ func listening(t *testing.T) *gateway.Server {
 func TestInspectFails(t *testing.T) {
 	_, err := gateway.Inspect(t.Context(), self("mute"), nil, "test", "1")
 
-	e, ok := err.(*hub.Error)
-	if !ok || e.Kind != hub.Unavailable || len(e.Issues) != 1 || e.Issues[0].Message != "cannot open the database" {
+	e, ok := err.(*core.Error)
+	if !ok || e.Kind != core.Unavailable || len(e.Issues) != 1 || e.Issues[0].Message != "cannot open the database" {
 		t.Errorf("%#v", err)
 	}
 
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()
 
-	if _, err := gateway.Inspect(ctx, self("wait"), nil, "test", "1"); err == nil || hub.KindOf(err) != hub.Unavailable {
+	if _, err := gateway.Inspect(ctx, self("wait"), nil, "test", "1"); err == nil || core.KindOf(err) != core.Unavailable {
 		t.Errorf("%v", err)
 	}
 }

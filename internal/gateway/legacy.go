@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // sseStream is the single stream of a server with the transport of 2024-11-05.
@@ -60,7 +60,7 @@ func (b *Bridge) runSSE(ctx context.Context, cancel context.CancelCauseFunc, lin
 					return nil
 				}
 
-				return hub.Errorf(hub.Unavailable, "%s, and could not be reopened", text).WithCause(err).WithHint("try again when the server is back")
+				return core.Errorf(core.Unavailable, "%s, and could not be reopened", text).WithCause(err).WithHint("try again when the server is back")
 			}
 
 			stream = again
@@ -81,7 +81,7 @@ func (b *Bridge) openSSE(ctx context.Context, hello string) (*sseStream, error) 
 
 	resp, err := b.HTTP.Do(req)
 	if err != nil {
-		return nil, hub.Errorf(hub.Unavailable, "%s", b.connectionError(err)).WithHint("check the URL with mcpm info NAME")
+		return nil, core.Errorf(core.Unavailable, "%s", b.connectionError(err)).WithHint("check the URL with mcpm info NAME")
 	}
 
 	if kind, _, _ := mime.ParseMediaType(resp.Header.Get("Content-Type")); resp.StatusCode != http.StatusOK || kind != "text/event-stream" {
@@ -92,7 +92,7 @@ func (b *Bridge) openSSE(ctx context.Context, hello string) (*sseStream, error) 
 
 		resp.Body.Close()
 
-		return nil, hub.Errorf(hub.Unavailable, "%s", text).WithHint("check its URL and credentials: mcpm config NAME")
+		return nil, core.Errorf(core.Unavailable, "%s", text).WithHint("check its URL and credentials: mcpm config NAME")
 	}
 
 	s := &sseStream{body: resp.Body, ended: make(chan error, 1), hello: make(chan struct{})}
@@ -128,9 +128,9 @@ func (b *Bridge) openSSE(ctx context.Context, hello string) (*sseStream, error) 
 			return s, nil
 		}
 	case cause := <-s.ended:
-		err = hub.Errorf(hub.Unavailable, "%s closed its stream before sending the URL for messages", b.base.Host).WithCause(cause)
+		err = core.Errorf(core.Unavailable, "%s closed its stream before sending the URL for messages", b.base.Host).WithCause(cause)
 	case <-time.After(30 * time.Second):
-		err = hub.Errorf(hub.Unavailable, "%s did not send the URL for messages within 30 s", b.base.Host)
+		err = core.Errorf(core.Unavailable, "%s did not send the URL for messages within 30 s", b.base.Host)
 	case <-ctx.Done():
 	}
 
@@ -149,7 +149,7 @@ func (b *Bridge) reopenSSE(ctx context.Context) *sseStream {
 	b.session.mu.Unlock()
 
 	for try := range reopenTries {
-		if hub.Sleep(ctx, b.Backoff<<try) != nil {
+		if core.Sleep(ctx, b.Backoff<<try) != nil {
 			return nil
 		}
 
@@ -216,7 +216,7 @@ func (b *Bridge) endpoint(text string) (string, error) {
 	}
 
 	if err != nil || u.Host != b.base.Host || u.Scheme != b.base.Scheme {
-		return "", hub.Errorf(hub.Forbidden, "%s asks mcpm to send messages to another server", b.base.Host)
+		return "", core.Errorf(core.Forbidden, "%s asks mcpm to send messages to another server", b.base.Host)
 	}
 
 	return u.String(), nil

@@ -8,7 +8,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // StartAndBridge starts a local server that speaks HTTP, waits until it listens at its URL, and bridges to it. Its
@@ -19,8 +19,8 @@ func StartAndBridge(ctx context.Context, b *Bridge, errw *os.File) (int, error) 
 		return 0, err
 	}
 
-	if !hub.Loopback(u.Hostname()) {
-		return 0, hub.Errorf(hub.Forbidden, "the server's URL has the host %s, which is not this machine", u.Host)
+	if !core.Loopback(u.Hostname()) {
+		return 0, core.Errorf(core.Forbidden, "the server's URL has the host %s, which is not this machine", u.Host)
 	}
 
 	null, err := os.Open(os.DevNull)
@@ -53,7 +53,7 @@ func StartAndBridge(ctx context.Context, b *Bridge, errw *os.File) (int, error) 
 		select {
 		case r := <-ended:
 			if r.err == nil {
-				r.err = hub.Errorf(hub.Unavailable, "the server exited with code %d before it listened at %s", r.code, u.Host)
+				r.err = core.Errorf(core.Unavailable, "the server exited with code %d before it listened at %s", r.code, u.Host)
 			}
 
 			return r.code, r.err
@@ -64,7 +64,7 @@ func StartAndBridge(ctx context.Context, b *Bridge, errw *os.File) (int, error) 
 			cancel()
 			<-ended
 
-			return 0, hub.Errorf(hub.Unavailable, "the server did not listen at %s within 60 s", u.Host)
+			return 0, core.Errorf(core.Unavailable, "the server did not listen at %s within 60 s", u.Host)
 		}
 	}
 

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/sandbox/executables"
 )
@@ -112,7 +112,7 @@ func startProcess(s *Server, in, out, errw *os.File) (process, error) {
 
 	p, err := startProgram(s, path, in, out, errw)
 	if err != nil && executables.Foreign(path) != "" {
-		return nil, hub.Errorf(hub.Invalid, "%s cannot be started: it was built for %s", report.Clean(filepath.Base(path)), executables.Foreign(path)).
+		return nil, core.Errorf(core.Invalid, "%s cannot be started: it was built for %s", report.Clean(filepath.Base(path)), executables.Foreign(path)).
 			WithHint("ask its publisher for a build for %s/%s", runtime.GOOS, runtime.GOARCH).WithCause(err)
 	}
 
@@ -131,7 +131,7 @@ func startProgram(s *Server, path string, in, out, errw *os.File) (process, erro
 
 	child, err := start(cmd, in)
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "%s cannot be started: %s", s.Command, errorReason(err)).WithCause(err)
+		return nil, core.Errorf(core.Invalid, "%s cannot be started: %s", s.Command, errorReason(err)).WithCause(err)
 	}
 
 	return &plainProcess{child: child, cmd: cmd, name: s.Command}, nil
@@ -150,7 +150,7 @@ func (u *plainProcess) wait() (int, error) {
 
 	var ee *exec.ExitError
 	if err != nil && !errors.As(err, &ee) {
-		return 0, hub.Errorf(hub.Invalid, "%s: %s", u.name, errorReason(err)).WithCause(err)
+		return 0, core.Errorf(core.Invalid, "%s: %s", u.name, errorReason(err)).WithCause(err)
 	}
 
 	return exitCode(u.cmd.ProcessState), nil
@@ -163,12 +163,12 @@ func lookPath(s *Server) (string, error) {
 		return path, nil
 	}
 
-	e := hub.Errorf(hub.NotFound, "%s is not on your PATH", s.Command).WithCause(err)
+	e := core.Errorf(core.NotFound, "%s is not on your PATH", s.Command).WithCause(err)
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		return "", hub.Errorf(hub.NotFound, "%s is not executable", s.Command).WithHint("chmod +x %s", report.Quote(s.Command)).WithCause(err)
+		return "", core.Errorf(core.NotFound, "%s is not executable", s.Command).WithHint("chmod +x %s", report.Quote(s.Command)).WithCause(err)
 	case strings.ContainsAny(s.Command, `/\`):
-		return "", hub.Errorf(hub.NotFound, "the program %s does not exist", s.Command).
+		return "", core.Errorf(core.NotFound, "the program %s does not exist", s.Command).
 			WithHint("build it or fix the command in mcp.json").WithCause(err)
 	}
 
@@ -190,15 +190,15 @@ func checkInterpreter(s *Server, path string) error {
 
 	switch base := filepath.Base(missing); {
 	case strings.HasSuffix(missing, "\r"):
-		return hub.Errorf(hub.Invalid, "%s cannot be started: its first line ends with a carriage return, as on Windows", name).
+		return core.Errorf(core.Invalid, "%s cannot be started: its first line ends with a carriage return, as on Windows", name).
 			WithHint("save it with Unix line endings, or ask its publisher to")
 	case strings.HasPrefix(base, "ld-"):
-		return hub.Errorf(hub.Invalid, "%s was built for another system: it needs %s", name, report.Clean(missing)).
+		return core.Errorf(core.Invalid, "%s was built for another system: it needs %s", name, report.Clean(missing)).
 			WithHint("ask its publisher for a build for this system, or a static one")
 	case missing != "" && base != missing:
-		return hub.Errorf(hub.NotFound, "%s needs %s, which does not exist", name, report.Clean(missing)).WithHint("%s", installHint(report.Clean(base)))
+		return core.Errorf(core.NotFound, "%s needs %s, which does not exist", name, report.Clean(missing)).WithHint("%s", installHint(report.Clean(base)))
 	case missing != "":
-		return hub.Errorf(hub.NotFound, "%s needs %s, which is not on your PATH", name, report.Clean(missing)).WithHint("%s", installHint(report.Clean(base)))
+		return core.Errorf(core.NotFound, "%s needs %s, which is not on your PATH", name, report.Clean(missing)).WithHint("%s", installHint(report.Clean(base)))
 	}
 
 	return nil

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 )
 
 // run starts a server on pipes, and returns its exit code and output.
@@ -75,8 +75,8 @@ func TestLocalRefuses(t *testing.T) {
 	} {
 		_, _, _, err := run(t, &gateway.Server{Command: tt.command}, "")
 
-		e, ok := err.(*hub.Error)
-		if !ok || e.Message != tt.want || e.Hint != tt.hint || e.Kind != hub.NotFound {
+		e, ok := err.(*core.Error)
+		if !ok || e.Message != tt.want || e.Hint != tt.hint || e.Kind != core.NotFound {
 			t.Errorf("%s: %v", tt.command, err)
 		}
 	}

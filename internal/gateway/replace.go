@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Replacer replaces the process of a local server without closing its streams. The files and programs of a sandbox are
@@ -64,7 +64,7 @@ func (r *Replacer) Replace(next *Server) error {
 	defer r.mu.Unlock()
 
 	if r.current == nil {
-		return hub.Errorf(hub.Unavailable, "the server has ended")
+		return core.Errorf(core.Unavailable, "the server has ended")
 	}
 
 	r.current.forward(syscall.SIGTERM)

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/sandbox"
 )
 
@@ -26,7 +26,7 @@ func (c sandboxedProcess) forward(sig os.Signal) {
 func (c sandboxedProcess) wait() (int, error) {
 	code, err := c.Wait()
 	if err != nil {
-		err = hub.Errorf(hub.Forbidden, "the server was stopped: %v", err).WithHint("to change its limits: mcpm help sandbox")
+		err = core.Errorf(core.Forbidden, "the server was stopped: %v", err).WithHint("to change its limits: mcpm help sandbox")
 	}
 
 	return code, err
@@ -42,7 +42,7 @@ func startSandboxed(s *Server, path string, in, out, errw *os.File) (process, er
 
 	p, err := sandbox.Start(&spec, in, out, errw)
 	if err != nil {
-		e := hub.Errorf(hub.Forbidden, "%s cannot be run in a sandbox: %v", s.Command, err).WithCause(err)
+		e := core.Errorf(core.Forbidden, "%s cannot be run in a sandbox: %v", s.Command, err).WithCause(err)
 		if lacks, ok := errors.AsType[*sandbox.UnenforcedError](err); ok {
 			return nil, e.WithHint("to start it without this protection: mcpm allow NAME waive=%s", strings.Join(lacks.Aspects, " waive="))
 		}

@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/neterr"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/neterr"
 )
 
 // mcpSession is the session with a streamable HTTP server.
@@ -327,7 +327,7 @@ func (b *Bridge) resume(ctx context.Context, at *streamPosition, ids []json.RawM
 			return
 		}
 
-		if hub.Sleep(ctx, max(at.retry, b.Backoff<<try)) != nil {
+		if core.Sleep(ctx, max(at.retry, b.Backoff<<try)) != nil {
 			continue
 		}
 
@@ -416,7 +416,7 @@ func (b *Bridge) listen(ctx context.Context) {
 				try = 0
 			}
 
-			_ = hub.Sleep(ctx, max(at.retry, min(b.Backoff<<min(try, 6), 30*time.Second)))
+			_ = core.Sleep(ctx, max(at.retry, min(b.Backoff<<min(try, 6), 30*time.Second)))
 		}
 	}()
 }

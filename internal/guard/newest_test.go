@@ -12,11 +12,11 @@ import (
 
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/guard"
 	"github.com/mcphub/mcphub/internal/guard/audit"
 	"github.com/mcphub/mcphub/internal/guard/pins"
 	"github.com/mcphub/mcphub/internal/guard/policy"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 )
 
@@ -80,7 +80,7 @@ func TestAskInTheNewestProtocol(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	p, err := policy.Load(home, install.Project{Dir: t.TempDir()}, []hub.Name{"acme/db"}, func(string) string { return "" })
+	p, err := policy.Load(home, install.Project{Dir: t.TempDir()}, []core.Name{"acme/db"}, func(string) string { return "" })
 	if err != nil {
 		t.Fatal(err)
 	}

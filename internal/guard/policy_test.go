@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/guard"
 	"github.com/mcphub/mcphub/internal/guard/policy"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 )
 
@@ -22,7 +22,7 @@ func ruled(t *testing.T, rc string) setting {
 		t.Fatal(err)
 	}
 
-	p, err := policy.Load(dir, install.Project{Global: true}, []hub.Name{"acme/db"}, func(string) string { return "" })
+	p, err := policy.Load(dir, install.Project{Global: true}, []core.Name{"acme/db"}, func(string) string { return "" })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const (
@@ -57,7 +57,7 @@ func (g *Guard) restart() error {
 	defer cancel()
 
 	for end := time.Now().Add(finishTime); time.Now().Before(end); {
-		if calls, _ := g.unanswered(); len(calls) == 0 || hub.Sleep(ctx, 20*time.Millisecond) != nil {
+		if calls, _ := g.unanswered(); len(calls) == 0 || core.Sleep(ctx, 20*time.Millisecond) != nil {
 			break
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Parse parses an entry of the application's file, as the inverse of Render. It is lenient: it accepts a URL under any
@@ -23,7 +23,7 @@ func Parse(h Host, value json.RawMessage) (Entry, error) {
 func ParseAll(h Host, value json.RawMessage) (e Entry, unread []string, err error) {
 	var all members
 	if err := json.Unmarshal(value, &all); err != nil {
-		return Entry{}, nil, hub.Errorf(hub.Invalid, "an entry is not an object")
+		return Entry{}, nil, core.Errorf(core.Invalid, "an entry is not an object")
 	}
 
 	if e, err = all.entry(h); err != nil {
@@ -123,11 +123,11 @@ func (all members) entry(h Host) (Entry, error) {
 	}
 
 	if json.Unmarshal(command, &e.Command) != nil {
-		return Entry{}, hub.Errorf(hub.Invalid, "the command of an entry is not a string")
+		return Entry{}, core.Errorf(core.Invalid, "the command of an entry is not a string")
 	}
 
 	if raw := all.take("args"); raw != nil && json.Unmarshal(raw, &e.Args) != nil {
-		return Entry{}, hub.Errorf(hub.Invalid, "the arguments of an entry are not a list of strings")
+		return Entry{}, core.Errorf(core.Invalid, "the arguments of an entry are not a list of strings")
 	}
 
 	return e, nil
@@ -203,7 +203,7 @@ var general = []string{
 func Replaced(h Host, value json.RawMessage, keep func(variable string) bool) (json.RawMessage, error) {
 	var all map[string]json.RawMessage
 	if err := json.Unmarshal(value, &all); err != nil {
-		return nil, hub.Errorf(hub.Invalid, "an entry is not an object")
+		return nil, core.Errorf(core.Invalid, "an entry is not an object")
 	}
 
 	env := cmp.Or(h.shape.env, "env")

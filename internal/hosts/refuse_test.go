@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 )
 
 func host(t testing.TB, id string) hosts.Host {
@@ -80,7 +80,7 @@ func TestInsertRefuses(t *testing.T) {
 				t.Errorf("got %v\nwant %s", err, tt.want)
 			}
 
-			if k := hub.KindOf(err); k != hub.Invalid && k != hub.Exists {
+			if k := core.KindOf(err); k != core.Invalid && k != core.Exists {
 				t.Errorf("kind %v", k)
 			}
 		})
@@ -253,7 +253,7 @@ func fuzzFormat(f *testing.F, ids ...string) {
 
 			after, undo, err := h.Insert([]byte(before), name, value)
 			if err != nil {
-				if k := hub.KindOf(err); k != hub.Invalid && k != hub.Exists {
+				if k := core.KindOf(err); k != core.Invalid && k != core.Exists {
 					t.Fatalf("%q: kind %v: %v", before, k, err)
 				}
 

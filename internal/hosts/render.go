@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Entry is a server to configure: with Command if it is local, or with URL if it is remote.
@@ -91,7 +91,7 @@ func Render(h Host, e Entry) (json.RawMessage, error) {
 
 		r, ok := s.remote[transport]
 		if !ok {
-			return nil, hub.Errorf(hub.Invalid, "%s does not support remote servers (%s) in its configuration file", h.Name, transport).
+			return nil, core.Errorf(core.Invalid, "%s does not support remote servers (%s) in its configuration file", h.Name, transport).
 				WithHint("use mcpm to connect it: {\"command\": \"mcpm\", \"args\": [\"run\", \"NAME\"]}")
 		}
 

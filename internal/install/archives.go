@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/bundle"
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 	"github.com/mcphub/mcphub/internal/manifest/mcpb"
 )
 
@@ -24,7 +24,7 @@ func (h Home) WithArchive(sha256 string, open Download, use func(f *os.File, siz
 
 	sum, err := hex.DecodeString(sha256)
 	if err != nil || len(sum) != 32 {
-		return hub.Errorf(hub.Invalid, "%.80q is not a SHA-256 digest", sha256)
+		return core.Errorf(core.Invalid, "%.80q is not a SHA-256 digest", sha256)
 	}
 
 	unlock, err := h.lock("archive-" + sha256[:16])

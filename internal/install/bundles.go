@@ -14,9 +14,9 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/bundle"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 )
 
 // HasBundle reports whether a bundle is in the store.
@@ -94,7 +94,7 @@ func receive(tmp *os.File, integrity string, limit int64, open Download) error {
 		err = download(tmp, 0, integrity, limit, open)
 	}
 
-	if k := hub.KindOf(err); k == hub.Integrity || k == hub.TooLarge {
+	if k := core.KindOf(err); k == core.Integrity || k == core.TooLarge {
 		return errors.Join(err, atomicfile.Discard(tmp))
 	}
 
@@ -125,11 +125,11 @@ func download(tmp *os.File, from int64, integrity string, limit int64, open Down
 	}
 
 	if err != nil {
-		return hub.Errorf(hub.Unavailable, "the download stopped after %d bytes", from+n).WithHint("try again; the download continues from there").WithCause(errors.Join(errBroke, err))
+		return core.Errorf(core.Unavailable, "the download stopped after %d bytes", from+n).WithHint("try again; the download continues from there").WithCause(errors.Join(errBroke, err))
 	}
 
 	if from+n > limit {
-		return hub.Errorf(hub.TooLarge, "it has more than %d bytes", limit)
+		return core.Errorf(core.TooLarge, "it has more than %d bytes", limit)
 	}
 
 	return check(tmp, integrity)
@@ -159,7 +159,7 @@ func (h Home) OpenBundle(a Artifact) (dir string, added []string, err error) {
 	}
 
 	if !h.HasBundle(a) {
-		return "", nil, hub.Errorf(hub.NotFound, "its bundle is not on this machine").WithHint("mcpm install")
+		return "", nil, core.Errorf(core.NotFound, "its bundle is not on this machine").WithHint("mcpm install")
 	}
 
 	f, err := os.Open(dir + ".tgz")
@@ -290,7 +290,7 @@ func sameBytes(a, b io.Reader) (bool, error) {
 func ended(err error) bool { return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) }
 
 func tampered(dir, file, why string) error {
-	return hub.Errorf(hub.Integrity, "it does not match the lockfile").WithIssues([]hub.Issue{
+	return core.Errorf(core.Integrity, "it does not match the lockfile").WithIssues([]core.Issue{
 		{Message: "file      " + file}, {Message: "problem   " + strings.TrimSpace(why)}, {Message: "path      " + dir},
 	}).WithHint("mcpm cache verify --repair")
 }

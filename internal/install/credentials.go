@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Credential is the sign-in for a hub: an API key, or a session with a refresh token.
@@ -74,8 +74,8 @@ func (h Home) AccessToken(ctx context.Context, registry, rejected string, now ti
 	}
 
 	next, err := renew(ctx, c.RefreshToken)
-	if hub.KindOf(err) == hub.Unauthenticated {
-		return "", hub.Errorf(hub.Unauthenticated, "your session on %s has expired", registry).WithHint("mcpm login --registry %s", registry)
+	if core.KindOf(err) == core.Unauthenticated {
+		return "", core.Errorf(core.Unauthenticated, "your session on %s has expired", registry).WithHint("mcpm login --registry %s", registry)
 	}
 
 	if err != nil {

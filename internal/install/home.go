@@ -13,9 +13,9 @@ import (
 	"runtime"
 	"syscall"
 
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 	"github.com/rogpeppe/go-internal/lockedfile"
 )
 
@@ -34,7 +34,7 @@ func OpenHome(getenv func(string) string, userHome string) (Home, error) {
 	dir := getenv("MCPM_HOME")
 	if dir == "" {
 		if userHome == "" {
-			return Home{}, hub.Errorf(hub.Invalid, "no home directory found").
+			return Home{}, core.Errorf(core.Invalid, "no home directory found").
 				WithHint("set MCPM_HOME to a directory")
 		}
 
@@ -43,7 +43,7 @@ func OpenHome(getenv func(string) string, userHome string) (Home, error) {
 
 	abs, err := filepath.Abs(dir)
 	if err != nil {
-		return Home{}, hub.Errorf(hub.Invalid, "MCPM_HOME %q: %v", dir, err)
+		return Home{}, core.Errorf(core.Invalid, "MCPM_HOME %q: %v", dir, err)
 	}
 
 	return Home{abs}, nil
@@ -100,11 +100,11 @@ func ReadFile(path string, limit int64) ([]byte, error) {
 	}
 
 	if info.IsDir() {
-		return nil, hub.Errorf(hub.Invalid, "%s is a directory", path)
+		return nil, core.Errorf(core.Invalid, "%s is a directory", path)
 	}
 
 	if info.Size() > limit {
-		return nil, hub.Errorf(hub.TooLarge, "%s has %d bytes; the limit is %d", path, info.Size(), limit)
+		return nil, core.Errorf(core.TooLarge, "%s has %d bytes; the limit is %d", path, info.Size(), limit)
 	}
 
 	data, err := os.ReadFile(path)
@@ -220,12 +220,12 @@ func writeError(path string, err error) error {
 	}
 
 	if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) {
-		return hub.Errorf(hub.Forbidden, "cannot write %s: %v", path, why).
+		return core.Errorf(core.Forbidden, "cannot write %s: %v", path, why).
 			WithHint("check the permissions of %s, or use another directory (-C DIR or MCPM_HOME)", filepath.Dir(path)).WithCause(err)
 	}
 
 	if errors.Is(err, syscall.ENOTDIR) {
-		return hub.Errorf(hub.Invalid, "cannot write %s: part of the path is a file", path).WithCause(err)
+		return core.Errorf(core.Invalid, "cannot write %s: part of the path is a file", path).WithCause(err)
 	}
 
 	return diskError(err)
@@ -236,19 +236,19 @@ const diskFull = syscall.Errno(112)
 
 // diskError adds a kind to file system errors, so that users see them.
 func diskError(err error) error {
-	var e *hub.Error
+	var e *core.Error
 	if err == nil || errors.As(err, &e) {
 		return err
 	}
 
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		return hub.Errorf(hub.Forbidden, "%v", err).WithHint("check the permissions of the file and its directory").WithCause(err)
+		return core.Errorf(core.Forbidden, "%v", err).WithHint("check the permissions of the file and its directory").WithCause(err)
 	case errors.Is(err, syscall.ENOSPC), runtime.GOOS == "windows" && errors.Is(err, diskFull):
-		return hub.Errorf(hub.Unavailable, "%v", err).WithHint("free some disk space and try again").WithCause(err)
+		return core.Errorf(core.Unavailable, "%v", err).WithHint("free some disk space and try again").WithCause(err)
 	}
 
-	return hub.Errorf(hub.Invalid, "%v", err).WithCause(err)
+	return core.Errorf(core.Invalid, "%v", err).WithCause(err)
 }
 
 // readJSON reads one of mcpm's JSON files into out. If the file does not exist, out stays unchanged.
@@ -259,7 +259,7 @@ func readJSON(path string, out any) error {
 	}
 
 	if err := input.Unmarshal(data, out); err != nil {
-		return hub.Errorf(hub.Invalid, "%s %v", path, err).
+		return core.Errorf(core.Invalid, "%s %v", path, err).
 			WithHint("this file belongs to mcpm; correct it, or move it away to start over")
 	}
 

@@ -4,9 +4,9 @@ import (
 	"encoding/json"
 	"slices"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install/hostrecord"
 )
 
@@ -16,7 +16,7 @@ type Adoption struct {
 	Path   string
 	Key    string
 	Was    json.RawMessage // the entry as it was read; if it has changed since, it is skipped
-	Server hub.Name
+	Server core.Name
 	Words  []string // arguments after the server and its project: "--entry KEY", "-- ARGS"
 	Moved  []string // variables whose values mcpm now stores; others are kept
 }
@@ -29,7 +29,7 @@ func (r *Registrar) Adopt(p Project, list []Adoption) ([]Change, error) {
 		var mine []Adoption
 
 		for _, a := range list {
-			names, err := r.wanted(rec, h, path, f, Want{p, []hub.Name{a.Server}})
+			names, err := r.wanted(rec, h, path, f, Want{p, []core.Name{a.Server}})
 			if err != nil {
 				return nil, err
 			}
@@ -76,7 +76,7 @@ func (r *Registrar) replaceIn(h hosts.Host, path string, f *hostrecord.File, p P
 	for _, a := range list {
 		c := Change{Host: h, Path: path, Server: a.Server, Key: a.Key, Action: "replaced"}
 		if !hostrecord.Same(have[a.Key], a.Was) {
-			c.Action, c.Err = "failed", hub.Errorf(hub.Conflict, "the entry %q has changed in the meantime", a.Key).WithHint("try again")
+			c.Action, c.Err = "failed", core.Errorf(core.Conflict, "the entry %q has changed in the meantime", a.Key).WithHint("try again")
 			changes = append(changes, c)
 
 			continue

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install/hostrecord"
 )
 
@@ -316,7 +316,7 @@ func (r *Registrar) Restore(h hosts.Host, b Backup) error {
 	}
 
 	if text == nil {
-		return hub.Errorf(hub.NotFound, "the backup %s no longer exists", b.Path)
+		return core.Errorf(core.NotFound, "the backup %s no longer exists", b.Path)
 	}
 
 	have, err := h.Entries(text)
@@ -362,7 +362,7 @@ func (r *Registrar) ours(h hosts.Host, have map[string]json.RawMessage) map[stri
 			continue
 		}
 
-		name, err := hub.ParseLocalName(line[2])
+		name, err := core.ParseLocalName(line[2])
 		if err != nil || name.String() != line[2] {
 			continue
 		}

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install/hostrecord"
 )
 
@@ -67,7 +67,7 @@ func (h Home) HostEntries(p Project) (out []HostEntry) {
 
 // restore puts the entries in Earlier back for the servers that a file lacks, and adds them to f and have. It
 // returns the new text and their keys.
-func (r *Registrar) restore(h hosts.Host, path string, text []byte, f *hostrecord.File, have map[string]json.RawMessage, p Project, names []hub.Name) (_ []byte, keys []string, _ error) {
+func (r *Registrar) restore(h hosts.Host, path string, text []byte, f *hostrecord.File, have map[string]json.RawMessage, p Project, names []core.Name) (_ []byte, keys []string, _ error) {
 	present := slices.Collect(maps.Values(f.Entries))
 
 	for _, e := range r.Earlier {

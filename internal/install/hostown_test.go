@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 )
 
@@ -20,7 +20,7 @@ func TestOwnFile(t *testing.T) {
 	p := install.Project{Dir: t.TempDir()}
 	other := install.Project{Dir: t.TempDir()}
 	own := filepath.Join(p.Dir, ".cursor", "mcp.json")
-	sync := func(p install.Project, want []string, servers ...hub.Name) {
+	sync := func(p install.Project, want []string, servers ...core.Name) {
 		t.Helper()
 
 		r := &install.Registrar{Home: r.Home, Env: r.Env, Command: r.Command, EnvVars: map[string]string{"MCPM_HOME": home}}
@@ -97,8 +97,8 @@ func TestOwnFileLeadsOut(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		changes, err := r.Sync(install.Want{Project: p, Servers: []hub.Name{"acme/db"}})
-		if err != nil || len(changes) != 1 || hub.KindOf(changes[0].Err) != hub.Forbidden {
+		changes, err := r.Sync(install.Want{Project: p, Servers: []core.Name{"acme/db"}})
+		if err != nil || len(changes) != 1 || core.KindOf(changes[0].Err) != core.Forbidden {
 			t.Errorf("%s: %+v %v", name, changes, err)
 		}
 
@@ -115,7 +115,7 @@ func TestRepository(t *testing.T) {
 	write(t, user, "{}\n")
 
 	p := install.Project{Dir: t.TempDir()}
-	want := install.Want{Project: p, Servers: []hub.Name{"acme/db"}}
+	want := install.Want{Project: p, Servers: []core.Name{"acme/db"}}
 
 	if _, err := r.Sync(want); err != nil {
 		t.Fatal(err)
@@ -147,7 +147,7 @@ func TestRepository(t *testing.T) {
 		t.Errorf("%v, the project's file is\n%s", err, text)
 	}
 
-	if _, err := r.Sync(install.Want{Project: install.Project{Dir: home, Global: true}, Servers: []hub.Name{"acme/web"}}); err != nil {
+	if _, err := r.Sync(install.Want{Project: install.Project{Dir: home, Global: true}, Servers: []core.Name{"acme/web"}}); err != nil {
 		t.Fatal(err)
 	}
 

@@ -7,13 +7,13 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install/hostchoice"
 	"github.com/mcphub/mcphub/internal/install/hostrecord"
 )
 
-func (r *Registrar) entry(h hosts.Host, p Project, name hub.Name, more ...string) hosts.Entry {
+func (r *Registrar) entry(h hosts.Host, p Project, name core.Name, more ...string) hosts.Entry {
 	e := hosts.RunEntry(r.Command, name.String())
 	if !p.Global {
 		e.Args = append(e.Args, "-C", p.Dir)
@@ -26,7 +26,7 @@ func (r *Registrar) entry(h hosts.Host, p Project, name hub.Name, more ...string
 }
 
 // entryIn returns the entry for a file. Entries in project files must also work on other machines.
-func (r *Registrar) entryIn(f *hostrecord.File, h hosts.Host, p Project, name hub.Name, more ...string) hosts.Entry {
+func (r *Registrar) entryIn(f *hostrecord.File, h hosts.Host, p Project, name core.Name, more ...string) hosts.Entry {
 	if f.Own != "" {
 		return h.SharedEntry(name.String(), more...)
 	}
@@ -94,7 +94,7 @@ func (r *Registrar) shares(h hosts.Host, p Project) bool {
 // formerKey identifies an entry that moves from the user's file to one of the project.
 type formerKey struct {
 	host, project string
-	server        hub.Name
+	server        core.Name
 }
 
 // readFormer reads the entries in users' files that move to files of these projects, so that changes of the user are kept.

@@ -3,8 +3,8 @@ package install
 import (
 	"slices"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install/hostrecord"
 )
 
@@ -12,14 +12,14 @@ import (
 type HostFile struct {
 	Host    hosts.Host
 	Scope   hosts.Scope
-	Path    string       // "" if the application does not support this system
-	Moved   bool         // the user changed its path
-	Found   bool         // the application is installed, or the project file exists
-	Takes   bool         // installed servers are added to it
-	Servers [][]hub.Name // servers of each requested project, sorted
-	Beyond  int          // servers that mcpm added for other projects
-	Others  int          // entries not managed by mcpm
-	Err     error        // error when reading the file
+	Path    string        // "" if the application does not support this system
+	Moved   bool          // the user changed its path
+	Found   bool          // the application is installed, or the project file exists
+	Takes   bool          // installed servers are added to it
+	Servers [][]core.Name // servers of each requested project, sorted
+	Beyond  int           // servers that mcpm added for other projects
+	Others  int           // entries not managed by mcpm
+	Err     error         // error when reading the file
 }
 
 // Files returns the user file of every known application, and the existing application files of the project at
@@ -58,7 +58,7 @@ func (r *Registrar) Files(projects ...Project) ([]HostFile, error) {
 
 // look reads the file. It does not count recorded entries that the file no longer has.
 func (f *HostFile) look(rec *hostrecord.File, keys []string) {
-	f.Servers = make([][]hub.Name, len(keys))
+	f.Servers = make([][]core.Name, len(keys))
 	if f.Path == "" {
 		return
 	}

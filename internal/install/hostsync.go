@@ -7,8 +7,8 @@ import (
 	"os"
 	"slices"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install/hostchoice"
 	"github.com/mcphub/mcphub/internal/install/hostrecord"
 )
@@ -16,7 +16,7 @@ import (
 // Want is the list of servers of a project that applications should have.
 type Want struct {
 	Project Project
-	Servers []hub.Name
+	Servers []core.Name
 }
 
 // Sync updates the files of AI applications: it adds missing servers, and removes servers of the same projects that are
@@ -64,7 +64,7 @@ func (r *Registrar) Sync(wants ...Want) ([]Change, error) {
 				return all, err
 			}
 
-			var gone []hub.Name
+			var gone []core.Name
 
 			for _, e := range f.Entries {
 				if e.Project == w.Project.valuesKey() && !e.Left && !slices.Contains(names, e.Server) {
@@ -101,7 +101,7 @@ func (r *Registrar) Recorded() ([]Want, error) {
 		return nil, err
 	}
 
-	servers := map[string]map[hub.Name]bool{}
+	servers := map[string]map[core.Name]bool{}
 
 	for _, f := range rec.Files {
 		for _, e := range f.Entries {
@@ -110,7 +110,7 @@ func (r *Registrar) Recorded() ([]Want, error) {
 			}
 
 			if servers[e.Project] == nil {
-				servers[e.Project] = map[hub.Name]bool{}
+				servers[e.Project] = map[core.Name]bool{}
 			}
 
 			servers[e.Project][e.Server] = true
@@ -133,14 +133,14 @@ func (r *Registrar) Recorded() ([]Want, error) {
 
 // Narrow limits servers of a project to some applications, or removes the limit if there are no hosts. It takes effect
 // with the next Sync or Register.
-func (r *Registrar) Narrow(p Project, servers []hub.Name, hosts []string) {
+func (r *Registrar) Narrow(p Project, servers []core.Name, hosts []string) {
 	if r.narrowed.Only == nil {
-		r.narrowed.Only = map[string]map[hub.Name][]string{}
+		r.narrowed.Only = map[string]map[core.Name][]string{}
 	}
 
 	key := p.valuesKey()
 	if r.narrowed.Only[key] == nil {
-		r.narrowed.Only[key] = map[hub.Name][]string{}
+		r.narrowed.Only[key] = map[core.Name][]string{}
 	}
 
 	for _, n := range servers {
@@ -149,7 +149,7 @@ func (r *Registrar) Narrow(p Project, servers []hub.Name, hosts []string) {
 }
 
 // Widen adds applications to those that a server is limited to. A server without a limit stays so.
-func (r *Registrar) Widen(p Project, server hub.Name, hosts []string) error {
+func (r *Registrar) Widen(p Project, server core.Name, hosts []string) error {
 	rec, err := r.readRecord()
 	if err != nil {
 		return err
@@ -157,14 +157,14 @@ func (r *Registrar) Widen(p Project, server hub.Name, hosts []string) error {
 
 	if only := rec.Only[p.valuesKey()][server]; len(only) > 0 {
 		all := slices.DeleteFunc(slices.Concat(only, hosts), func(id string) bool { return id == nowhere })
-		r.Narrow(p, []hub.Name{server}, slices.Compact(slices.Sorted(slices.Values(all))))
+		r.Narrow(p, []core.Name{server}, slices.Compact(slices.Sorted(slices.Values(all))))
 	}
 
 	return nil
 }
 
 // Selection has the applications that servers are limited to, by the directory of their project and by server.
-type Selection map[string]map[hub.Name][]string
+type Selection map[string]map[core.Name][]string
 
 // Selection returns the limits for the servers of a project, and of the members of its workspace.
 func (h Home) Selection(p Project) (Selection, error) {
@@ -185,9 +185,9 @@ func (h Home) Selection(p Project) (Selection, error) {
 }
 
 // Select limits servers of a project as in an earlier selection.
-func (r *Registrar) Select(p Project, servers []hub.Name, was Selection) {
+func (r *Registrar) Select(p Project, servers []core.Name, was Selection) {
 	for _, name := range servers {
-		r.Narrow(p, []hub.Name{name}, was[p.valuesKey()][name])
+		r.Narrow(p, []core.Name{name}, was[p.valuesKey()][name])
 	}
 }
 
@@ -202,20 +202,20 @@ const nowhere = "none"
 
 // Withhold excludes servers of a project from all applications until Narrow is called. It does not edit files, so
 // existing entries stay.
-func (r *Registrar) Withhold(p Project, servers []hub.Name) error {
+func (r *Registrar) Withhold(p Project, servers []core.Name) error {
 	in, err := r.Where(p)
 	if err != nil {
 		return err
 	}
 
-	r.Narrow(p, slices.DeleteFunc(slices.Clone(servers), func(n hub.Name) bool { return len(in[n]) > 0 }), []string{nowhere})
+	r.Narrow(p, slices.DeleteFunc(slices.Clone(servers), func(n core.Name) bool { return len(in[n]) > 0 }), []string{nowhere})
 
 	return r.Save()
 }
 
 // wanted returns the servers for a file. There are none if the application is excluded, if the user changed the path of
 // its file, or if the project uses another file.
-func (r *Registrar) wanted(rec *hostrecord.Record, h hosts.Host, path string, f *hostrecord.File, w Want) ([]hub.Name, error) {
+func (r *Registrar) wanted(rec *hostrecord.Record, h hosts.Host, path string, f *hostrecord.File, w Want) ([]core.Name, error) {
 	if f.Own != "" && f.Own != w.Project.valuesKey() || f.Own == "" && (!r.takes(h) || r.Env.Override[h.ID] != "" && path != h.UserPath(r.Env)) {
 		return nil, nil
 	}
@@ -227,7 +227,7 @@ func (r *Registrar) wanted(rec *hostrecord.Record, h hosts.Host, path string, f 
 
 	only := rec.Only[w.Project.valuesKey()]
 
-	return slices.DeleteFunc(slices.Clone(w.Servers), func(n hub.Name) bool {
+	return slices.DeleteFunc(slices.Clone(w.Servers), func(n core.Name) bool {
 		return len(only[n]) > 0 && !slices.Contains(only[n], h.ID)
 	}), nil
 }
@@ -265,13 +265,13 @@ func (r *Registrar) takes(h hosts.Host) bool {
 }
 
 // Where returns the applications with a recorded entry for each server of a project.
-func (r *Registrar) Where(p Project) (map[hub.Name][]string, error) {
+func (r *Registrar) Where(p Project) (map[core.Name][]string, error) {
 	rec, err := r.readRecord()
 	if err != nil {
 		return nil, err
 	}
 
-	out := map[hub.Name][]string{}
+	out := map[core.Name][]string{}
 
 	for _, h := range hosts.All() { // in their usual order
 		for _, f := range rec.Files {

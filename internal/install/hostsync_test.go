@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 )
 
@@ -50,7 +50,7 @@ func TestHostsOfARepository(t *testing.T) {
 
 	write(t, filepath.Join(project, ".mcpmrc"), `{"hostPaths": {"cursor": "/etc/cron.d/mine"}}`)
 
-	if _, err := load(); hub.KindOf(err) != hub.Forbidden {
+	if _, err := load(); core.KindOf(err) != core.Forbidden {
 		t.Errorf("a path in a project's file: %v", err)
 	}
 	// The registrar reads the files of other projects by the same rules.
@@ -59,8 +59,8 @@ func TestHostsOfARepository(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	changes, err := r.Sync(install.Want{Project: install.Project{Dir: project}, Servers: []hub.Name{"acme/db"}})
-	if err != nil || len(changes) != 1 || hub.KindOf(changes[0].Err) != hub.Forbidden {
+	changes, err := r.Sync(install.Want{Project: install.Project{Dir: project}, Servers: []core.Name{"acme/db"}})
+	if err != nil || len(changes) != 1 || core.KindOf(changes[0].Err) != core.Forbidden {
 		t.Errorf("%+v %v", changes, err)
 	}
 }
@@ -131,7 +131,7 @@ func TestSync(t *testing.T) {
 	p := install.Project{Dir: t.TempDir()}
 	other := install.Project{Dir: t.TempDir()}
 	narrow := func(*install.Registrar) {}
-	sync := func(want []string, servers ...hub.Name) {
+	sync := func(want []string, servers ...core.Name) {
 		t.Helper()
 
 		dry := &install.Registrar{Home: r.Home, Env: r.Env, Command: r.Command, Takes: r.Takes, DryRun: true}
@@ -147,7 +147,7 @@ func TestSync(t *testing.T) {
 	sync([]string{"cursor @acme/db added", "zed @acme/db added"}, "acme/db")
 	sync(nil, "acme/db")
 
-	if changes, err := r.Sync(install.Want{Project: other, Servers: []hub.Name{"acme/files"}}); err != nil || len(changes) != 2 {
+	if changes, err := r.Sync(install.Want{Project: other, Servers: []core.Name{"acme/files"}}); err != nil || len(changes) != 2 {
 		t.Fatalf("%+v %v", changes, err)
 	}
 
@@ -155,7 +155,7 @@ func TestSync(t *testing.T) {
 	sync([]string{"cursor @acme/db added", "cursor @acme/web added", "zed @acme/web added"}, "acme/db", "acme/web")
 	sync([]string{"cursor @acme/db removed", "zed @acme/db removed"}, "acme/web")
 
-	narrow = func(r *install.Registrar) { r.Narrow(p, []hub.Name{"acme/web"}, []string{"zed"}) }
+	narrow = func(r *install.Registrar) { r.Narrow(p, []core.Name{"acme/web"}, []string{"zed"}) }
 
 	sync([]string{"cursor @acme/web removed"}, "acme/web")
 
@@ -163,7 +163,7 @@ func TestSync(t *testing.T) {
 
 	sync(nil, "acme/web") // it stays so
 
-	narrow = func(r *install.Registrar) { r.Narrow(p, []hub.Name{"acme/web"}, nil) }
+	narrow = func(r *install.Registrar) { r.Narrow(p, []core.Name{"acme/web"}, nil) }
 
 	sync([]string{"cursor @acme/web added"}, "acme/web")
 
@@ -198,14 +198,14 @@ func TestEdits(t *testing.T) {
 	write(t, file, "{}\n")
 
 	p := install.Project{Dir: t.TempDir()}
-	if _, err := r.Sync(install.Want{Project: p, Servers: []hub.Name{"acme/db"}}); err != nil {
+	if _, err := r.Sync(install.Want{Project: p, Servers: []core.Name{"acme/db"}}); err != nil {
 		t.Fatal(err)
 	}
 
 	before, _ := os.ReadFile(file)
 
 	dry := &install.Registrar{Home: r.Home, Env: r.Env, Command: r.Command, DryRun: true}
-	if _, err := dry.Sync(install.Want{Project: p, Servers: []hub.Name{"acme/web"}}); err != nil {
+	if _, err := dry.Sync(install.Want{Project: p, Servers: []core.Name{"acme/web"}}); err != nil {
 		t.Fatal(err)
 	}
 
@@ -232,7 +232,7 @@ func TestRestore(t *testing.T) {
 	first := `{"mcpServers": {"mine": {"command": "mine"}}}`
 	write(t, file, first)
 	p := install.Project{Dir: t.TempDir()}
-	want := install.Want{Project: p, Servers: []hub.Name{"acme/db"}}
+	want := install.Want{Project: p, Servers: []core.Name{"acme/db"}}
 	sync := func() []string {
 		t.Helper()
 
@@ -304,7 +304,7 @@ func TestRestore(t *testing.T) {
 
 	now, _ := os.ReadFile(file)
 
-	if err := r.Restore(cursor, install.Backup{ID: "x", Path: broken}); hub.KindOf(err) != hub.Invalid {
+	if err := r.Restore(cursor, install.Backup{ID: "x", Path: broken}); core.KindOf(err) != core.Invalid {
 		t.Errorf("a backup that is not a valid file for Cursor: %v", err)
 	}
 
@@ -320,7 +320,7 @@ func TestFiles(t *testing.T) {
 	write(t, filepath.Join(home, ".claude.json"), `{ broken`)
 
 	one, two := install.Project{Dir: t.TempDir()}, install.Project{Dir: t.TempDir()}
-	if _, err := r.Sync(install.Want{Project: one, Servers: []hub.Name{"acme/db", "acme/web"}}, install.Want{Project: two, Servers: []hub.Name{"acme/db"}}); err != nil {
+	if _, err := r.Sync(install.Want{Project: one, Servers: []core.Name{"acme/db", "acme/web"}}, install.Want{Project: two, Servers: []core.Name{"acme/db"}}); err != nil {
 		t.Fatal(err)
 	}
 
@@ -384,7 +384,7 @@ func TestAdopt(t *testing.T) {
 	other := a
 
 	other.Was = []byte(`{"command": "other"}`)
-	if changes, err := r.Adopt(p, []install.Adoption{other}); err != nil || len(changes) != 1 || hub.KindOf(changes[0].Err) != hub.Conflict {
+	if changes, err := r.Adopt(p, []install.Adoption{other}); err != nil || len(changes) != 1 || core.KindOf(changes[0].Err) != core.Conflict {
 		t.Errorf("an entry that changed: %+v %v", changes, err)
 	}
 
@@ -414,7 +414,7 @@ func TestAdopt(t *testing.T) {
 		t.Errorf("got %s\nwant %s", got, want)
 	}
 
-	w := install.Want{Project: p, Servers: []hub.Name{"acme/db"}}
+	w := install.Want{Project: p, Servers: []core.Name{"acme/db"}}
 	if changes, err := r.Sync(w); err != nil || acts(changes) != nil {
 		t.Errorf("it is out of step at once: %+v %v", changes, err)
 	}
@@ -452,7 +452,7 @@ func TestAliasIsTaken(t *testing.T) {
 	write(t, filepath.Join(home, ".cursor", "mcp.json"), `{"mcpServers": {"db": {"command": "mine"}}}`)
 	p := install.Project{Dir: t.TempDir()}
 
-	changes, err := r.Register(p, []hub.Name{"db"})
+	changes, err := r.Register(p, []core.Name{"db"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -480,7 +480,7 @@ func TestEntryWithoutRecord(t *testing.T) {
 
 	write(t, file, `{"mcpServers": {"other": {"command": "other"}}}`)
 
-	want := install.Want{Project: install.Project{Dir: t.TempDir()}, Servers: []hub.Name{"acme/db"}}
+	want := install.Want{Project: install.Project{Dir: t.TempDir()}, Servers: []core.Name{"acme/db"}}
 	if changes, err := r.Sync(want); err != nil || len(changes) != 1 || changes[0].Action != "added" {
 		t.Fatalf("%+v %v", changes, err)
 	}
@@ -520,7 +520,7 @@ func TestRenamedProject(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if _, err := r.Sync(install.Want{Project: install.Project{Dir: old}, Servers: []hub.Name{"acme/db"}}); err != nil {
+	if _, err := r.Sync(install.Want{Project: install.Project{Dir: old}, Servers: []core.Name{"acme/db"}}); err != nil {
 		t.Fatal(err)
 	}
 
@@ -535,7 +535,7 @@ func TestRenamedProject(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	changes, err := r.Sync(install.Want{Project: install.Project{Dir: renamed}, Servers: []hub.Name{"acme/db"}})
+	changes, err := r.Sync(install.Want{Project: install.Project{Dir: renamed}, Servers: []core.Name{"acme/db"}})
 	if diff := cmp.Diff([]string{"cursor @acme/db updated"}, acts(changes)); diff != "" || err != nil {
 		t.Errorf("%v (-want +got):\n%s", err, diff)
 	}

@@ -3,17 +3,17 @@ package install
 import (
 	"maps"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // links is the content of links.json: the linked working copies by project directory and server.
-type links map[string]map[hub.Name]string
+type links map[string]map[core.Name]string
 
 func (h Home) linksPath() string { return h.path("links.json") }
 
 // Links returns the directories of the linked working copies in a project, by server name. They are specific to the
 // user and machine: project files cannot create links.
-func (h Home) Links(p Project) (map[hub.Name]string, error) {
+func (h Home) Links(p Project) (map[core.Name]string, error) {
 	all := links{}
 	err := readJSON(h.linksPath(), &all)
 
@@ -22,7 +22,7 @@ func (h Home) Links(p Project) (map[hub.Name]string, error) {
 
 // Link links the working copy in dir as a server in a project, or removes the link if dir is "". It reports whether
 // anything changed.
-func (h Home) Link(p Project, name hub.Name, dir string) (bool, error) {
+func (h Home) Link(p Project, name core.Name, dir string) (bool, error) {
 	unlock, err := h.lock("links")
 	if err != nil {
 		return false, err
@@ -36,7 +36,7 @@ func (h Home) Link(p Project, name hub.Name, dir string) (bool, error) {
 
 	of := maps.Clone(all[p.Dir])
 	if of == nil {
-		of = map[hub.Name]string{}
+		of = map[core.Name]string{}
 	}
 
 	if of[name] = dir; dir == "" {

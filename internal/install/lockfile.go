@@ -11,8 +11,8 @@ import (
 	"sort"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
@@ -29,7 +29,7 @@ const MaxLock = 32 << 20
 // Lockfile is the content of mcpm-lock.json. Unknown fields are preserved, so that older versions of mcpm do not remove
 // data of newer ones.
 type Lockfile struct {
-	Servers map[hub.Name]*Locked
+	Servers map[core.Name]*Locked
 	extra   map[string]json.RawMessage
 }
 
@@ -74,12 +74,12 @@ type Tree struct {
 }
 
 // Of returns the server name on the hub for an id in the lockfile.
-func (l *Locked) Of(id hub.Name) hub.Name {
+func (l *Locked) Of(id core.Name) core.Name {
 	if l == nil || l.Name == "" {
 		return id
 	}
 
-	n, err := hub.ParseTarget(l.Name)
+	n, err := core.ParseTarget(l.Name)
 	if err != nil {
 		return id
 	}
@@ -89,8 +89,8 @@ func (l *Locked) Of(id hub.Name) hub.Name {
 
 // Check compares an entry with the manifest of its digest: name and version must match. It fails with Integrity if the
 // lockfile was changed.
-func (l *Locked) Check(id hub.Name, m *manifest.Manifest) error {
-	name, err := hub.ParseTarget(m.Name)
+func (l *Locked) Check(id core.Name, m *manifest.Manifest) error {
+	name, err := core.ParseTarget(m.Name)
 	if err == nil && name == l.Of(id) && m.Version == l.Version {
 		return nil
 	}
@@ -100,21 +100,21 @@ func (l *Locked) Check(id hub.Name, m *manifest.Manifest) error {
 		hint = "if the server was renamed, run mcpm ci; otherwise, " + hint
 	}
 
-	return hub.Errorf(hub.Integrity, "its manifest does not match the lockfile").WithIssues([]hub.Issue{
+	return core.Errorf(core.Integrity, "its manifest does not match the lockfile").WithIssues([]core.Issue{
 		{Message: "its manifest does not match the lockfile"},
 		{Message: fmt.Sprintf("lockfile  %s %.80q", l.Of(id), l.Version)}, {Message: fmt.Sprintf("manifest  %.200q %.80q", m.Name, m.Version)},
 	}).WithHint("%s", hint)
 }
 
 // checkName checks the name of an entry: only aliases have a separate server name.
-func (l *Locked) checkName(id hub.Name) error {
+func (l *Locked) checkName(id core.Name) error {
 	if l.Name == "" && !id.IsAlias() {
 		return nil
 	}
 
-	n, err := hub.ParseTarget(l.Name)
+	n, err := core.ParseTarget(l.Name)
 	if err == nil && n != id && !id.IsAlias() {
-		err = hub.Errorf(hub.Invalid, "it is an alias of %s", n)
+		err = core.Errorf(core.Invalid, "it is an alias of %s", n)
 	}
 
 	return err
@@ -132,7 +132,7 @@ func (l *Locked) Bundle() *Artifact {
 }
 
 // NewLockfile returns an empty lockfile.
-func NewLockfile() *Lockfile { return &Lockfile{Servers: map[hub.Name]*Locked{}} }
+func NewLockfile() *Lockfile { return &Lockfile{Servers: map[core.Name]*Locked{}} }
 
 // ReadLockfile reads the lockfile at path. It returns an empty lockfile if the file does not exist.
 func ReadLockfile(path string) (*Lockfile, error) {
@@ -157,10 +157,10 @@ func inLockfile(path string, err error) error {
 		return nil
 	}
 
-	e := hub.Errorf(hub.KindOf(err), "%s: %s", path, err.Error())
+	e := core.Errorf(core.KindOf(err), "%s: %s", path, err.Error())
 	e.Hint = "correct it, or restore it from version control"
 
-	var told *hub.Error
+	var told *core.Error
 	if errors.As(err, &told) && told.Hint != "" {
 		e.Hint = told.Hint
 	}
@@ -172,12 +172,12 @@ func inLockfile(path string, err error) error {
 func syntaxError(text []byte, err error) error {
 	syntax, ok := errors.AsType[*json.SyntaxError](err)
 	if len(bytes.TrimSpace(text)) == 0 {
-		return hub.Errorf(hub.Invalid, "it is empty")
+		return core.Errorf(core.Invalid, "it is empty")
 	} else if !ok {
-		return hub.Errorf(hub.Invalid, "line 1, column 1: it is not a JSON object")
+		return core.Errorf(core.Invalid, "line 1, column 1: it is not a JSON object")
 	}
 
-	return hub.Errorf(hub.Invalid, "%s: not JSON: %v", position(text, int(syntax.Offset)-1), err)
+	return core.Errorf(core.Invalid, "%s: not JSON: %v", position(text, int(syntax.Offset)-1), err)
 }
 
 func position(text []byte, offset int) string {
@@ -187,8 +187,8 @@ func position(text []byte, offset int) string {
 }
 
 // entryError names the position of an invalid entry.
-func entryError(text, entry []byte, name hub.Name, err error) error {
-	return hub.Errorf(hub.Invalid, "%s: servers.%s: %s", position(text, bytes.Index(text, entry)), name, err.Error())
+func entryError(text, entry []byte, name core.Name, err error) error {
+	return core.Errorf(core.Invalid, "%s: servers.%s: %s", position(text, bytes.Index(text, entry)), name, err.Error())
 }
 
 // ParseLockfile parses a lockfile. It fails with Invalid and the location if it is damaged, and with Conflict if it
@@ -196,11 +196,11 @@ func entryError(text, entry []byte, name hub.Name, err error) error {
 func ParseLockfile(data []byte) (*Lockfile, error) {
 	data, err := input.Text(data)
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "it %v", err).WithHint(input.SaveAsUTF8)
+		return nil, core.Errorf(core.Invalid, "it %v", err).WithHint(input.SaveAsUTF8)
 	}
 
 	if line := jsonc.ConflictLine(data); line > 0 {
-		return nil, hub.Errorf(hub.Conflict, "line %d, column 1: it contains merge conflict markers (<<<<<<<)", line).
+		return nil, core.Errorf(core.Conflict, "line %d, column 1: it contains merge conflict markers (<<<<<<<)", line).
 			WithHint("resolve the conflicts in mcp.json, if it has any. Then mcpm install merges the lockfile")
 	}
 
@@ -211,11 +211,11 @@ func ParseLockfile(data []byte) (*Lockfile, error) {
 
 	var version int
 	if err := json.Unmarshal(top["lockfileVersion"], &version); err != nil || version < 1 {
-		return nil, hub.Errorf(hub.Invalid, "lockfileVersion is missing or not a number")
+		return nil, core.Errorf(core.Invalid, "lockfileVersion is missing or not a number")
 	}
 
 	if version > LockVersion {
-		return nil, hub.Errorf(hub.Conflict, "lockfileVersion is %d; this mcpm supports %d", version, LockVersion).
+		return nil, core.Errorf(core.Conflict, "lockfileVersion is %d; this mcpm supports %d", version, LockVersion).
 			WithHint("update mcpm")
 	}
 
@@ -224,18 +224,18 @@ func ParseLockfile(data []byte) (*Lockfile, error) {
 	var servers map[string]json.RawMessage
 	if raw, ok := top["servers"]; ok {
 		if err := json.Unmarshal(raw, &servers); err != nil {
-			return nil, hub.Errorf(hub.Invalid, "servers is not an object")
+			return nil, core.Errorf(core.Invalid, "servers is not an object")
 		}
 	}
 
 	for key, raw := range servers {
-		name, err := hub.ParseLocalName(key)
+		name, err := core.ParseLocalName(key)
 		if err != nil {
-			return nil, hub.Errorf(hub.Invalid, "%s: servers: %s", position(data, bytes.Index(data, raw)), err.Error())
+			return nil, core.Errorf(core.Invalid, "%s: servers: %s", position(data, bytes.Index(data, raw)), err.Error())
 		}
 
 		if l.Servers[name] != nil {
-			return nil, hub.Errorf(hub.Invalid, "servers: duplicate entry %s", name)
+			return nil, core.Errorf(core.Invalid, "servers: duplicate entry %s", name)
 		}
 
 		entry, err := parseLocked(raw)
@@ -264,28 +264,28 @@ func ParseLockfile(data []byte) (*Lockfile, error) {
 func parseLocked(raw json.RawMessage) (*Locked, error) {
 	e := &Locked{}
 	if err := json.Unmarshal(raw, e); err != nil {
-		return nil, hub.Errorf(hub.Invalid, "%s", strings.TrimPrefix(err.Error(), "json: "))
+		return nil, core.Errorf(core.Invalid, "%s", strings.TrimPrefix(err.Error(), "json: "))
 	}
 
 	switch {
-	case e.Version == "" || len(e.Version) > hub.MaxVersion || strings.ContainsAny(e.Version, "/\\ \t\r\n"):
-		return nil, hub.Errorf(hub.Invalid, "version %.80q is not a version", e.Version)
+	case e.Version == "" || len(e.Version) > core.MaxVersion || strings.ContainsAny(e.Version, "/\\ \t\r\n"):
+		return nil, core.Errorf(core.Invalid, "version %.80q is not a version", e.Version)
 	case !digest.IsSHA256(e.Manifest):
-		return nil, hub.Errorf(hub.Invalid, "manifest %.80q is not sha256: and 64 hex digits", e.Manifest)
+		return nil, core.Errorf(core.Invalid, "manifest %.80q is not sha256: and 64 hex digits", e.Manifest)
 	}
 
 	for i, a := range e.Artifacts {
 		if a.Type == "bundle" && !strings.HasPrefix(a.Integrity, "sha512-") {
-			return nil, hub.Errorf(hub.Invalid, "artifacts[%d].integrity %.80q is not sha512-...", i, a.Integrity)
+			return nil, core.Errorf(core.Invalid, "artifacts[%d].integrity %.80q is not sha512-...", i, a.Integrity)
 		}
 
 		if a.Tree != nil && !digest.IsSHA512(a.Tree.Integrity) {
-			return nil, hub.Errorf(hub.Invalid, "artifacts[%d].tree.integrity %.120q is not sha512-...", i, a.Tree.Integrity)
+			return nil, core.Errorf(core.Invalid, "artifacts[%d].tree.integrity %.120q is not sha512-...", i, a.Tree.Integrity)
 		}
 	}
 
 	if err := json.Unmarshal(raw, &e.extra); err != nil {
-		return nil, hub.Errorf(hub.Invalid, "%v", err)
+		return nil, core.Errorf(core.Invalid, "%v", err)
 	}
 
 	t := reflect.TypeFor[Locked]()
@@ -389,11 +389,11 @@ func (e *Locked) sortArtifacts() {
 }
 
 // Names returns the locked servers, sorted.
-func (l *Lockfile) Names() []hub.Name { return slices.Sorted(maps.Keys(l.Servers)) }
+func (l *Lockfile) Names() []core.Name { return slices.Sorted(maps.Keys(l.Servers)) }
 
 // Versions returns the version of each locked server.
-func (l *Lockfile) Versions() map[hub.Name]string {
-	out := make(map[hub.Name]string, len(l.Servers))
+func (l *Lockfile) Versions() map[core.Name]string {
+	out := make(map[core.Name]string, len(l.Servers))
 	for n, e := range l.Servers {
 		out[n] = e.Version
 	}
@@ -424,5 +424,5 @@ func encode(v any) (json.RawMessage, error) {
 
 // Derive returns a lockfile without servers that has the unknown members of l.
 func (l *Lockfile) Derive() *Lockfile {
-	return &Lockfile{Servers: map[hub.Name]*Locked{}, extra: l.extra}
+	return &Lockfile{Servers: map[core.Name]*Locked{}, extra: l.extra}
 }

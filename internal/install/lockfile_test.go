@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 )
 
@@ -76,26 +76,26 @@ func TestParseLockfileRefuses(t *testing.T) {
 	entry := func(s string) string { return `{"lockfileVersion": 1, "servers": {"@acme/db": {` + s + `}}}` }
 	for _, tt := range []struct {
 		name, text, want string
-		kind             hub.Kind
+		kind             core.Kind
 	}{
-		{"empty", ``, `it is empty`, hub.Invalid},
-		{"a merge", "{\n<<<<<<< HEAD\n", `line 2, column 1: it contains merge conflict markers (<<<<<<<)`, hub.Conflict},
-		{"no version", `{}`, `lockfileVersion is missing or not a number`, hub.Invalid},
-		{"version as text", `{"lockfileVersion": "1"}`, `lockfileVersion is missing or not a number`, hub.Invalid},
-		{"newer", `{"lockfileVersion": 2}`, `lockfileVersion is 2; this mcpm supports 1`, hub.Conflict},
-		{"list", `{"lockfileVersion": 1, "servers": []}`, `servers is not an object`, hub.Invalid},
-		{"bad name", `{"lockfileVersion": 1, "servers": {"../x": {}}}`, `line 1, column 44: servers: server name "../x": use namespace/name with letters, digits, '.', '_' and '-', up to 200 characters`, hub.Invalid},
-		{"twice", `{"lockfileVersion": 1, "servers": {"@acme/db": {"version": "1.0.0", "manifest": "` + manifestDigest + `"}, "acme/db": {"version": "1.0.0", "manifest": "` + manifestDigest + `"}}}`, `servers: duplicate entry @acme/db`, hub.Invalid},
-		{"no version of it", entry(``), `line 1, column 48: servers.@acme/db: version "" is not a version`, hub.Invalid},
-		{"path in version", entry(`"version": "../../etc"`), `line 1, column 48: servers.@acme/db: version "../../etc" is not a version`, hub.Invalid},
-		{"bad digest", entry(`"version": "1.0.0", "manifest": "sha256:../../x"`), `line 1, column 48: servers.@acme/db: manifest "sha256:../../x" is not sha256: and 64 hex digits`, hub.Invalid},
-		{"weak integrity", entry(`"version": "1.0.0", "manifest": "` + manifestDigest + `", "artifacts": [{"type": "bundle", "integrity": "md5-x"}]`), `line 1, column 48: servers.@acme/db: artifacts[0].integrity "md5-x" is not sha512-...`, hub.Invalid},
-		{"a member outside", entry(`"version": "1.0.0", "manifest": "` + manifestDigest + `", "members": ["../x"]`), `line 1, column 48: servers.@acme/db: members[0] "../x" is not a workspace directory`, hub.Invalid},
+		{"empty", ``, `it is empty`, core.Invalid},
+		{"a merge", "{\n<<<<<<< HEAD\n", `line 2, column 1: it contains merge conflict markers (<<<<<<<)`, core.Conflict},
+		{"no version", `{}`, `lockfileVersion is missing or not a number`, core.Invalid},
+		{"version as text", `{"lockfileVersion": "1"}`, `lockfileVersion is missing or not a number`, core.Invalid},
+		{"newer", `{"lockfileVersion": 2}`, `lockfileVersion is 2; this mcpm supports 1`, core.Conflict},
+		{"list", `{"lockfileVersion": 1, "servers": []}`, `servers is not an object`, core.Invalid},
+		{"bad name", `{"lockfileVersion": 1, "servers": {"../x": {}}}`, `line 1, column 44: servers: server name "../x": use namespace/name with letters, digits, '.', '_' and '-', up to 200 characters`, core.Invalid},
+		{"twice", `{"lockfileVersion": 1, "servers": {"@acme/db": {"version": "1.0.0", "manifest": "` + manifestDigest + `"}, "acme/db": {"version": "1.0.0", "manifest": "` + manifestDigest + `"}}}`, `servers: duplicate entry @acme/db`, core.Invalid},
+		{"no version of it", entry(``), `line 1, column 48: servers.@acme/db: version "" is not a version`, core.Invalid},
+		{"path in version", entry(`"version": "../../etc"`), `line 1, column 48: servers.@acme/db: version "../../etc" is not a version`, core.Invalid},
+		{"bad digest", entry(`"version": "1.0.0", "manifest": "sha256:../../x"`), `line 1, column 48: servers.@acme/db: manifest "sha256:../../x" is not sha256: and 64 hex digits`, core.Invalid},
+		{"weak integrity", entry(`"version": "1.0.0", "manifest": "` + manifestDigest + `", "artifacts": [{"type": "bundle", "integrity": "md5-x"}]`), `line 1, column 48: servers.@acme/db: artifacts[0].integrity "md5-x" is not sha512-...`, core.Invalid},
+		{"a member outside", entry(`"version": "1.0.0", "manifest": "` + manifestDigest + `", "members": ["../x"]`), `line 1, column 48: servers.@acme/db: members[0] "../x" is not a workspace directory`, core.Invalid},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			_, err := install.ParseLockfile([]byte(tt.text))
-			if err == nil || err.Error() != tt.want || hub.KindOf(err) != tt.kind {
-				t.Errorf("got  %v (%s)\nwant %s (%s)", err, hub.KindOf(err), tt.want, tt.kind)
+			if err == nil || err.Error() != tt.want || core.KindOf(err) != tt.kind {
+				t.Errorf("got  %v (%s)\nwant %s (%s)", err, core.KindOf(err), tt.want, tt.kind)
 			}
 		})
 	}
@@ -108,7 +108,7 @@ func FuzzLockfile(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		l, err := install.ParseLockfile(data)
 		if err != nil {
-			if hub.KindOf(err) == "" {
+			if core.KindOf(err) == "" {
 				t.Errorf("an error without a kind: %v", err)
 			}
 

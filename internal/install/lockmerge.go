@@ -3,7 +3,7 @@ package install
 import (
 	"bytes"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 )
@@ -70,7 +70,7 @@ func sides(text []byte) (ours, theirs []byte, err error) {
 		case mark == '>' && part == their:
 			part = common
 		case part != base: // the ancestor may have conflicts of its own
-			return nil, nil, hub.Errorf(hub.Invalid, "line %d, column 1: a merge conflict marker is out of place", number)
+			return nil, nil, core.Errorf(core.Invalid, "line %d, column 1: a merge conflict marker is out of place", number)
 		}
 
 		ours = appendLine(ours, line, mark == 0 && (part == common || part == our))
@@ -78,7 +78,7 @@ func sides(text []byte) (ours, theirs []byte, err error) {
 	}
 
 	if part != common {
-		return nil, nil, hub.Errorf(hub.Invalid, "line %d, column 1: the merge conflict has no end (>>>>>>>)", begun)
+		return nil, nil, core.Errorf(core.Invalid, "line %d, column 1: the merge conflict has no end (>>>>>>>)", begun)
 	}
 
 	return ours, theirs, nil

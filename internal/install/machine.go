@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"runtime"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Platform is the name of this platform for packages that differ by platform.
@@ -39,10 +39,12 @@ func (m Machine) LookPath(name string) (string, error) {
 }
 
 // RefusedKind is the kind of errors about actions that the user or a policy forbids.
-const RefusedKind hub.Kind = "refused"
+const RefusedKind core.Kind = "refused"
 
 // Refused returns an error of RefusedKind.
-func Refused(format string, args ...any) *hub.Error { return hub.Errorf(RefusedKind, format, args...) }
+func Refused(format string, args ...any) *core.Error {
+	return core.Errorf(RefusedKind, format, args...)
+}
 
 // Flag returns " -g" for the project of global servers, for commands in messages.
 func (p Project) Flag() string {
@@ -55,8 +57,8 @@ func (p Project) Flag() string {
 
 // AsRefused converts Forbidden errors to RefusedKind and returns others unchanged.
 func AsRefused(err error) error {
-	var e *hub.Error
-	if hub.KindOf(err) != hub.Forbidden || !errors.As(err, &e) {
+	var e *core.Error
+	if core.KindOf(err) != core.Forbidden || !errors.As(err, &e) {
 		return err
 	}
 

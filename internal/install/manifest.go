@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 )
@@ -18,7 +18,7 @@ func ReadManifest(p Project) (*manifest.Manifest, []byte, error) {
 
 	m, _, err := manifest.Parse(text)
 	if err != nil {
-		e := hub.Errorf(hub.KindOf(err), "%s", strings.Replace(err.Error(), ManifestFile, p.Manifest(), 1))
+		e := core.Errorf(core.KindOf(err), "%s", strings.Replace(err.Error(), ManifestFile, p.Manifest(), 1))
 		return nil, nil, e.WithHint("correct the file and try again")
 	}
 
@@ -26,7 +26,7 @@ func ReadManifest(p Project) (*manifest.Manifest, []byte, error) {
 }
 
 // Closest returns the locked server with the most similar name, or "".
-func (l *Lockfile) Closest(name hub.Name) string {
+func (l *Lockfile) Closest(name core.Name) string {
 	var names []string
 
 	for _, n := range l.Names() {

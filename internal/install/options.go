@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
@@ -73,5 +73,5 @@ func (at Places) WithOptions(stored map[string]Value, o *manifest.Options) map[s
 
 // NotAccepted returns the error for a server whose options were not installed on this machine.
 func NotAccepted(p Project) error {
-	return hub.Errorf(hub.NotFound, "its options in mcp.json are not installed on this machine").WithHint("mcpm install%s", p.Flag())
+	return core.Errorf(core.NotFound, "its options in mcp.json are not installed on this machine").WithHint("mcpm install%s", p.Flag())
 }

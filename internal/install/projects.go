@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 )
 
@@ -99,7 +99,7 @@ func (h Home) wanted(platform string) (map[string]bool, error) {
 	for _, p := range projects {
 		lock, err := ReadLockfile(p.Lock())
 		if err != nil {
-			return nil, hub.Errorf(hub.KindOf(err), "%s", err.Error()).WithHint("nothing was removed, because the servers of %s are unknown", p.Dir)
+			return nil, core.Errorf(core.KindOf(err), "%s", err.Error()).WithHint("nothing was removed, because the servers of %s are unknown", p.Dir)
 		}
 
 		for _, e := range lock.Servers {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/install/hostchoice"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
@@ -123,21 +123,21 @@ func ParseRC(data []byte, file string) (*Settings, error) {
 func parseRC(data []byte, file string) (map[string]any, error) {
 	text, err := input.Text(data)
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "%s %v", file, err).WithHint(input.SaveAsUTF8)
+		return nil, core.Errorf(core.Invalid, "%s %v", file, err).WithHint(input.SaveAsUTF8)
 	}
 
 	if err := input.Nested(text); err != nil {
-		return nil, hub.Errorf(hub.TooLarge, "%s %v", file, err).WithHint("correct or delete the file")
+		return nil, core.Errorf(core.TooLarge, "%s %v", file, err).WithHint("correct or delete the file")
 	}
 
 	std, err := input.PlainJSON(text)
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "%s is not JSON: %s", file, strings.TrimPrefix(err.Error(), "hujson: "))
+		return nil, core.Errorf(core.Invalid, "%s is not JSON: %s", file, strings.TrimPrefix(err.Error(), "hujson: "))
 	}
 
 	var raw map[string]any
 	if err := json.Unmarshal(std, &raw); err != nil || raw == nil {
-		return nil, hub.Errorf(hub.Invalid, "%s must contain one JSON object", file)
+		return nil, core.Errorf(core.Invalid, "%s must contain one JSON object", file)
 	}
 
 	return raw, nil
@@ -156,7 +156,7 @@ func (s *Settings) merge(data []byte, file string, project bool) error {
 		case "guard": // read by internal/guard/policy
 			continue
 		case "policy":
-			if err := s.addPolicy(hub.JSON(value), file); err != nil {
+			if err := s.addPolicy(core.JSON(value), file); err != nil {
 				return err
 			}
 
@@ -186,16 +186,16 @@ func (s *Settings) merge(data []byte, file string, project bool) error {
 				continue
 			}
 
-			return hub.Errorf(hub.Invalid, "%s: %q must be a string", file, key)
+			return core.Errorf(core.Invalid, "%s: %q must be a string", file, key)
 		}
 
 		if project && key == "authToken" {
-			return hub.Errorf(hub.Forbidden, "%s contains an authToken, which is not allowed in projects", file).
+			return core.Errorf(core.Forbidden, "%s contains an authToken, which is not allowed in projects", file).
 				WithHint("remove it, and run mcpm login or set MCPM_TOKEN")
 		}
 
 		if project && key == "sandbox" && (text == "false" || text == "0") && (s.Sandbox || s.from[key] == "") {
-			return hub.Errorf(hub.Forbidden, "%s disables the sandbox, which is not allowed in projects", file).WithHint("remove the setting; to run one server without the sandbox, use --sandbox=false")
+			return core.Errorf(core.Forbidden, "%s disables the sandbox, which is not allowed in projects", file).WithHint("remove the setting; to run one server without the sandbox, use --sandbox=false")
 		}
 
 		if project && key == "sandbox" && text != "container" && s.Contained {
@@ -203,12 +203,12 @@ func (s *Settings) merge(data []byte, file string, project bool) error {
 		}
 
 		if project && (key == "privateDownloads" || strings.HasPrefix(key, "runtimeImage.")) {
-			return hub.Errorf(hub.Forbidden, "%s contains %s, which is not allowed in projects", file, key).
+			return core.Errorf(core.Forbidden, "%s contains %s, which is not allowed in projects", file, key).
 				WithHint("remove it, and set %s or use ~/.mcpmrc", rcKeys[key])
 		}
 
 		if project && key == "minimumReleaseAgeExclude" {
-			return hub.Errorf(hub.Forbidden, "%s contains %s, which is not allowed in projects", file, key).WithHint("remove it, and use ~/.mcpmrc")
+			return core.Errorf(core.Forbidden, "%s contains %s, which is not allowed in projects", file, key).WithHint("remove it, and use ~/.mcpmrc")
 		}
 
 		if project && key == "minimumReleaseAge" {
@@ -262,9 +262,9 @@ func (s *Settings) set(key, value, from string) error {
 	value = input.Pasted(value) // variables keep the quotes of cmd.exe, and the carriage returns of .env files
 
 	if scope, ok := strings.CutSuffix(key, ":registry"); ok && strings.HasPrefix(key, "@") {
-		name, err := hub.ParseScope(scope)
+		name, err := core.ParseScope(scope)
 		if err != nil {
-			return hub.Errorf(hub.Invalid, "%s: %q: %s", from, key, err.Error()).WithHint(`for example "@acme:registry": "https://hub.acme.example"`)
+			return core.Errorf(core.Invalid, "%s: %q: %s", from, key, err.Error()).WithHint(`for example "@acme:registry": "https://hub.acme.example"`)
 		}
 
 		u, err := Registry(value, from, key)
@@ -287,7 +287,7 @@ func (s *Settings) set(key, value, from string) error {
 		s.Registry = u
 	case "authToken":
 		if strings.ContainsAny(value, " \t\r\n") {
-			return hub.Errorf(hub.Invalid, "%s: %s contains spaces", from, key)
+			return core.Errorf(core.Invalid, "%s: %s contains spaces", from, key)
 		}
 
 		s.AuthToken = value
@@ -366,7 +366,7 @@ func (s *Settings) From(key string) string { return s.from[key] }
 
 // RegistryFor returns the hub of a server. Scopes that are mapped to a hub are only looked up there, so that a package
 // with the same name on another hub cannot replace it.
-func (s *Settings) RegistryFor(name hub.Name) string {
+func (s *Settings) RegistryFor(name core.Name) string {
 	if r, ok := s.Scopes[name.Scope()]; ok {
 		return r
 	}

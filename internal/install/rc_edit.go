@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"path/filepath"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 )
 
@@ -30,7 +30,7 @@ func SetRegistry(userHome, registry string) error {
 	}
 
 	if err != nil {
-		return hub.Errorf(hub.Malformed, "cannot change %s: %v", file, err).WithHint("add \"registry\": %q to it", registry)
+		return core.Errorf(core.Malformed, "cannot change %s: %v", file, err).WithHint("add \"registry\": %q to it", registry)
 	}
 
 	if old == nil {

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 )
 
@@ -83,7 +83,7 @@ func TestLoadSettings(t *testing.T) {
 	write(t, filepath.Join(project, ".mcpmrc"), `{"authToken": "mcph_x"}`)
 
 	_, err := install.LoadSettings(home, project, func(string) string { return "" })
-	if hub.KindOf(err) != hub.Forbidden {
+	if core.KindOf(err) != core.Forbidden {
 		t.Errorf("a token in a project's file: %v", err)
 	}
 }
@@ -111,7 +111,7 @@ func TestProjectSwitches(t *testing.T) {
 
 	write(t, filepath.Join(project, ".mcpmrc"), `{"privateDownloads": true}`)
 
-	if _, err := load(); hub.KindOf(err) != hub.Forbidden {
+	if _, err := load(); core.KindOf(err) != core.Forbidden {
 		t.Errorf("private downloads in a project's file: %v", err)
 	}
 }
@@ -132,7 +132,7 @@ func TestContained(t *testing.T) {
 
 	write(t, filepath.Join(project, ".mcpmrc"), `{"runtimeImage.node": "`+image+`"}`)
 
-	if _, err := load(); hub.KindOf(err) != hub.Forbidden {
+	if _, err := load(); core.KindOf(err) != core.Forbidden {
 		t.Errorf("an image in a project's file: %v", err)
 	}
 
@@ -183,7 +183,7 @@ func FuzzRC(f *testing.F) {
 	f.Add([]byte(`{"registry": "https://hub.example.com", "@acme:registry": "http://localhost:1/x", "analytics": true,}`))
 	f.Add([]byte(`{"authToken": "x", "dockerRuntime": "podman", "defaultTransport": "sse"} // end`))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if _, err := install.ParseRC(data, ".mcpmrc"); err != nil && hub.KindOf(err) == "" {
+		if _, err := install.ParseRC(data, ".mcpmrc"); err != nil && core.KindOf(err) == "" {
 			t.Errorf("an error without a kind: %v", err)
 		}
 	})

@@ -1,7 +1,7 @@
 package install
 
 import (
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/trust"
 )
@@ -17,7 +17,7 @@ func (s *Settings) readPolicy(file string) error {
 
 	text, err := input.File(file, trust.MaxPolicy)
 	if err != nil {
-		return hub.Errorf(hub.Invalid, "%s: %s %v", policyVariable, file, err).WithHint("set %s to the path of a file with a policy", policyVariable)
+		return core.Errorf(core.Invalid, "%s: %s %v", policyVariable, file, err).WithHint("set %s to the path of a file with a policy", policyVariable)
 	}
 
 	return s.addPolicy(text, file)

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install/hostchoice"
 	"github.com/mcphub/mcphub/internal/install/hostrecord"
 )
@@ -46,7 +46,7 @@ type Registrar struct {
 type Change struct {
 	Host   hosts.Host
 	Path   string
-	Server hub.Name
+	Server core.Name
 	Key    string // key of the entry
 	Action string // added, updated, unchanged, removed, kept (edited by hand), or failed
 	Err    error  // reason of a failure
@@ -77,7 +77,7 @@ func (r *Registrar) found(h hosts.Host) bool {
 
 // Register adds the servers of a project to all applications that get servers. If a file cannot be edited, its Change
 // has the reason, and the others continue. It never changes the user's own entries.
-func (r *Registrar) Register(p Project, names []hub.Name) ([]Change, error) {
+func (r *Registrar) Register(p Project, names []core.Name) ([]Change, error) {
 	return r.edit(func(rec *hostrecord.Record, h hosts.Host, path string, f *hostrecord.File) ([]Change, error) {
 		names, err := r.wanted(rec, h, path, f, Want{p, names})
 		if err != nil || len(names) == 0 {
@@ -89,7 +89,7 @@ func (r *Registrar) Register(p Project, names []hub.Name) ([]Change, error) {
 }
 
 // Unregister removes the servers of a project from all files.
-func (r *Registrar) Unregister(p Project, names []hub.Name) ([]Change, error) {
+func (r *Registrar) Unregister(p Project, names []core.Name) ([]Change, error) {
 	return r.edit(func(_ *hostrecord.Record, h hosts.Host, path string, f *hostrecord.File) ([]Change, error) {
 		return r.unregisterIn(h, path, f, p, names)
 	})
@@ -202,7 +202,7 @@ func rank(h hosts.Host) string {
 	return fmt.Sprintf("%02d ", i)
 }
 
-func (r *Registrar) registerIn(h hosts.Host, path string, f *hostrecord.File, p Project, names []hub.Name) (changes []Change, err error) {
+func (r *Registrar) registerIn(h hosts.Host, path string, f *hostrecord.File, p Project, names []core.Name) (changes []Change, err error) {
 	err = untilUnchanged(func() error {
 		changes, err = r.addTo(h, path, f, p, names)
 		return err
@@ -211,7 +211,7 @@ func (r *Registrar) registerIn(h hosts.Host, path string, f *hostrecord.File, p 
 	return changes, err
 }
 
-func (r *Registrar) addTo(h hosts.Host, path string, f *hostrecord.File, p Project, names []hub.Name) ([]Change, error) {
+func (r *Registrar) addTo(h hosts.Host, path string, f *hostrecord.File, p Project, names []core.Name) ([]Change, error) {
 	text, err := r.read(h, path)
 	if err != nil {
 		return nil, err
@@ -309,15 +309,15 @@ func (r *Registrar) addTo(h hosts.Host, path string, f *hostrecord.File, p Proje
 
 // inFile adds the file to the error of an edit and keeps its hint.
 func inFile(path string, err error) error {
-	out := hub.Errorf(hub.Invalid, "%s: %s", path, err.Error()).WithCause(err)
-	if e := (*hub.Error)(nil); errors.As(err, &e) {
+	out := core.Errorf(core.Invalid, "%s: %s", path, err.Error()).WithCause(err)
+	if e := (*core.Error)(nil); errors.As(err, &e) {
 		out.Hint = e.Hint
 	}
 
 	return out
 }
 
-func (r *Registrar) unregisterIn(h hosts.Host, path string, f *hostrecord.File, p Project, names []hub.Name) (changes []Change, err error) {
+func (r *Registrar) unregisterIn(h hosts.Host, path string, f *hostrecord.File, p Project, names []core.Name) (changes []Change, err error) {
 	err = untilUnchanged(func() error {
 		changes, err = r.takeOutOf(h, path, f, p, names)
 		return err
@@ -326,7 +326,7 @@ func (r *Registrar) unregisterIn(h hosts.Host, path string, f *hostrecord.File, 
 	return changes, err
 }
 
-func (r *Registrar) takeOutOf(h hosts.Host, path string, f *hostrecord.File, p Project, names []hub.Name) ([]Change, error) {
+func (r *Registrar) takeOutOf(h hosts.Host, path string, f *hostrecord.File, p Project, names []core.Name) ([]Change, error) {
 	var keys []string
 
 	for key, e := range f.Entries {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/trust"
 )
 
@@ -13,7 +13,7 @@ import (
 func parseAge(value, from, key string) (time.Duration, error) {
 	age, ok := trust.ParseAge(value)
 	if !ok {
-		return 0, hub.Errorf(hub.Invalid, "%s: %s is %.40q, but must be a duration between 0 and 1825d", from, key, value).WithHint("use days or hours, such as 7d or 36h")
+		return 0, core.Errorf(core.Invalid, "%s: %s is %.40q, but must be a duration between 0 and 1825d", from, key, value).WithHint("use days or hours, such as 7d or 36h")
 	}
 
 	return age, nil
@@ -73,6 +73,6 @@ func (s *Settings) TooNew(kind, name, version string, published time.Time) error
 		name = kind + ":" + name
 	}
 
-	return hub.Errorf(RefusedKind, "%s %s was published on %s, which is too new", name, version, published.UTC().Format("2006-01-02 15:04")).
+	return core.Errorf(RefusedKind, "%s %s was published on %s, which is too new", name, version, published.UTC().Format("2006-01-02 15:04")).
 		WithHint("minimumReleaseAge in %s asks for %s; to except this package, add it to minimumReleaseAgeExclude", s.From("minimumReleaseAge"), s.ageText)
 }

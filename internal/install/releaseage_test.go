@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 )
 
@@ -25,7 +25,7 @@ func TestReleaseAge(t *testing.T) {
 			free       bool
 		}{{"", "acme/db", true}, {"", "other/db", false}, {"npm", "zod", true}, {"npm", "@acme/db", false}, {"pypi", "zod", false}} {
 			err := s.TooNew(x.kind, x.name, "1.0.0", now)
-			if refused := hub.KindOf(err) == install.RefusedKind; refused != (want > 0 && !x.free) {
+			if refused := core.KindOf(err) == install.RefusedKind; refused != (want > 0 && !x.free) {
 				t.Errorf("%q, %s:%s published now: %v", text, x.kind, x.name, err)
 			}
 
@@ -37,7 +37,7 @@ func TestReleaseAge(t *testing.T) {
 
 	for _, text := range []string{"soon", "-1d", "7", "9999d"} {
 		_, err := install.LoadSettings("", "", func(name string) string { return map[string]string{"MCPM_MINIMUM_RELEASE_AGE": text}[name] })
-		if hub.KindOf(err) != hub.Invalid || !strings.Contains(err.Error(), text) {
+		if core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), text) {
 			t.Errorf("%q: %v", text, err)
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"os"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 )
 
 // ErrChanged means that another program changed a file after mcpm read it.
@@ -115,7 +115,7 @@ func RemoveFile(path string, was []byte) error {
 }
 
 func changed(path string) error {
-	return hub.Errorf(hub.Conflict, "%s changed while mcpm was editing it", path).WithCause(ErrChanged).WithHint("try again")
+	return core.Errorf(core.Conflict, "%s changed while mcpm was editing it", path).WithCause(ErrChanged).WithHint("try again")
 }
 
 // EditFile replaces the text of a file with the result of edit; nil means no file. It starts over if another program

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 )
 
@@ -70,12 +70,12 @@ func TestRemoveFile(t *testing.T) {
 // TestApplicationWritesMeanwhile: an application saves its settings after mcpm read the file and before it writes. The
 // clock is called in between, for the backup.
 func TestApplicationWritesMeanwhile(t *testing.T) {
-	names := []hub.Name{"acme/db"}
+	names := []core.Name{"acme/db"}
 
 	global := func(r *install.Registrar) install.Project { return r.Home.Global() }
 	for name, edit := range map[string]func(r *install.Registrar) ([]install.Change, error){
 		"register": func(r *install.Registrar) ([]install.Change, error) {
-			return r.Register(global(r), []hub.Name{"acme/mail"})
+			return r.Register(global(r), []core.Name{"acme/mail"})
 		},
 		"unregister": func(r *install.Registrar) ([]install.Change, error) { return r.Unregister(global(r), names) },
 		"restore": func(r *install.Registrar) ([]install.Change, error) {
@@ -178,8 +178,8 @@ func TestApplicationThatNeverStops(t *testing.T) {
 		default:
 		}
 
-		for _, edit := range []func(install.Project, []hub.Name) ([]install.Change, error){r.Register, r.Unregister} {
-			if _, err := edit(r.Home.Global(), []hub.Name{"acme/db"}); err != nil {
+		for _, edit := range []func(install.Project, []core.Name) ([]install.Change, error){r.Register, r.Unregister} {
+			if _, err := edit(r.Home.Global(), []core.Name{"acme/db"}); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 )
@@ -18,7 +18,7 @@ func Registry(value, from, key string) (string, error) {
 
 	u, err := url.Parse(value)
 	if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
-		return "", hub.Errorf(hub.Invalid, "%s: %s %q is not an http or https URL", from, key, value).
+		return "", core.Errorf(core.Invalid, "%s: %s %q is not an http or https URL", from, key, value).
 			WithHint("for example https://hub.example.com")
 	}
 
@@ -31,7 +31,7 @@ func OneOf(value, from, key string, allowed ...string) error {
 		return nil
 	}
 
-	return hub.Errorf(hub.Invalid, "%s: %s is %q; it must be one of %s", from, key, value, strings.Join(allowed, ", "))
+	return core.Errorf(core.Invalid, "%s: %s is %q; it must be one of %s", from, key, value, strings.Join(allowed, ", "))
 }
 
 var byDigest = lazyregexp.New(`^([a-z0-9][A-Za-z0-9._:/-]*@)?sha256:[0-9a-f]{64}$`)
@@ -42,14 +42,14 @@ func Image(value, from, key string) error {
 		return nil
 	}
 
-	return hub.Errorf(hub.Invalid, "%s: %s %q is not an image with a digest", from, key, value).
+	return core.Errorf(core.Invalid, "%s: %s %q is not an image with a digest", from, key, value).
 		WithHint("use NAME@sha256:DIGEST; to list local images: docker image ls --digests")
 }
 
 // Groups merges groups of servers from a .mcpmrc: {"writing": ["@acme/notes", "files"]}. Groups with the same name are
 // replaced.
 func Groups(known map[string][]string, value any, file string) (map[string][]string, error) {
-	wrong := hub.Errorf(hub.Invalid, "%s: \"groups\" must contain lists of servers", file).WithHint(`for example "groups": {"writing": ["@acme/notes", "files"]}`)
+	wrong := core.Errorf(core.Invalid, "%s: \"groups\" must contain lists of servers", file).WithHint(`for example "groups": {"writing": ["@acme/notes", "files"]}`)
 
 	groups, ok := value.(map[string]any)
 	if !ok {

@@ -6,8 +6,8 @@ import (
 	"os"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
@@ -21,7 +21,7 @@ func (h Home) manifestPath(want string) string {
 // SaveManifest stores the canonical manifest of a version. It fails with Integrity if the digest does not match.
 func (h Home) SaveManifest(want string, data []byte) error {
 	if got := digest.SHA256(data); got != want {
-		return hub.Errorf(hub.Integrity, "the manifest has the wrong digest: expected %s, got %s", want, got).
+		return core.Errorf(core.Integrity, "the manifest has the wrong digest: expected %s, got %s", want, got).
 			WithHint("try again; if the problem persists, contact the operator of the hub")
 	}
 
@@ -34,20 +34,20 @@ func (h Home) SaveManifest(want string, data []byte) error {
 
 // SaveName records that the hub gave a manifest for a server whose name is not the manifest's, because it was renamed. That is
 // not in the lockfile, where anyone could claim it to get around the recalls and policies for a name.
-func (h Home) SaveName(want string, server hub.Name, m *manifest.Manifest) error {
-	if name, err := hub.ParseTarget(m.Name); err != nil || name == server {
+func (h Home) SaveName(want string, server core.Name, m *manifest.Manifest) error {
+	if name, err := core.ParseTarget(m.Name); err != nil || name == server {
 		return nil //nolint:nilerr // Locked.Check reports it
 	}
 
 	return WriteFile(h.namePath(want, server), nil, 0o644)
 }
 
-func (h Home) namePath(want string, server hub.Name) string {
+func (h Home) namePath(want string, server core.Name) string {
 	return h.path("store", "names", strings.TrimPrefix(digest.SHA256([]byte(want+" "+string(server))), "sha256:"))
 }
 
 // ManifestOf returns the manifest of a lockfile entry. For a renamed server, it has the name that the lockfile uses.
-func (h Home) ManifestOf(id hub.Name, e *Locked) (*manifest.Manifest, error) {
+func (h Home) ManifestOf(id core.Name, e *Locked) (*manifest.Manifest, error) {
 	m, err := h.Manifest(e.Manifest)
 	if err != nil || e.Check(id, m) == nil {
 		return m, err
@@ -64,7 +64,7 @@ func (h Home) ManifestOf(id hub.Name, e *Locked) (*manifest.Manifest, error) {
 // with Integrity if the file was changed.
 func (h Home) Manifest(want string) (*manifest.Manifest, error) {
 	if !digest.IsDigest(want) {
-		return nil, hub.Errorf(hub.Invalid, "%.80q is not a digest", want)
+		return nil, core.Errorf(core.Invalid, "%.80q is not a digest", want)
 	}
 
 	path := h.manifestPath(want)
@@ -75,11 +75,11 @@ func (h Home) Manifest(want string) (*manifest.Manifest, error) {
 	}
 
 	if data == nil {
-		return nil, hub.Errorf(hub.NotFound, "its manifest is not on this machine").WithHint("mcpm install")
+		return nil, core.Errorf(core.NotFound, "its manifest is not on this machine").WithHint("mcpm install")
 	}
 
 	if got := digest.SHA256(data); got != want {
-		return nil, hub.Errorf(hub.Integrity, "its manifest does not match the lockfile").WithIssues([]hub.Issue{
+		return nil, core.Errorf(core.Integrity, "its manifest does not match the lockfile").WithIssues([]core.Issue{
 			{Message: "file      " + path}, {Message: "locked    " + want}, {Message: "on disk   " + got},
 		}).WithHint("delete this file and run mcpm install")
 	}
@@ -93,7 +93,7 @@ func (h Home) Manifest(want string) (*manifest.Manifest, error) {
 func (h Home) bundlePath(integrity string) (string, error) {
 	sum, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(integrity, "sha512-"))
 	if err != nil || len(sum) != 64 || !strings.HasPrefix(integrity, "sha512-") {
-		return "", hub.Errorf(hub.Invalid, "%.120q is not a valid digest", integrity)
+		return "", core.Errorf(core.Invalid, "%.120q is not a valid digest", integrity)
 	}
 
 	return h.path("store", "sha512", hex.EncodeToString(sum)), nil
@@ -127,7 +127,7 @@ func (h Home) Lacking(l *Locked, platform string) string {
 // RemoveManifest removes a manifest. It is downloaded again when needed.
 func (h Home) RemoveManifest(want string) error {
 	if !digest.IsDigest(want) {
-		return hub.Errorf(hub.Invalid, "%.80q is not a digest", want)
+		return core.Errorf(core.Invalid, "%.80q is not a digest", want)
 	}
 
 	return diskError(os.RemoveAll(h.manifestPath(want)))

@@ -17,9 +17,9 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 )
 
@@ -65,7 +65,7 @@ func TestDownloadGoesOn(t *testing.T) {
 			return io.NopCloser(io.MultiReader(bytes.NewReader(data[n:n+9]), broken{})), nil
 		}
 	}
-	down := hub.Errorf(hub.Unavailable, "nothing answers")
+	down := core.Errorf(core.Unavailable, "nothing answers")
 
 	for what, then := range map[string]struct {
 		begin []byte
@@ -78,7 +78,7 @@ func TestDownloadGoesOn(t *testing.T) {
 		"starts again": {data, func(asked *[]int64) install.Download {
 			return func(n int64) (io.ReadCloser, error) {
 				if *asked = append(*asked, n); n > 0 {
-					return nil, hub.Errorf(hub.Unavailable, "it does not support resuming downloads")
+					return nil, core.Errorf(core.Unavailable, "it does not support resuming downloads")
 				}
 
 				return from(data)(n)
@@ -90,7 +90,7 @@ func TestDownloadGoesOn(t *testing.T) {
 	} {
 		h := install.Home{Dir: t.TempDir()}
 		for range 2 {
-			if err := h.SaveBundle(a, breaks(then.begin)); hub.KindOf(err) != hub.Unavailable {
+			if err := h.SaveBundle(a, breaks(then.begin)); core.KindOf(err) != core.Unavailable {
 				t.Errorf("%s: a broken download: %v", what, err)
 			}
 		}
@@ -115,11 +115,11 @@ func TestBundleStore(t *testing.T) {
 	data := archive(t, map[string]string{"index.js": "run()", "lib/a.js": "a"})
 
 	a := install.Artifact{Type: "bundle", Integrity: digest.SRI512(data), Size: int64(len(data))}
-	if _, _, err := h.OpenBundle(a); hub.KindOf(err) != hub.NotFound {
+	if _, _, err := h.OpenBundle(a); core.KindOf(err) != core.NotFound {
 		t.Errorf("before: %v", err)
 	}
 
-	if err := h.SaveBundle(a, from(data[:len(data)-5])); hub.KindOf(err) != hub.Integrity {
+	if err := h.SaveBundle(a, from(data[:len(data)-5])); core.KindOf(err) != core.Integrity {
 		t.Errorf("a cut download: %v", err)
 	}
 
@@ -152,7 +152,7 @@ func TestBundleStore(t *testing.T) {
 	write(t, filepath.Join(dir, "lib", "a.js"), "b")
 
 	_, _, err = h.OpenBundle(a)
-	if hub.KindOf(err) != hub.Integrity || !strings.Contains(err.(*hub.Error).Issues[0].Message, filepath.Join("lib", "a.js")) {
+	if core.KindOf(err) != core.Integrity || !strings.Contains(err.(*core.Error).Issues[0].Message, filepath.Join("lib", "a.js")) {
 		t.Errorf("a changed file: %v", err)
 	}
 
@@ -160,7 +160,7 @@ func TestBundleStore(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if _, _, err := h.OpenBundle(a); hub.KindOf(err) != hub.Integrity {
+	if _, _, err := h.OpenBundle(a); core.KindOf(err) != core.Integrity {
 		t.Errorf("a removed file: %v", err)
 	}
 }
@@ -174,7 +174,7 @@ func TestManifestStore(t *testing.T) {
 	text := []byte(`{"name":"@acme/db","version":"1.0.0"}`)
 
 	d := digest.SHA256(text)
-	if err := h.SaveManifest(manifestDigest, text); hub.KindOf(err) != hub.Integrity {
+	if err := h.SaveManifest(manifestDigest, text); core.KindOf(err) != core.Integrity {
 		t.Errorf("another digest: %v", err)
 	}
 
@@ -188,11 +188,11 @@ func TestManifestStore(t *testing.T) {
 
 	write(t, filepath.Join(h.Dir, "store", "sha256", strings.TrimPrefix(d, "sha256:")+".json"), "{}")
 
-	if _, err := h.Manifest(d); hub.KindOf(err) != hub.Integrity {
+	if _, err := h.Manifest(d); core.KindOf(err) != core.Integrity {
 		t.Errorf("a changed manifest: %v", err)
 	}
 
-	if _, err := h.Manifest("sha256:../../etc/passwd"); hub.KindOf(err) != hub.Invalid {
+	if _, err := h.Manifest("sha256:../../etc/passwd"); core.KindOf(err) != core.Invalid {
 		t.Errorf("a path for a digest: %v", err)
 	}
 }
@@ -217,7 +217,7 @@ func TestAccessTokenRenewsOnce(t *testing.T) {
 		renewed++
 
 		if refresh != "r1" {
-			return install.Credential{}, hub.Errorf(hub.Unauthenticated, "spent")
+			return install.Credential{}, core.Errorf(core.Unauthenticated, "spent")
 		}
 
 		return install.Credential{AccessToken: "new", RefreshToken: "r2", ExpiresAt: now.Add(time.Hour)}, nil
@@ -238,7 +238,7 @@ func TestAccessTokenRenewsOnce(t *testing.T) {
 		t.Errorf("renewed %d times", renewed)
 	}
 
-	if _, err := h.AccessToken(t.Context(), "https://x", "new", now, renew); hub.KindOf(err) != hub.Unauthenticated {
+	if _, err := h.AccessToken(t.Context(), "https://x", "new", now, renew); core.KindOf(err) != core.Unauthenticated {
 		t.Errorf("a rejected token that cannot be renewed: %v", err)
 	}
 
@@ -271,10 +271,10 @@ func TestRegistrar(t *testing.T) {
 
 	one, two := install.Project{Dir: "/p/one"}, install.Project{Dir: "/p/two"}
 
-	keys := func(p install.Project, name hub.Name) []string {
+	keys := func(p install.Project, name core.Name) []string {
 		t.Helper()
 
-		changes, err := r.Register(p, []hub.Name{name})
+		changes, err := r.Register(p, []core.Name{name})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -288,7 +288,7 @@ func TestRegistrar(t *testing.T) {
 	}
 	for _, tt := range []struct {
 		p    install.Project
-		name hub.Name
+		name core.Name
 		want []string
 	}{
 		{one, "acme/db", []string{"cursor acme-db added", "vscode db added"}},
@@ -304,7 +304,7 @@ func TestRegistrar(t *testing.T) {
 	data, _ := os.ReadFile(file)
 	write(t, file, strings.Replace(string(data), `"@acme/db",`+"\n\t\t\t\t\"-C\",\n\t\t\t\t\"/p/two\"", `"@other/db"`, 1))
 
-	changes, err := r.Unregister(two, []hub.Name{"acme/db"})
+	changes, err := r.Unregister(two, []core.Name{"acme/db"})
 	if err != nil || changes[0].Action != "kept" || changes[1].Action != "removed" {
 		t.Errorf("%+v %v", changes, err)
 	}
@@ -323,11 +323,11 @@ func TestRegistrar(t *testing.T) {
 
 	write(t, file, string(text))
 
-	if _, err := r.Unregister(one, []hub.Name{"acme/db"}); err != nil {
+	if _, err := r.Unregister(one, []core.Name{"acme/db"}); err != nil {
 		t.Fatal(err)
 	}
 
-	if _, err := r.Unregister(install.Project{Dir: "/g", Global: true}, []hub.Name{"io.github.x/db"}); err != nil {
+	if _, err := r.Unregister(install.Project{Dir: "/g", Global: true}, []core.Name{"io.github.x/db"}); err != nil {
 		t.Fatal(err)
 	}
 
@@ -352,7 +352,7 @@ func TestRegistrarTrouble(t *testing.T) {
 	write(t, filepath.Join(home, ".claude.json"), `{"numStartups": 1}`)
 
 	r.DryRun = true
-	if _, err := r.Register(install.Project{Dir: "/p"}, []hub.Name{"acme/db"}); err != nil {
+	if _, err := r.Register(install.Project{Dir: "/p"}, []core.Name{"acme/db"}); err != nil {
 		t.Fatal(err)
 	}
 
@@ -363,7 +363,7 @@ func TestRegistrarTrouble(t *testing.T) {
 	r.DryRun = false
 	r.EnvVars = map[string]string{"MCPM_HOME": "/m"}
 
-	changes, err := r.Register(install.Project{Dir: "/p"}, []hub.Name{"acme/db"})
+	changes, err := r.Register(install.Project{Dir: "/p"}, []core.Name{"acme/db"})
 	if err != nil || len(changes) != 2 || changes[0].Action != "added" || changes[1].Action != "failed" {
 		t.Fatalf("%+v %v", changes, err)
 	}
@@ -407,7 +407,7 @@ func TestRegistrarEveryHost(t *testing.T) {
 			}
 
 			for _, want := range []string{"added", "unchanged"} {
-				changes, err := r.Register(p, []hub.Name{"acme/db"})
+				changes, err := r.Register(p, []core.Name{"acme/db"})
 
 				i := slices.IndexFunc(changes, func(c install.Change) bool { return c.Host.ID == h.ID })
 				if err != nil || i < 0 || changes[i].Action != want || changes[i].Path != file {
@@ -430,7 +430,7 @@ func TestRegistrarEveryHost(t *testing.T) {
 				t.Errorf("%s: %v %v", h.ID, info, err)
 			}
 
-			if _, err := r.Unregister(p, []hub.Name{"acme/db"}); err != nil {
+			if _, err := r.Unregister(p, []core.Name{"acme/db"}); err != nil {
 				t.Fatal(err)
 			}
 
@@ -449,7 +449,7 @@ func TestRegistrarKeepsSwitches(t *testing.T) {
 	write(t, file, "GOOSE_MODEL: x\n")
 
 	p := install.Project{Dir: "/g", Global: true}
-	if _, err := r.Register(p, []hub.Name{"acme/db"}); err != nil {
+	if _, err := r.Register(p, []core.Name{"acme/db"}); err != nil {
 		t.Fatal(err)
 	}
 
@@ -457,7 +457,7 @@ func TestRegistrarKeepsSwitches(t *testing.T) {
 	write(t, file, strings.Replace(string(data), "enabled: true", "enabled: false\n    bundled: null", 1))
 
 	for _, want := range []string{"unchanged", "updated"} {
-		changes, err := r.Register(p, []hub.Name{"acme/db"})
+		changes, err := r.Register(p, []core.Name{"acme/db"})
 		if err != nil || len(changes) != 1 || changes[0].Action != want {
 			t.Fatalf("%+v %v, want %s", changes, err, want)
 		}
@@ -470,7 +470,7 @@ func TestRegistrarKeepsSwitches(t *testing.T) {
 		t.Error(text)
 	}
 
-	if _, err := r.Unregister(p, []hub.Name{"acme/db"}); err != nil {
+	if _, err := r.Unregister(p, []core.Name{"acme/db"}); err != nil {
 		t.Fatal(err)
 	}
 

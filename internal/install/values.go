@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Value is the configured value of an input: the value itself, or the location of a secret. In config.json, plain
@@ -66,7 +66,7 @@ func (v *Value) UnmarshalJSON(data []byte) error {
 }
 
 // values are the configured values: by project directory ("" for global servers), by server, and by input.
-type values map[string]map[hub.Name]map[string]Value
+type values map[string]map[core.Name]map[string]Value
 
 // ValuesPath returns the path of the file with configured values.
 func (h Home) ValuesPath() string { return h.path("config.json") }
@@ -81,7 +81,7 @@ func (p Project) valuesKey() string {
 
 // Values returns the configured values of a server in a project. Values of the global installation also apply to
 // projects, with Global set, unless they have their own.
-func (h Home) Values(p Project, name hub.Name) (map[string]Value, error) {
+func (h Home) Values(p Project, name core.Name) (map[string]Value, error) {
 	all := values{}
 	if err := readJSON(h.ValuesPath(), &all); err != nil {
 		return nil, err
@@ -112,7 +112,7 @@ func (h Home) Values(p Project, name hub.Name) (map[string]Value, error) {
 }
 
 // OwnValues returns only values that were configured in this project, or for all projects.
-func (h Home) OwnValues(p Project, name hub.Name) (map[string]Value, error) {
+func (h Home) OwnValues(p Project, name core.Name) (map[string]Value, error) {
 	all := values{}
 	err := readJSON(h.ValuesPath(), &all)
 
@@ -122,7 +122,7 @@ func (h Home) OwnValues(p Project, name hub.Name) (map[string]Value, error) {
 // Stored is a value of config.json with its project and server.
 type Stored struct {
 	Project Project
-	Server  hub.Name
+	Server  core.Name
 	Input   string
 	Value   Value
 }
@@ -153,7 +153,7 @@ func (h Home) AllValues() ([]Stored, error) {
 }
 
 // SetValues stores values of a server in a project and removes those in unset. Only the owner can read the file.
-func (h Home) SetValues(p Project, name hub.Name, set map[string]Value, unset []string) error {
+func (h Home) SetValues(p Project, name core.Name, set map[string]Value, unset []string) error {
 	unlock, err := h.lock("config")
 	if err != nil {
 		return err
@@ -167,7 +167,7 @@ func (h Home) SetValues(p Project, name hub.Name, set map[string]Value, unset []
 
 	key := p.valuesKey()
 	if all[key] == nil {
-		all[key] = map[hub.Name]map[string]Value{}
+		all[key] = map[core.Name]map[string]Value{}
 	}
 
 	if all[key][name] == nil {

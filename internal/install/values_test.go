@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 )
 
@@ -47,7 +47,7 @@ func TestValuesOfProjects(t *testing.T) {
 	h := install.Home{Dir: t.TempDir()}
 	p := install.Project{Dir: "/home/ana/shop"}
 
-	name, err := hub.ParseName("@acme/db")
+	name, err := core.ParseName("@acme/db")
 	if err != nil {
 		t.Fatal(err)
 	}

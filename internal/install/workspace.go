@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest/workspace"
 )
 
@@ -94,7 +94,7 @@ func ReadLock(p Project) (*Lockfile, error) {
 func (l *Lockfile) For(members ...string) *Lockfile {
 	out := l.Derive()
 
-	var todo []hub.Name
+	var todo []core.Name
 
 	for n, e := range l.Servers {
 		if slices.ContainsFunc(e.Members, func(m string) bool { return slices.Contains(members, m) }) {
@@ -113,7 +113,7 @@ func (l *Lockfile) For(members ...string) *Lockfile {
 
 		out.Servers[n] = e
 
-		deps, _ := hub.ParseSpecs(e.Dependencies) // invalid entries cannot be locked
+		deps, _ := core.ParseSpecs(e.Dependencies) // invalid entries cannot be locked
 		for id := range deps {
 			todo = append(todo, id)
 		}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 )
 
@@ -77,7 +77,7 @@ func TestSharedLock(t *testing.T) {
 	put(p.Lock(), sharedLock)
 
 	l, err := install.ReadLock(p)
-	if err != nil || !slices.Equal(l.Names(), []hub.Name{"acme/db", "acme/tickets"}) {
+	if err != nil || !slices.Equal(l.Names(), []core.Name{"acme/db", "acme/tickets"}) {
 		t.Errorf("%v %v", l.Names(), err)
 	}
 
@@ -92,7 +92,7 @@ func TestSharedLock(t *testing.T) {
 
 	put(filepath.Join(root, "mcp.json"), `{"workspaces": ["servers/*"`)
 
-	if _, err := install.OpenProject(web); hub.KindOf(err) == "" {
+	if _, err := install.OpenProject(web); core.KindOf(err) == "" {
 		t.Errorf("a broken root: %v", err)
 	}
 }

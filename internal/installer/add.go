@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/versions"
 	"golang.org/x/sync/errgroup"
@@ -13,7 +13,7 @@ import (
 // Add downloads a new version: its manifest, its bundle, and its packages with all dependencies. It records the results
 // in the lockfile entry. previous is the earlier entry, or nil; if it has the same version, its locked packages are
 // kept.
-func (in *Installer) Add(ctx context.Context, server hub.Name, f *versions.Fetched, e, previous *install.Locked) error {
+func (in *Installer) Add(ctx context.Context, server core.Name, f *versions.Fetched, e, previous *install.Locked) error {
 	h, err := in.Home()
 	if err != nil {
 		return err
@@ -36,7 +36,7 @@ func (in *Installer) Add(ctx context.Context, server hub.Name, f *versions.Fetch
 	return cmp.Or(saving.Wait(), err)
 }
 
-func (in *Installer) download(ctx context.Context, h install.Home, server hub.Name, f *versions.Fetched, e, previous *install.Locked) error {
+func (in *Installer) download(ctx context.Context, h install.Home, server core.Name, f *versions.Fetched, e, previous *install.Locked) error {
 	if b := e.Bundle(); b != nil && !h.HasBundle(*b) {
 		if err := in.Versions.FetchBundle(ctx, h, server, e.Version, *b); err != nil {
 			return err
@@ -60,6 +60,6 @@ func (in *Installer) download(ctx context.Context, h install.Home, server hub.Na
 }
 
 // save stores the manifest that a hub gave for a server.
-func save(h install.Home, server hub.Name, f *versions.Fetched) error {
+func save(h install.Home, server core.Name, f *versions.Fetched) error {
 	return cmp.Or(h.SaveManifest(f.Detail.ManifestDigest, f.Canonical), h.SaveName(f.Detail.ManifestDigest, server, f.Manifest))
 }

@@ -5,7 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 )
 
@@ -42,7 +42,7 @@ func BeforeClean(h install.Home) error {
 
 // Refill downloads a server again that mcpm cache clean removed. It downloads no others: the lockfile of a cloned
 // repository must not start anything that the user did not install.
-func (in *Installer) Refill(ctx context.Context, name hub.Name, global bool) error {
+func (in *Installer) Refill(ctx context.Context, name core.Name, global bool) error {
 	h, err := in.Home()
 	if err != nil || in.Offline {
 		return err

@@ -6,8 +6,8 @@ import (
 	"net/http/httptest"
 	"testing"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/installer"
 	"github.com/mcphub/mcphub/internal/packages"
@@ -16,7 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/wire"
 )
 
-const server = hub.Name("acme/clock")
+const server = core.Name("acme/clock")
 
 // world is a machine, and a hub with one version of a server.
 type world struct {
@@ -31,7 +31,7 @@ func newWorld(t *testing.T) *world {
 	w := &world{manifest: `{"name":"@acme/clock","version":"1.0.0","description":"Tells the time","servers":{"default":{"url":"https://clock.example/mcp"}}}`}
 	w.web = httptest.NewServer(http.HandlerFunc(func(rw http.ResponseWriter, _ *http.Request) {
 		d := wire.VersionDetail{Manifest: json.RawMessage(w.manifest)}
-		d.Name, d.Version.Version, d.State, d.ManifestDigest = "@acme/clock", "1.0.0", hub.Published, digest.SHA256([]byte(w.manifest))
+		d.Name, d.Version.Version, d.State, d.ManifestDigest = "@acme/clock", "1.0.0", core.Published, digest.SHA256([]byte(w.manifest))
 		_ = json.NewEncoder(rw).Encode(d)
 	}))
 	t.Cleanup(w.web.Close)
@@ -55,7 +55,7 @@ func newWorld(t *testing.T) *world {
 // fresh clears the cached responses of the hub.
 func (w *world) fresh() {
 	w.in.Versions = &versions.Source{Machine: w.in.Machine, Report: report.Silent,
-		Client: func(hub.Name) (*wire.Client, error) { return wire.NewClient(w.web.URL, wire.ClientOptions{}) }}
+		Client: func(core.Name) (*wire.Client, error) { return wire.NewClient(w.web.URL, wire.ClientOptions{}) }}
 }
 
 // TestAddAndRestore: an added server can be restored, also without the hub, and changed files on the hub are noticed.
@@ -79,7 +79,7 @@ func TestAddAndRestore(t *testing.T) {
 	w.manifest = `{"name":"@acme/clock","version":"1.0.0","description":"Says more","servers":{"default":{"url":"https://clock.example/mcp"}}}`
 	w.fresh()
 
-	if err := w.in.Restore(t.Context(), p, server, e); hub.KindOf(err) != hub.Integrity {
+	if err := w.in.Restore(t.Context(), p, server, e); core.KindOf(err) != core.Integrity {
 		t.Errorf("a hub with another manifest: %v", err)
 	}
 
@@ -94,7 +94,7 @@ func TestAddAndRestore(t *testing.T) {
 		t.Fatal("the manifest cannot be removed")
 	}
 
-	if err := w.in.Restore(t.Context(), p, server, e); hub.KindOf(err) != hub.Unavailable {
+	if err := w.in.Restore(t.Context(), p, server, e); core.KindOf(err) != core.Unavailable {
 		t.Errorf("without the hub and the manifest: %v", err)
 	}
 }

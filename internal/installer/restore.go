@@ -6,8 +6,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -23,13 +23,13 @@ type Installer struct {
 	Versions *versions.Source
 	Report   report.Reporter
 
-	Unproven []hub.Name // servers of hubs that Restore installed without a verified entry in a transparency log
+	Unproven []core.Name // servers of hubs that Restore installed without a verified entry in a transparency log
 
 	silent map[string]bool // hubs that did not respond
 }
 
 // Restore downloads a locked server and verifies it with the lockfile, and the lockfile with the hub.
-func (in *Installer) Restore(ctx context.Context, p install.Project, name hub.Name, e *install.Locked) error {
+func (in *Installer) Restore(ctx context.Context, p install.Project, name core.Name, e *install.Locked) error {
 	server := &launcher.Installed{Name: name, Project: p, Locked: e}
 
 	h, err := in.Home()
@@ -77,7 +77,7 @@ func (in *Installer) Restore(ctx context.Context, p install.Project, name hub.Na
 }
 
 // admit verifies the proof in the lockfile, and applies the policies. f is the version on the hub, or nil.
-func (in *Installer) admit(id hub.Name, e *install.Locked, f *versions.Fetched) error {
+func (in *Installer) admit(id core.Name, e *install.Locked, f *versions.Fetched) error {
 	name, keeper := e.Of(id), in.Versions.Verifier()
 
 	proven, err := keeper.Locked(name, e)
@@ -102,7 +102,7 @@ func (in *Installer) admit(id hub.Name, e *install.Locked, f *versions.Fetched) 
 
 // ask compares a server with its hub if the hub responds. The lockfile is authoritative, and an unreachable hub must
 // not fail a build that needs nothing from it. It returns nil if the hub was not asked.
-func (in *Installer) ask(ctx context.Context, h install.Home, name hub.Name, e *install.Locked) (*versions.Fetched, error) {
+func (in *Installer) ask(ctx context.Context, h install.Home, name core.Name, e *install.Locked) (*versions.Fetched, error) {
 	if e.Of(name).Unlisted() {
 		return nil, saveDescribed(h, e)
 	}
@@ -126,7 +126,7 @@ func (in *Installer) ask(ctx context.Context, h install.Home, name hub.Name, e *
 	}
 
 	f, err := in.Versions.FetchLocked(ctx, e.Of(name), e.Version, e)
-	if err == nil && f.Detail.State == hub.Quarantined { // its list of recalls may not have arrived
+	if err == nil && f.Detail.State == core.Quarantined { // its list of recalls may not have arrived
 		return nil, install.Refused("%s %s was recalled: it is quarantined: %s", name, e.Version, cmp.Or(f.Detail.Message, "no reason was given")).
 			WithHint("choose another version: mcpm info %s --versions", e.Of(name))
 	}
@@ -135,7 +135,7 @@ func (in *Installer) ask(ctx context.Context, h install.Home, name hub.Name, e *
 		return f, in.compareHub(h, e.Of(name), e, f)
 	}
 
-	if hub.KindOf(err) != hub.Unavailable || lacking != "" {
+	if core.KindOf(err) != core.Unavailable || lacking != "" {
 		return nil, err
 	}
 
@@ -150,7 +150,7 @@ func (in *Installer) ask(ctx context.Context, h install.Home, name hub.Name, e *
 }
 
 // compareHub compares a locked version with that of the hub, and stores its manifest.
-func (in *Installer) compareHub(h install.Home, name hub.Name, e *install.Locked, f *versions.Fetched) error {
+func (in *Installer) compareHub(h install.Home, name core.Name, e *install.Locked, f *versions.Fetched) error {
 	if s, err := in.Settings(); err != nil {
 		return err
 	} else if at := f.Detail.PublishedAt; at != nil {
@@ -171,8 +171,8 @@ func (in *Installer) compareHub(h install.Home, name hub.Name, e *install.Locked
 
 	for _, x := range []struct{ what, locked, hub string }{{"manifest", e.Manifest, f.Detail.ManifestDigest}, {"bundle", locked, bundle}} {
 		if x.locked != x.hub {
-			return hub.Errorf(hub.Integrity, "the %s of %s %s on the hub does not match the lockfile", x.what, name, e.Version).
-				WithIssues([]hub.Issue{{Message: "locked    " + x.locked}, {Message: "hub       " + x.hub}}).
+			return core.Errorf(core.Integrity, "the %s of %s %s on the hub does not match the lockfile", x.what, name, e.Version).
+				WithIssues([]core.Issue{{Message: "locked    " + x.locked}, {Message: "hub       " + x.hub}}).
 				WithHint("if mcpm-lock.json was edited, restore it from version control; otherwise, contact the operator of %s", f.Registry)
 		}
 	}
@@ -189,8 +189,8 @@ func saveDescribed(h install.Home, e *install.Locked) error {
 
 	canonical := m.Canonical()
 	if got := digest.SHA256(canonical); got != e.Manifest {
-		return hub.Errorf(hub.Integrity, "its description does not match the lockfile").
-			WithIssues([]hub.Issue{{Message: "locked    " + e.Manifest}, {Message: "described " + got}}).WithHint("restore mcpm-lock.json from version control")
+		return core.Errorf(core.Integrity, "its description does not match the lockfile").
+			WithIssues([]core.Issue{{Message: "locked    " + e.Manifest}, {Message: "described " + got}}).WithHint("restore mcpm-lock.json from version control")
 	}
 
 	return h.SaveManifest(e.Manifest, canonical)

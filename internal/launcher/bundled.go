@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/packages"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -49,7 +49,7 @@ func (ln *Launcher) useDependencies(tree *packages.Tree, s *gateway.Server, o Op
 	}
 
 	if !tree.Note.PythonInstalled() {
-		return hub.Errorf(hub.NotFound, "the Python version that it was installed with no longer exists: %s", tree.Note.Python)
+		return core.Errorf(core.NotFound, "the Python version that it was installed with no longer exists: %s", tree.Note.Python)
 	}
 
 	path := tree.Dir // also for processes that it starts

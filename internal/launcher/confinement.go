@@ -7,8 +7,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/install/grants"
 	"github.com/mcphub/mcphub/internal/launcher/learn"
@@ -38,7 +38,7 @@ func (ln *Launcher) SandboxedByDefault() (bool, error) {
 
 // Fits checks whether a server could start with its values and permissions. It returns the error that mcpm run would
 // have.
-func (ln *Launcher) Fits(p install.Project, name hub.Name, m *manifest.Manifest, values map[string]string) error {
+func (ln *Launcher) Fits(p install.Project, name core.Name, m *manifest.Manifest, values map[string]string) error {
 	s, err := ln.Settings()
 	if err != nil {
 		return err
@@ -121,7 +121,7 @@ func (ln *Launcher) closed(in *Installed) func([]sandbox.Mount) {
 		}
 
 		once.Do(func() {
-			ln.Report.Warnf("%s cannot %s, because it runs as another user when root starts it; run mcpm as a normal user, or change the file permissions", in.Name, hub.List(paths))
+			ln.Report.Warnf("%s cannot %s, because it runs as another user when root starts it; run mcpm as a normal user, or change the file permissions", in.Name, core.List(paths))
 		})
 	}
 }
@@ -134,11 +134,11 @@ func (ln *Launcher) lost(in *Installed, kept string) func([]string) {
 		}
 
 		if kept != "" {
-			ln.Report.Notef("mcpm: %s saved %s in its own home directory, %s\n", in.Name, hub.List(names), filepath.Join(kept, sandbox.KeptHome))
+			ln.Report.Notef("mcpm: %s saved %s in its own home directory, %s\n", in.Name, core.List(names), filepath.Join(kept, sandbox.KeptHome))
 			return
 		}
 
-		ln.Report.Warnf("%s saved %s in its temporary home, which is now deleted", in.Name, hub.List(names))
+		ln.Report.Warnf("%s saved %s in its temporary home, which is now deleted", in.Name, core.List(names))
 		ln.Report.Notef("hint: to let it save files in the project: mcpm allow%s %s write=.\n", in.Project.Flag(), in.Name)
 	}
 }

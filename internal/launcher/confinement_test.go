@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/sandbox/egress"
 )
@@ -13,7 +13,7 @@ import (
 // TestDenied: the hint names the missing permission, which can differ from the requested host. There is no hint if no
 // permission would help.
 func TestDenied(t *testing.T) {
-	name, err := hub.ParseName("@acme/db")
+	name, err := core.ParseName("@acme/db")
 	if err != nil {
 		t.Fatal(err)
 	}

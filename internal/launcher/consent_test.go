@@ -3,7 +3,7 @@ package launcher
 import (
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/install/grants"
 	"github.com/mcphub/mcphub/internal/report"
@@ -51,7 +51,7 @@ func TestPermits(t *testing.T) {
 		permits := supervise(first).permits
 
 		if tt.beforeStart != "" { // with mcpm allow, while the server runs
-			if err := grants.Change(h, p, hub.Name("acme/db"), first.Identity(), func(d *grants.Decision) { d.Allow = append(d.Allow, tt.beforeStart) }); err != nil {
+			if err := grants.Change(h, p, core.Name("acme/db"), first.Identity(), func(d *grants.Decision) { d.Allow = append(d.Allow, tt.beforeStart) }); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -17,15 +17,15 @@ import (
 
 // withData adds the directories that keep what a server saves outside of its permitted paths. mcpm never deletes them.
 // They do not depend on the version, and each alias has its own.
-func (ln *Launcher) withData(at sandboxpolicy.Machine, p install.Project, name hub.Name, m *manifest.Manifest, o Options) sandboxpolicy.Machine {
+func (ln *Launcher) withData(at sandboxpolicy.Machine, p install.Project, name core.Name, m *manifest.Manifest, o Options) sandboxpolicy.Machine {
 	h, err := ln.Home()
 	if err != nil || o.Fleeting { // the start reports the error
 		return at
 	}
 
-	at.Private = WorkDir(h, at.Workspace, name, hub.Name(m.Name))
+	at.Private = WorkDir(h, at.Workspace, name, core.Name(m.Name))
 	if o.Packed == nil { // authors and scans get the start that a new user gets
-		at.Kept = DataDir(h, p, name, hub.Name(m.Name))
+		at.Kept = DataDir(h, p, name, core.Name(m.Name))
 	}
 
 	if o.Locked != nil && o.Chosen == nil { // an installation says it at its end
@@ -37,12 +37,12 @@ func (ln *Launcher) withData(at sandboxpolicy.Machine, p install.Project, name h
 
 func ownDir(h install.Home, kind, shown, key string) string {
 	sum := sha256.Sum256([]byte(key))
-	return filepath.Join(h.Dir, kind, hub.Nickname(shown)+"-"+hex.EncodeToString(sum[:6]))
+	return filepath.Join(h.Dir, kind, core.Nickname(shown)+"-"+hex.EncodeToString(sum[:6]))
 }
 
 // DataDir returns the directory with the home directory, the temporary directories, and the volumes of a server in a
 // sandbox. of is the server or package behind the name.
-func DataDir(h install.Home, p install.Project, name, of hub.Name) string {
+func DataDir(h install.Home, p install.Project, name, of core.Name) string {
 	source := ""
 	if name.IsAlias() {
 		source = Source(of)
@@ -53,7 +53,7 @@ func DataDir(h install.Home, p install.Project, name, of hub.Name) string {
 
 // WorkDir returns where a server keeps files that it saves with relative paths, if it may not write to the project.
 // Earlier releases gave all aliases of a package one directory, which stays in use while it has files.
-func WorkDir(h install.Home, workspace string, name, of hub.Name) string {
+func WorkDir(h install.Home, workspace string, name, of core.Name) string {
 	shared := ownDir(h, "work", string(of), workspace+"\x00"+string(of))
 	if !name.IsAlias() {
 		return shared
@@ -86,14 +86,14 @@ func HasFiles(dir string) (found bool) {
 }
 
 // Saved returns the directories of mcpm in which a server has saved files.
-func Saved(h install.Home, p install.Project, name, of hub.Name) []string {
+func Saved(h install.Home, p install.Project, name, of core.Name) []string {
 	return slices.DeleteFunc(ownDirs(h, p, name, of), func(dir string) bool { return !HasFiles(dir) })
 }
 
-func ownDirs(h install.Home, p install.Project, name, of hub.Name) []string {
+func ownDirs(h install.Home, p install.Project, name, of core.Name) []string {
 	spelled := of
 	if !of.Unlisted() { // as in its manifest
-		spelled = hub.Name(of.String())
+		spelled = core.Name(of.String())
 	}
 
 	return []string{DataDir(h, p, name, spelled), WorkDir(h, p.Dir, name, spelled)}
@@ -101,23 +101,23 @@ func ownDirs(h install.Home, p install.Project, name, of hub.Name) []string {
 
 // Source returns a text that is the same for all versions of a server. The names of images, archives, and repositories
 // contain their version.
-func Source(name hub.Name) string {
+func Source(name core.Name) string {
 	switch kind, id := name.Package(); kind {
-	case hub.OCIPackage:
+	case core.OCIPackage:
 		id, _, _ = strings.Cut(id, "@")
 		if i := strings.LastIndexByte(id, ':'); i > strings.LastIndexByte(id, '/') {
 			id = id[:i]
 		}
 
 		return kind + ":" + id
-	case hub.GitPackage:
-		git := hub.ParseGitSource(id)
+	case core.GitPackage:
+		git := core.ParseGitSource(id)
 		return kind + ":" + git.URL + "#" + git.Dir
-	case hub.PyPIPackage:
+	case core.PyPIPackage:
 		project, _, _ := strings.Cut(id, "[")
 		return kind + ":" + project
-	case hub.MCPBPackage:
-		return kind + ":" + hub.Nickname(string(name))
+	case core.MCPBPackage:
+		return kind + ":" + core.Nickname(string(name))
 	}
 
 	return strings.TrimPrefix(string(name), "@")

@@ -5,7 +5,7 @@ import (
 	"path"
 	"path/filepath"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -32,7 +32,7 @@ func (ln *Launcher) NPMFiles(e *install.Locked, m *manifest.Manifest, spec manif
 	}
 
 	if !ok || r.Type != model.RegistryTypeNPM {
-		return nil, hub.Errorf(hub.Invalid, "it is not an npm package")
+		return nil, core.Errorf(core.Invalid, "it is not an npm package")
 	}
 
 	tree, doc, err := ln.Packages.Open(e, packages.PackageOf(r), true)
@@ -54,7 +54,7 @@ func (ln *Launcher) NPMFiles(e *install.Locked, m *manifest.Manifest, spec manif
 
 	program = path.Join(root, program)
 	if !isScript(filepath.Join(tree.Dir, filepath.FromSlash(program))) {
-		return nil, hub.Errorf(hub.Invalid, "its program %s does not run on Node.js", report.Clean(program))
+		return nil, core.Errorf(core.Invalid, "its program %s does not run on Node.js", report.Clean(program))
 	}
 
 	return &Files{Dir: tree.Dir, Program: program}, nil
@@ -69,7 +69,7 @@ func (ln *Launcher) PyPIFiles(e *install.Locked, m *manifest.Manifest, spec mani
 	}
 
 	if !ok || r.Type != model.RegistryTypePyPI {
-		return nil, hub.Errorf(hub.Invalid, "it is not a PyPI package")
+		return nil, core.Errorf(core.Invalid, "it is not a PyPI package")
 	}
 
 	tree, _, err := ln.Packages.Open(e, packages.PackageOf(r), true)

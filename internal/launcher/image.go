@@ -1,8 +1,8 @@
 package launcher
 
 import (
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/packages"
 	"github.com/mcphub/mcphub/internal/packages/images"
@@ -24,7 +24,7 @@ func useLockedImage(e *install.Locked, s *gateway.Server) error {
 
 	digest := packages.LockedImage(e, ref)
 	if digest == "" {
-		return hub.Errorf(hub.NotFound, "its image %s is not locked", report.Clean(s.Args[at]))
+		return core.Errorf(core.NotFound, "its image %s is not locked", report.Clean(s.Args[at]))
 	}
 
 	s.Args[at] = ref.At(digest)

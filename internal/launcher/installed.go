@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/capability"
@@ -15,7 +15,7 @@ import (
 
 // Installed is an installed server.
 type Installed struct {
-	Name     hub.Name
+	Name     core.Name
 	Project  install.Project
 	Locked   *install.Locked    // nil for a linked working copy
 	Manifest *manifest.Manifest // as it starts here, see Ready
@@ -39,7 +39,7 @@ func (in *Installed) Version() string {
 
 // Find returns a server from the project's lockfile, or else the global one, and opens its files in the store. It uses
 // no network: the lockfile of a cloned repository cannot start anything that was not installed on this machine.
-func (ln *Launcher) Find(name hub.Name, global bool) (*Installed, error) {
+func (ln *Launcher) Find(name core.Name, global bool) (*Installed, error) {
 	h, err := ln.Home()
 	if err != nil {
 		return nil, err
@@ -101,10 +101,10 @@ func (ln *Launcher) Find(name hub.Name, global bool) (*Installed, error) {
 		return in, nil
 	}
 
-	e := hub.Errorf(hub.NotFound, "%s is not installed", name)
+	e := core.Errorf(core.NotFound, "%s is not installed", name)
 	if here := install.FindProject(ln.Dir); !global && here.Root != "" {
 		if all, err := install.ReadLockfile(here.Lock()); err == nil && all.Servers[name] != nil {
-			return nil, hub.Errorf(hub.NotFound, "%s is in the lockfile of the workspace, but %s does not require it", name, here.Member()).WithHint("mcpm install -w %s %s", here.Member(), name)
+			return nil, core.Errorf(core.NotFound, "%s is in the lockfile of the workspace, but %s does not require it", name, here.Member()).WithHint("mcpm install -w %s %s", here.Member(), name)
 		}
 	}
 
@@ -120,7 +120,7 @@ func (ln *Launcher) Find(name hub.Name, global bool) (*Installed, error) {
 }
 
 // Linked returns the working copy that replaces a server in a project, or nil.
-func (ln *Launcher) Linked(h install.Home, p install.Project, name hub.Name) (*Installed, error) {
+func (ln *Launcher) Linked(h install.Home, p install.Project, name core.Name) (*Installed, error) {
 	links, err := h.Links(p)
 	if err != nil || links[name] == "" {
 		return nil, err
@@ -134,7 +134,7 @@ func (ln *Launcher) Linked(h install.Home, p install.Project, name hub.Name) (*I
 	}
 
 	if m == nil {
-		return nil, hub.Errorf(hub.NotFound, "%s is linked to %s, which has no mcp.json", name, dir).WithHint("mcpm unlink %s", name)
+		return nil, core.Errorf(core.NotFound, "%s is linked to %s, which has no mcp.json", name, dir).WithHint("mcpm unlink %s", name)
 	}
 
 	return &Installed{Name: name, Project: p, Manifest: m, Bundle: dir}, nil
@@ -151,27 +151,27 @@ func (in *Installed) Own() *manifest.Manifest {
 
 // Wrap adds the server to an error about its locked files.
 func (in *Installed) Wrap(err error) error {
-	k := hub.KindOf(err)
+	k := core.KindOf(err)
 
 	var values *valuesError
-	if errors.As(err, &values) || in.Locked == nil || k != hub.Integrity && k != hub.NotFound {
+	if errors.As(err, &values) || in.Locked == nil || k != core.Integrity && k != core.NotFound {
 		return err
 	}
 
 	text := fmt.Sprintf("%s %s: %s", in.Name, in.Locked.Version, err.Error())
-	if k == hub.Integrity {
+	if k == core.Integrity {
 		text = fmt.Sprintf("%s %s does not match the lockfile (exit 6)", in.Name, in.Locked.Version)
 	}
 
-	e := hub.Errorf(k, "%s", text)
-	if he, ok := err.(*hub.Error); ok {
+	e := core.Errorf(k, "%s", text)
+	if he, ok := err.(*core.Error); ok {
 		e.Issues, e.Hint = he.Issues, he.Hint
-		if k == hub.Integrity && len(e.Issues) == 0 {
-			e.Issues = []hub.Issue{{Message: he.Message}} // what differs
+		if k == core.Integrity && len(e.Issues) == 0 {
+			e.Issues = []core.Issue{{Message: he.Message}} // what differs
 		}
 	}
 
-	if k == hub.NotFound {
+	if k == core.NotFound {
 		g := ""
 		if in.Project.Global {
 			g = " -g"
@@ -185,7 +185,7 @@ func (in *Installed) Wrap(err error) error {
 
 // CheckLocked compares the name, version, and tools in a manifest with the lockfile. It fails with Integrity if they
 // differ.
-func CheckLocked(name hub.Name, m *manifest.Manifest, e *install.Locked) error {
+func CheckLocked(name core.Name, m *manifest.Manifest, e *install.Locked) error {
 	if err := e.Check(name, m); err != nil {
 		return err
 	}
@@ -195,13 +195,13 @@ func CheckLocked(name hub.Name, m *manifest.Manifest, e *install.Locked) error {
 		return nil
 	}
 
-	return hub.Errorf(hub.Integrity, "its tools do not match the lockfile").
-		WithIssues([]hub.Issue{{Message: "its tools do not match the lockfile"}, {Message: "locked    " + report.Clean(e.Tools)}, {Message: "manifest  " + got}}).WithHint("restore mcpm-lock.json from version control")
+	return core.Errorf(core.Integrity, "its tools do not match the lockfile").
+		WithIssues([]core.Issue{{Message: "its tools do not match the lockfile"}, {Message: "locked    " + report.Clean(e.Tools)}, {Message: "manifest  " + got}}).WithHint("restore mcpm-lock.json from version control")
 }
 
 // Lost returns the error about missing files that --offline does not allow to download.
-func Lost(name hub.Name, version, what string) error {
-	return hub.Errorf(hub.Unavailable, "%s %s: %s is not on this machine, and --offline is set", name, version, report.Clean(what)).
+func Lost(name core.Name, version, what string) error {
+	return core.Errorf(core.Unavailable, "%s %s: %s is not on this machine, and --offline is set", name, version, report.Clean(what)).
 		WithHint("run it again without --offline")
 }
 
@@ -209,13 +209,13 @@ func Lost(name hub.Name, version, what string) error {
 func (in *Installed) Needs(missing []manifest.Missing, spec manifest.ServerSpec) error {
 	var (
 		names  []string
-		issues []hub.Issue
+		issues []core.Issue
 	)
 
 	for _, m := range missing {
 		names = append(names, m.Name)
 		if m.Description != "" {
-			issues = append(issues, hub.Issue{Message: m.Name + ": " + m.Description})
+			issues = append(issues, core.Issue{Message: m.Name + ": " + m.Description})
 		}
 	}
 
@@ -229,5 +229,5 @@ func (in *Installed) Needs(missing []manifest.Missing, spec manifest.ServerSpec)
 		hint += "   or set " + it + " in the environment"
 	}
 
-	return hub.Errorf(hub.Invalid, "%s needs %s", in.Name, hub.List(names)).WithIssues(issues).WithHint("%s", hint)
+	return core.Errorf(core.Invalid, "%s needs %s", in.Name, core.List(names)).WithIssues(issues).WithHint("%s", hint)
 }

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -69,7 +69,7 @@ type Launched struct {
 // servers), else from mcpm config, else from the defaults in the manifest.
 // They are passed in environment variables or headers. A secret in an
 // argument is refused, unless mcpm config allowed it.
-func (ln *Launcher) Launch(ctx context.Context, p install.Project, name hub.Name, m *manifest.Manifest, o Options) (*Launched, error) {
+func (ln *Launcher) Launch(ctx context.Context, p install.Project, name core.Name, m *manifest.Manifest, o Options) (*Launched, error) {
 	s, err := ln.Settings()
 	if err != nil {
 		return nil, err
@@ -81,7 +81,7 @@ func (ln *Launcher) Launch(ctx context.Context, p install.Project, name hub.Name
 	}
 
 	if err := packages.Startable(spec, o.files()); err != nil {
-		if e := (*hub.Error)(nil); errors.As(err, &e) && e.Kind == install.RefusedKind {
+		if e := (*core.Error)(nil); errors.As(err, &e) && e.Kind == install.RefusedKind {
 			return nil, install.Refused("%s: %s", name, e.Message).WithHint("%s", e.Hint)
 		}
 
@@ -260,7 +260,7 @@ func (ln *Launcher) confine(ctx context.Context, at sandboxpolicy.Machine, m *ma
 
 // stored returns the values from mcpm config, after it moved plain-text secrets to the keychain. A server that is not
 // installed gets no global values, because any mcp.json can claim its name.
-func (ln *Launcher) stored(ctx context.Context, p install.Project, name hub.Name, inputs []values.Input, o Options) (map[string]install.Value, error) {
+func (ln *Launcher) stored(ctx context.Context, p install.Project, name core.Name, inputs []values.Input, o Options) (map[string]install.Value, error) {
 	h, err := ln.Home()
 	if err != nil {
 		return nil, err
@@ -284,7 +284,7 @@ func (ln *Launcher) stored(ctx context.Context, p install.Project, name hub.Name
 
 // valuesOf returns the values of a server's inputs. Those in the environment take precedence, except over values
 // that came with the server's entry. It only reads secrets that are needed.
-func (ln *Launcher) valuesOf(ctx context.Context, p install.Project, name hub.Name, inputs []values.Input, stored map[string]install.Value, o Options) (map[string]string, error) {
+func (ln *Launcher) valuesOf(ctx context.Context, p install.Project, name core.Name, inputs []values.Input, stored map[string]install.Value, o Options) (map[string]string, error) {
 	given, needed := map[string]string{}, map[string]install.Value{}
 
 	for k, v := range stored {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages"
@@ -43,7 +43,7 @@ func TestLaunch(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	p, name := install.Project{Dir: t.TempDir()}, hub.Name("acme/clock")
+	p, name := install.Project{Dir: t.TempDir()}, core.Name("acme/clock")
 
 	l, err := newLauncher(t, nil).Launch(t.Context(), p, name, m, Options{})
 	if err != nil || len(l.Missing) != 1 || l.Missing[0].Name != "KEY" || l.Server != nil {
@@ -75,7 +75,7 @@ func TestLaunchSecretInArguments(t *testing.T) {
 	}
 
 	_, err = newLauncher(t, map[string]string{"KEY": "k3y"}).Launch(t.Context(), install.Project{Dir: t.TempDir()}, "acme/clock", m, Options{})
-	if hub.KindOf(err) != install.RefusedKind || strings.Contains(err.Error(), "k3y") {
+	if core.KindOf(err) != install.RefusedKind || strings.Contains(err.Error(), "k3y") {
 		t.Errorf("%v", err)
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/report"
 )
@@ -32,11 +32,11 @@ func RunnerOf(dir, command string) string {
 // StartError explains an error of starting a server: to its author, what is wrong with the command; to others, that the
 // publisher has to correct it. Other errors stay as they are.
 func (in *Installed) StartError(s *gateway.Server, err error) error {
-	if e, ok := errors.AsType[*hub.Error](err); ok && in.Packed != nil && s != nil {
+	if e, ok := errors.AsType[*core.Error](err); ok && in.Packed != nil && s != nil {
 		asInProject(e, s)
 	}
 
-	if s == nil || hub.KindOf(err) != hub.NotFound {
+	if s == nil || core.KindOf(err) != core.NotFound {
 		return err
 	}
 
@@ -51,14 +51,14 @@ func (in *Installed) StartError(s *gateway.Server, err error) error {
 			what = "is missing"
 		}
 
-		return hub.Errorf(hub.NotFound, "%s %s is broken: its program %s %s", in.Name, in.Version(), report.Clean(filepath.ToSlash(file)), what).
+		return core.Errorf(core.NotFound, "%s %s is broken: its program %s %s", in.Name, in.Version(), report.Clean(filepath.ToSlash(file)), what).
 			WithHint("report it to the publisher, or install another version; to list them: mcpm info %s --versions", in.Name).WithCause(err)
 	}
 
 	if runner := RunnerOf(in.Bundle, s.Command); runner != "" {
 		name := report.Clean(s.Command)
 
-		return hub.Errorf(hub.NotFound, "%s is not a program", name).
+		return core.Errorf(core.NotFound, "%s is not a program", name).
 			WithHint(`%s is a file in this directory. Use "%s %s" as the command; in mcp.json: "command": "%s", "args": ["${bundle}/%s"]`, name, runner, name, runner, name).WithCause(err)
 	}
 
@@ -68,14 +68,14 @@ func (in *Installed) StartError(s *gateway.Server, err error) error {
 var inStore = lazyregexp.New(`(file://)?[^\s"'(]*[/\\]store[/\\](sha512|packages[/\\]trees)[/\\][\w-]+[/\\]`)
 
 // asInProject names the files of a packed server as its author knows them.
-func asInProject(e *hub.Error, s *gateway.Server) {
+func asInProject(e *core.Error, s *gateway.Server) {
 	e.Message = inStore.ReplaceAllString(e.Message, "")
 
 	for i := range e.Issues {
 		e.Issues[i].Message = inStore.ReplaceAllString(e.Issues[i].Message, "")
 	}
 
-	if e.Kind == hub.Unavailable && s.Sandbox != nil {
+	if e.Kind == core.Unavailable && s.Sandbox != nil {
 		e.Hint = "it ran in the sandbox, with the \"permissions\" of mcp.json; to compare: mcpm test --sandbox=false"
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"runtime"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 )
@@ -18,7 +18,7 @@ type Left struct {
 }
 
 // LeftBehind returns the files that a server may have saved before its project was moved or renamed.
-func LeftBehind(h install.Home, p install.Project, name, of hub.Name) (out []Left) {
+func LeftBehind(h install.Home, p install.Project, name, of core.Name) (out []Left) {
 	member, err := filepath.Rel(p.Owner().Dir, p.Dir)
 	if err != nil || p.Global {
 		return nil
@@ -52,7 +52,7 @@ func (l Left) Command() string {
 }
 
 // TellLeft names the files of LeftBehind, until the server has saved others.
-func TellLeft(r report.Reporter, h install.Home, p install.Project, name, of hub.Name) {
+func TellLeft(r report.Reporter, h install.Home, p install.Project, name, of core.Name) {
 	for _, l := range LeftBehind(h, p, name, of) {
 		if !HasFiles(l.To) {
 			r.Warnf("%s: %s. If this is the same project, get them back: %s", name, l, l.Command())

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -17,7 +17,7 @@ var unfilled = lazyregexp.New(`\$\{(?:input|env|secrets|config|command)[:.][^}]+
 
 // withOptions adds the values that the project chose for a server to the stored ones. args are the arguments for a server
 // whose manifest does not have them already.
-func (ln *Launcher) withOptions(p install.Project, name hub.Name, m *manifest.Manifest, inputs []values.Input, stored map[string]install.Value, o Options) (_ map[string]install.Value, args []string, err error) {
+func (ln *Launcher) withOptions(p install.Project, name core.Name, m *manifest.Manifest, inputs []values.Input, stored map[string]install.Value, o Options) (_ map[string]install.Value, args []string, err error) {
 	chosen := o.Chosen
 	if chosen == nil && o.Locked != nil {
 		h, err := ln.Home()
@@ -54,7 +54,7 @@ func (ln *Launcher) withOptions(p install.Project, name hub.Name, m *manifest.Ma
 		}
 	}
 
-	if kind, _ := hub.Name(m.Name).Package(); kind == "" || kind == hub.GitPackage {
+	if kind, _ := core.Name(m.Name).Package(); kind == "" || kind == core.GitPackage {
 		for _, word := range chosen.Args {
 			args = append(args, at.Fill(word))
 		}

@@ -14,8 +14,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -69,7 +69,7 @@ func programIn(manifest []byte, name, asked string) (string, error) {
 		Bin json.RawMessage `json:"bin"`
 	}
 	if err := json.Unmarshal(manifest, &m); err != nil {
-		return "", hub.Errorf(hub.Invalid, "invalid package.json of %s: %v", name, err)
+		return "", core.Errorf(core.Invalid, "invalid package.json of %s: %v", name, err)
 	}
 
 	base := path.Base(name)
@@ -79,7 +79,7 @@ func programIn(manifest []byte, name, asked string) (string, error) {
 	if json.Unmarshal(m.Bin, &one) == nil {
 		bins[base] = one
 	} else if err := json.Unmarshal(m.Bin, &bins); err != nil || len(bins) == 0 {
-		return "", hub.Errorf(hub.Invalid, "the package %s has no program to start", name)
+		return "", core.Errorf(core.Invalid, "the package %s has no program to start", name)
 	}
 
 	if asked == "" {
@@ -92,7 +92,7 @@ func programIn(manifest []byte, name, asked string) (string, error) {
 
 	file := path.Clean(bins[asked])
 	if bins[asked] == "" || !filepath.IsLocal(filepath.FromSlash(file)) {
-		return "", hub.Errorf(hub.NotFound, "the package %s has no program %q", name, report.Clean(asked))
+		return "", core.Errorf(core.NotFound, "the package %s has no program %q", name, report.Clean(asked))
 	}
 
 	return file, nil
@@ -148,7 +148,7 @@ var entryPoint = lazyregexp.New(`^\s*([A-Za-z0-9._-]+)\s*=\s*([A-Za-z_][\w.]*)\s
 // standard library and the locked packages.
 func startPyPI(r manifest.Runner, s *gateway.Server, k CompileCache) error {
 	args, err := Python(k.Tree, k.Tree, r)
-	if file, isPython, found := shipped(k.Tree, r); hub.KindOf(err) == hub.NotFound && found {
+	if file, isPython, found := shipped(k.Tree, r); core.KindOf(err) == core.NotFound && found {
 		args, err = []string{"-S", "-s", file}, nil
 		if !isPython {
 			s.Command, args = file, nil
@@ -242,5 +242,5 @@ func entryOf(dir, program string) (module, function string, err error) {
 		}
 	}
 
-	return "", "", hub.Errorf(hub.NotFound, "none of its packages has a program %q", report.Clean(program))
+	return "", "", core.Errorf(core.NotFound, "none of its packages has a program %q", report.Clean(program))
 }

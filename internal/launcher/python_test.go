@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
@@ -41,7 +41,7 @@ func TestPython(t *testing.T) {
 		t.Errorf("%s names where the packages are now", code)
 	}
 
-	if _, err := launcher.Python(dir, "/app", manifest.Runner{Name: "acme-weather", Command: "other"}); hub.KindOf(err) != hub.NotFound {
+	if _, err := launcher.Python(dir, "/app", manifest.Runner{Name: "acme-weather", Command: "other"}); core.KindOf(err) != core.NotFound {
 		t.Errorf("a program that is not there: %v", err)
 	}
 }

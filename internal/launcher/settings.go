@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -22,7 +22,7 @@ type Setting struct {
 var workDirectory = lazyregexp.New(`(?i)^(allowed[-_]?)?(dirs?|director(y|ies)|folder|root|repo|repository|project)([-_]?(path|dir|root))?\d*$`)
 
 // Unset returns the settings of a server that have no value in a project, required ones first.
-func (ln *Launcher) Unset(p install.Project, name hub.Name, m *manifest.Manifest) ([]Setting, error) {
+func (ln *Launcher) Unset(p install.Project, name core.Name, m *manifest.Manifest) ([]Setting, error) {
 	h, err := ln.Home()
 	if err != nil {
 		return nil, err

@@ -8,8 +8,8 @@ import (
 	"runtime"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages"
@@ -47,7 +47,7 @@ func (ln *Launcher) startPinned(e *install.Locked, s *gateway.Server, confined b
 	}
 
 	if !tree.Note.PythonInstalled() {
-		return hub.Errorf(hub.NotFound, "the Python version that it was installed with no longer exists: %s", tree.Note.Python)
+		return core.Errorf(core.NotFound, "the Python version that it was installed with no longer exists: %s", tree.Note.Python)
 	}
 
 	s.Command = tree.Note.Python
@@ -57,7 +57,7 @@ func (ln *Launcher) startPinned(e *install.Locked, s *gateway.Server, confined b
 
 // chooseRuntime uses another installed Node.js or Python if a server does not support the one on PATH. Without one, the
 // server starts anyway, as with npx: many ask for more than they need.
-func (ln *Launcher) chooseRuntime(ctx context.Context, name hub.Name, m *manifest.Manifest, s *gateway.Server) {
+func (ln *Launcher) chooseRuntime(ctx context.Context, name core.Name, m *manifest.Manifest, s *gateway.Server) {
 	engine := strings.TrimSuffix(s.Command, "3")
 
 	rng := cmp.Or(m.Engines[engine], s.Runtime)
@@ -83,7 +83,7 @@ func (ln *Launcher) startArchive(e *install.Locked, p *model.Package, s *gateway
 	}
 
 	if d == nil {
-		return hub.Errorf(hub.NotFound, "its archive %s is not locked", report.Clean(p.Identifier))
+		return core.Errorf(core.NotFound, "its archive %s is not locked", report.Clean(p.Identifier))
 	}
 
 	_, program, err := d.Start.Program(runtime.GOOS)
@@ -135,7 +135,7 @@ func (ln *Launcher) Inputs(p install.Project, m *manifest.Manifest, entry string
 
 // HowToGive returns the command that sets missing values. It lets mcpm ask for secrets and for several values, so that
 // they are not in the shell's history.
-func HowToGive(p install.Project, name hub.Name, m *manifest.Manifest, spec manifest.ServerSpec, missing []string) string {
+func HowToGive(p install.Project, name core.Name, m *manifest.Manifest, spec manifest.ServerSpec, missing []string) string {
 	command := fmt.Sprintf("mcpm config%s %s", p.Flag(), name)
 	if len(missing) != 1 {
 		return command
@@ -151,8 +151,8 @@ func HowToGive(p install.Project, name hub.Name, m *manifest.Manifest, spec mani
 }
 
 // inArgs returns the error about a secret in the command line of a server.
-func inArgs(p install.Project, name hub.Name, input string) error {
+func inArgs(p install.Project, name core.Name, input string) error {
 	return install.Refused("%s of %s is a secret that would be passed on the command line", input, name).
-		WithIssues([]hub.Issue{{Message: "All users of this machine can read the arguments of a process."}}).
+		WithIssues([]core.Issue{{Message: "All users of this machine can read the arguments of a process."}}).
 		WithHint("to allow it: mcpm config%s %s --in-args %s", p.Flag(), name, input)
 }

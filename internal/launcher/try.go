@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/values"
 )
@@ -74,7 +74,7 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 
 	r, err := gateway.Inspect(ctx, l.Server, nil, "mcpm", a.Version)
 	if err != nil {
-		if e, ok := errors.AsType[*hub.Error](err); ok && e.Kind == hub.Unavailable { // a path in the store means nothing to users
+		if e, ok := errors.AsType[*core.Error](err); ok && e.Kind == core.Unavailable { // a path in the store means nothing to users
 			e.Message = strings.Replace(e.Message, l.Server.Command, "it", 1)
 			e.Hint = otherRuntime(l.Server.Command) // the hints for mcpm test do not help here
 		}
@@ -128,9 +128,9 @@ func Answered(h install.Home, e *install.Locked) (tools []string) {
 }
 
 // ToolNames returns the names of the tools among capabilities.
-func ToolNames(all []hub.Capability) (names []string) {
+func ToolNames(all []core.Capability) (names []string) {
 	for _, c := range all {
-		if c.Type == hub.Tool {
+		if c.Type == core.Tool {
 			names = append(names, c.Name)
 		}
 	}

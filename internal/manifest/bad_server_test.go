@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/manifest/serverjson"
@@ -139,7 +139,7 @@ func TestServerJSONRules(t *testing.T) {
 			t.Errorf("%s: %+v", tt.part, f)
 		}
 
-		if (f.Severity == hub.SeverityWarning) != strings.HasSuffix(tt.typ, "warning") {
+		if (f.Severity == core.SeverityWarning) != strings.HasSuffix(tt.typ, "warning") {
 			t.Errorf("%s: severity %s", tt.part, f.Severity)
 		}
 	}
@@ -170,16 +170,16 @@ func TestPackageIdentifiers(t *testing.T) {
 func TestParseServerJSONRefuses(t *testing.T) {
 	tests := []struct {
 		src, message string
-		kind         hub.Kind
+		kind         core.Kind
 	}{
-		{"", "server.json is empty", hub.Malformed},
-		{"{\n// no\n}", "server.json line 2: comments and trailing commas are not allowed here", hub.Malformed},
-		{`{"name":"a","name":"b"}`, `server.json line 1: duplicate key "name"; the first is on line 1`, hub.Malformed},
-		{"{\n\"packages\": [{\"identifier\": 5}]}", "server.json line 2: packages[0].identifier: expected a string, got a number (5)", hub.Invalid},
-		{`{"packages":[{"packageArguments":[{"type":"positional","value":1}]}]}`, "server.json line 1: packages[0].packageArguments[0].value: expected a string, got a number (1)", hub.Invalid},
+		{"", "server.json is empty", core.Malformed},
+		{"{\n// no\n}", "server.json line 2: comments and trailing commas are not allowed here", core.Malformed},
+		{`{"name":"a","name":"b"}`, `server.json line 1: duplicate key "name"; the first is on line 1`, core.Malformed},
+		{"{\n\"packages\": [{\"identifier\": 5}]}", "server.json line 2: packages[0].identifier: expected a string, got a number (5)", core.Invalid},
+		{`{"packages":[{"packageArguments":[{"type":"positional","value":1}]}]}`, "server.json line 1: packages[0].packageArguments[0].value: expected a string, got a number (1)", core.Invalid},
 	}
 	for _, tt := range tests {
-		if _, _, err := manifest.ParseServerJSON([]byte(tt.src)); err == nil || err.Error() != tt.message || hub.KindOf(err) != tt.kind {
+		if _, _, err := manifest.ParseServerJSON([]byte(tt.src)); err == nil || err.Error() != tt.message || core.KindOf(err) != tt.kind {
 			t.Errorf("%s: %v", tt.src, err)
 		}
 	}
@@ -224,14 +224,14 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		m, issues, err := manifest.Parse(data)
 		if err != nil {
-			if hub.KindOf(err) == "" {
+			if core.KindOf(err) == "" {
 				t.Fatalf("an error without kind: %v", err)
 			}
 
 			return
 		}
 
-		if hub.HasErrors(issues) {
+		if core.HasErrors(issues) {
 			t.Fatalf("errors, and yet no error: %v", issues)
 		}
 
@@ -263,14 +263,14 @@ func FuzzParseServerJSON(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		sj, _, err := manifest.ParseServerJSON(data)
 		if err != nil {
-			if hub.KindOf(err) == "" {
+			if core.KindOf(err) == "" {
 				t.Fatalf("an error without kind: %v", err)
 			}
 
 			return
 		}
 
-		if hub.HasErrors(manifest.ValidateServerJSON(sj)) {
+		if core.HasErrors(manifest.ValidateServerJSON(sj)) {
 			return
 		}
 
@@ -289,7 +289,7 @@ func FuzzParseRange(f *testing.F) {
 	}
 
 	f.Fuzz(func(t *testing.T, s string) {
-		if c, err := manifest.ParseRange(s); (c == nil) == (err == nil) || err != nil && hub.KindOf(err) != hub.Invalid {
+		if c, err := manifest.ParseRange(s); (c == nil) == (err == nil) || err != nil && core.KindOf(err) != core.Invalid {
 			t.Fatalf("%q: %v %v", s, c, err)
 		}
 	})

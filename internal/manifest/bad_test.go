@@ -5,46 +5,46 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
 var unreadable = []struct {
 	name, src, message string
-	kind               hub.Kind
+	kind               core.Kind
 }{
-	{"empty", "", "mcp.json is empty", hub.Malformed},
-	{"only space", " \n\t", "mcp.json is empty", hub.Malformed},
-	{"cut short", "{\n  \"name\": ", "mcp.json line 2, column 11: unexpected end of file", hub.Malformed},
-	{"no quotes", "{\n  name: 1\n}", "mcp.json line 2, column 3: invalid literal: name", hub.Malformed},
-	{"two documents", "{} {}", "mcp.json line 1, column 4: invalid character '{' after top-level value", hub.Malformed},
-	{"open comment", "{} /* x", "mcp.json line 1, column 4: unexpected end of file", hub.Malformed},
-	{"not UTF-8", "{\n\"name\": \"a\xff\"}", "mcp.json is not UTF-8: line 2 has the byte 0xff, as in Windows-1252 or another encoding", hub.Malformed},
-	{"NUL", "{\"name\": \"a\\u0000b\"}", "mcp.json line 1: a string contains a NUL character", hub.Malformed},
-	{"key twice", "{\"name\": \"a\",\n\"version\": \"1\",\n\"name\": \"b\"}", `mcp.json line 3: duplicate key "name"; the first is on line 1`, hub.Malformed},
-	{"key twice, escaped", `{"name": "a", "\u006eame": "b"}`, `mcp.json line 1: duplicate key "name"; the first is on line 1`, hub.Malformed},
-	{"too deep", strings.Repeat("[", 65) + strings.Repeat("]", 65), "mcp.json line 1: nested deeper than 64 levels", hub.TooLarge},
-	{"much too deep", strings.Repeat("[", 1<<20), "mcp.json line 1: nested deeper than 64 levels", hub.TooLarge},
-	{"too long", strings.Repeat(" ", 1<<20+1), "mcp.json has 1048577 bytes; at most 1048576 are allowed", hub.TooLarge},
-	{"long list", `{"keywords": [` + strings.Repeat("1,", 10001) + "]}", "mcp.json line 1: 10001 items in one list; at most 10000 are allowed", hub.TooLarge},
-	{"a list", "[]", "mcp.json line 1: expected an object, got a list", hub.Invalid},
-	{"wrong type", "{\n\"name\": 5}", "mcp.json line 2: name: expected a string, got a number (5)", hub.Invalid},
-	{"wrong types", "{\n\"name\": true,\n\"keywords\": \"sql\", \"servers\": []}", "mcp.json line 2: name: expected a string, got a boolean (true) (and 2 more)", hub.Invalid},
-	{"wrong type inside", `{"servers": {"a": {"args": ["x", 5]}}}`, "mcp.json line 1: servers.a.args[1]: expected a string, got a number (5)", hub.Invalid},
-	{"null in a list", `{"keywords": [null]}`, "mcp.json line 1: keywords[0]: expected a value, got null", hub.Invalid},
-	{"wrong capability", `{"servers": {"a": {"capabilities": {"tools": [1]}}}}`, "mcp.json line 1: servers.a.capabilities.tools[0]: expected a name or an object, got a number (1)", hub.Invalid},
-	{"dotted key", `{"dependencies": {"io.github.x/yy": 1}}`, `mcp.json line 1: dependencies["io.github.x/yy"]: expected a string, got a number (1)`, hub.Invalid},
-	{"half a process", `{"permissions": {"resources": {"pids": 1.5}}}`, "mcp.json line 1: permissions.resources.pids: expected a whole number, got a number (1.5)", hub.Invalid},
-	{"infinite", `{"permissions": {"resources": {"cpus": 1e999}}}`, "mcp.json line 1: permissions.resources.cpus: expected a number, got a number (1e999)", hub.Invalid},
-	{"wrong package", `{"servers": {"a": {"package": "npm:x"}}}`, `mcp.json line 1: servers.a.package: expected an object, got a string ("npm:x")`, hub.Invalid},
+	{"empty", "", "mcp.json is empty", core.Malformed},
+	{"only space", " \n\t", "mcp.json is empty", core.Malformed},
+	{"cut short", "{\n  \"name\": ", "mcp.json line 2, column 11: unexpected end of file", core.Malformed},
+	{"no quotes", "{\n  name: 1\n}", "mcp.json line 2, column 3: invalid literal: name", core.Malformed},
+	{"two documents", "{} {}", "mcp.json line 1, column 4: invalid character '{' after top-level value", core.Malformed},
+	{"open comment", "{} /* x", "mcp.json line 1, column 4: unexpected end of file", core.Malformed},
+	{"not UTF-8", "{\n\"name\": \"a\xff\"}", "mcp.json is not UTF-8: line 2 has the byte 0xff, as in Windows-1252 or another encoding", core.Malformed},
+	{"NUL", "{\"name\": \"a\\u0000b\"}", "mcp.json line 1: a string contains a NUL character", core.Malformed},
+	{"key twice", "{\"name\": \"a\",\n\"version\": \"1\",\n\"name\": \"b\"}", `mcp.json line 3: duplicate key "name"; the first is on line 1`, core.Malformed},
+	{"key twice, escaped", `{"name": "a", "\u006eame": "b"}`, `mcp.json line 1: duplicate key "name"; the first is on line 1`, core.Malformed},
+	{"too deep", strings.Repeat("[", 65) + strings.Repeat("]", 65), "mcp.json line 1: nested deeper than 64 levels", core.TooLarge},
+	{"much too deep", strings.Repeat("[", 1<<20), "mcp.json line 1: nested deeper than 64 levels", core.TooLarge},
+	{"too long", strings.Repeat(" ", 1<<20+1), "mcp.json has 1048577 bytes; at most 1048576 are allowed", core.TooLarge},
+	{"long list", `{"keywords": [` + strings.Repeat("1,", 10001) + "]}", "mcp.json line 1: 10001 items in one list; at most 10000 are allowed", core.TooLarge},
+	{"a list", "[]", "mcp.json line 1: expected an object, got a list", core.Invalid},
+	{"wrong type", "{\n\"name\": 5}", "mcp.json line 2: name: expected a string, got a number (5)", core.Invalid},
+	{"wrong types", "{\n\"name\": true,\n\"keywords\": \"sql\", \"servers\": []}", "mcp.json line 2: name: expected a string, got a boolean (true) (and 2 more)", core.Invalid},
+	{"wrong type inside", `{"servers": {"a": {"args": ["x", 5]}}}`, "mcp.json line 1: servers.a.args[1]: expected a string, got a number (5)", core.Invalid},
+	{"null in a list", `{"keywords": [null]}`, "mcp.json line 1: keywords[0]: expected a value, got null", core.Invalid},
+	{"wrong capability", `{"servers": {"a": {"capabilities": {"tools": [1]}}}}`, "mcp.json line 1: servers.a.capabilities.tools[0]: expected a name or an object, got a number (1)", core.Invalid},
+	{"dotted key", `{"dependencies": {"io.github.x/yy": 1}}`, `mcp.json line 1: dependencies["io.github.x/yy"]: expected a string, got a number (1)`, core.Invalid},
+	{"half a process", `{"permissions": {"resources": {"pids": 1.5}}}`, "mcp.json line 1: permissions.resources.pids: expected a whole number, got a number (1.5)", core.Invalid},
+	{"infinite", `{"permissions": {"resources": {"cpus": 1e999}}}`, "mcp.json line 1: permissions.resources.cpus: expected a number, got a number (1e999)", core.Invalid},
+	{"wrong package", `{"servers": {"a": {"package": "npm:x"}}}`, `mcp.json line 1: servers.a.package: expected an object, got a string ("npm:x")`, core.Invalid},
 }
 
 func TestParseRefuses(t *testing.T) {
 	for _, tt := range unreadable {
 		t.Run(tt.name, func(t *testing.T) {
 			m, _, err := manifest.Parse([]byte(tt.src))
-			if m != nil || err == nil || err.Error() != tt.message || hub.KindOf(err) != tt.kind {
-				t.Errorf("got %v (%s)\nwant %s (%s)", err, hub.KindOf(err), tt.message, tt.kind)
+			if m != nil || err == nil || err.Error() != tt.message || core.KindOf(err) != tt.kind {
+				t.Errorf("got %v (%s)\nwant %s (%s)", err, core.KindOf(err), tt.message, tt.kind)
 			}
 		})
 	}
@@ -62,7 +62,7 @@ func TestParseWarns(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	want := []hub.Issue{
+	want := []core.Issue{
 		{Path: "naem", Line: 2, Code: "unknown-field", Message: `unknown field "naem" is ignored; did you mean "name"?`},
 		{Path: "licence", Line: 2, Code: "unknown-field", Message: `unknown field "licence" is ignored; did you mean "license"?`},
 		{Path: "mcpServers", Line: 2, Code: "unknown-field", Message: `unknown field "mcpServers" is ignored; did you mean "servers"?`},
@@ -74,7 +74,7 @@ func TestParseWarns(t *testing.T) {
 		{Path: "servers.a.capabilities.tool", Line: 4, Code: "unknown-field", Message: `unknown field "tool" is ignored; did you mean "tools"?`},
 	}
 	for i := range want {
-		want[i].Severity = hub.SeverityWarning
+		want[i].Severity = core.SeverityWarning
 	}
 
 	if d := cmp.Diff(want, issues); d != "" {
@@ -156,7 +156,7 @@ func TestValidateRefuses(t *testing.T) {
 				t.Fatalf("got %+v\nwant %s: %s", issues, tt.path, tt.message)
 			}
 
-			if warning := issues[0].Severity == hub.SeverityWarning; warning != strings.Contains(tt.name, "warning") {
+			if warning := issues[0].Severity == core.SeverityWarning; warning != strings.Contains(tt.name, "warning") {
 				t.Errorf("severity %s", issues[0].Severity)
 			}
 
@@ -184,7 +184,7 @@ func TestRanges(t *testing.T) {
 				continue
 			}
 
-			parsed, err := hub.ParseVersion(v)
+			parsed, err := core.ParseVersion(v)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -201,7 +201,7 @@ func TestRanges(t *testing.T) {
 		"^one":   `version range "^one": it is not a valid npm range`, strings.Repeat("1", 257): `version range "` + strings.Repeat("1", 80) + `...": 257 characters; at most 256 are allowed`,
 	}
 	for s, message := range bad {
-		if _, err := manifest.ParseRange(s); err == nil || err.Error() != message || hub.KindOf(err) != hub.Invalid {
+		if _, err := manifest.ParseRange(s); err == nil || err.Error() != message || core.KindOf(err) != core.Invalid {
 			t.Errorf("%q: %v", s, err)
 		}
 	}

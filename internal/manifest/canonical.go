@@ -3,7 +3,7 @@ package manifest
 import (
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 )
 
@@ -20,7 +20,7 @@ func (m *Manifest) Canonical() []byte {
 	}
 
 	again := new(Manifest)
-	if hub.HasErrors(decode(node, again)) {
+	if core.HasErrors(decode(node, again)) {
 		return first
 	}
 
@@ -36,9 +36,9 @@ func (m *Manifest) normal() *Manifest {
 	for k, s := range m.Servers {
 		if s.Capabilities != nil {
 			s.Capabilities = &Capabilities{
-				Tools:     typed(s.Capabilities.Tools, hub.Tool),
-				Resources: typed(s.Capabilities.Resources, hub.Resource),
-				Prompts:   typed(s.Capabilities.Prompts, hub.Prompt),
+				Tools:     typed(s.Capabilities.Tools, core.Tool),
+				Resources: typed(s.Capabilities.Resources, core.Resource),
+				Prompts:   typed(s.Capabilities.Prompts, core.Prompt),
 			}
 		}
 
@@ -48,7 +48,7 @@ func (m *Manifest) normal() *Manifest {
 	return &c
 }
 
-func typed(list []hub.Capability, kind hub.CapabilityType) []hub.Capability {
+func typed(list []core.Capability, kind core.CapabilityType) []core.Capability {
 	list = slices.Clone(list)
 	for i := range list {
 		list[i].Type = kind

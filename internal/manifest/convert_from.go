@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"sort"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	apiv0 "github.com/modelcontextprotocol/registry/pkg/api/v0"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -13,7 +13,7 @@ import (
 // named after their kind ("npm", "oci", "remote"), with numbers if needed to keep their order.
 func FromServerJSON(sj *apiv0.ServerJSON) *Manifest {
 	m := &Manifest{
-		Name: hub.Name(sj.Name).String(), Version: sj.Version, Title: sj.Title, Description: sj.Description,
+		Name: core.Name(sj.Name).String(), Version: sj.Version, Title: sj.Title, Description: sj.Description,
 		Homepage: sj.WebsiteURL, Icons: sj.Icons,
 	}
 	if sj.Schema != model.CurrentSchemaURL {

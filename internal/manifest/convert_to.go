@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest/serverjson"
 	apiv0 "github.com/modelcontextprotocol/registry/pkg/api/v0"
@@ -211,14 +211,14 @@ func LooksSecret(name string) bool {
 func withoutBidi(list []string) []string {
 	out := slices.Clone(list)
 	for i := range out {
-		out[i] = hub.WithoutBidi(out[i])
+		out[i] = core.WithoutBidi(out[i])
 	}
 
 	return out
 }
 
 // AtVersion returns a server with the facts of one of its versions instead of those of the latest.
-func AtVersion(s hub.Server, m *Manifest) hub.Server {
+func AtVersion(s core.Server, m *Manifest) core.Server {
 	f := ServerFacts(m)
 	s.Title, s.Description, s.License, s.Homepage, s.Repository = f.Title, f.Description, f.License, f.Homepage, f.Repository
 	s.Keywords, s.Categories, s.Icon = f.Keywords, f.Categories, f.Icon
@@ -227,9 +227,9 @@ func AtVersion(s hub.Server, m *Manifest) hub.Server {
 }
 
 // ServerFacts returns the facts of a server that lists and pages show. The caller sets ID, name, timestamps and origin.
-func ServerFacts(m *Manifest) hub.Server {
-	s := hub.Server{
-		Title: hub.WithoutBidi(m.Title), Description: m.Description, License: License(m.License), Homepage: m.Homepage,
+func ServerFacts(m *Manifest) core.Server {
+	s := core.Server{
+		Title: core.WithoutBidi(m.Title), Description: m.Description, License: License(m.License), Homepage: m.Homepage,
 		Keywords: withoutBidi(m.Keywords), Categories: withoutBidi(m.Categories),
 	}
 	if m.Repository != nil {

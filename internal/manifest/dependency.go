@@ -1,7 +1,7 @@
 package manifest
 
 import (
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest/edit"
 )
 
@@ -11,12 +11,12 @@ import (
 // it creates a minimal file. It fails like Parse if src cannot be parsed, and with Invalid for an invalid name or
 // range.
 func SetDependency(src []byte, name, rng string, dev bool) ([]byte, error) {
-	n, err := hub.ParseLocalName(name)
+	n, err := core.ParseLocalName(name)
 	if err != nil {
 		return nil, err
 	}
 
-	spec, err := hub.ParseSpec(n.String(), rng)
+	spec, err := core.ParseSpec(n.String(), rng)
 	if err != nil {
 		return nil, err
 	}
@@ -36,7 +36,7 @@ func SetDependency(src []byte, name, rng string, dev bool) ([]byte, error) {
 // RemoveDependency removes the dependency name from both groups, with comments on the same line. Other comments are
 // preserved. It returns src unchanged if there is no such dependency.
 func RemoveDependency(src []byte, name string) ([]byte, error) {
-	n, err := hub.ParseLocalName(name)
+	n, err := core.ParseLocalName(name)
 	if err != nil {
 		return nil, err
 	}

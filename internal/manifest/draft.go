@@ -3,24 +3,24 @@ package manifest
 import (
 	"github.com/modelcontextprotocol/registry/pkg/model"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Draft returns a manifest with nothing but the package.
-func Draft(name hub.Name, version string) (*Manifest, error) {
+func Draft(name core.Name, version string) (*Manifest, error) {
 	kind, identifier := name.Package()
 
 	spec := ServerSpec{}
 
 	switch kind {
 	case "":
-		return nil, hub.Errorf(hub.Invalid, "%s is not a package", name)
-	case hub.GitPackage: // the repository has the manifest
-	case hub.RemotePackage:
+		return nil, core.Errorf(core.Invalid, "%s is not a package", name)
+	case core.GitPackage: // the repository has the manifest
+	case core.RemotePackage:
 		spec.Remote = &model.Transport{Type: model.TransportTypeStreamableHTTP, URL: identifier}
 	default:
 		spec.Package = &model.Package{RegistryType: kind, Identifier: identifier, Version: version, Transport: model.Transport{Type: model.TransportTypeStdio}}
-		if kind == hub.OCIPackage || kind == hub.MCPBPackage { // the identifier has the version
+		if kind == core.OCIPackage || kind == core.MCPBPackage { // the identifier has the version
 			spec.Package.Version = ""
 		}
 	}

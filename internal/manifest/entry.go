@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -20,7 +20,7 @@ var entryRE = lazyregexp.New(`^[a-zA-Z0-9][a-zA-Z0-9._-]*$`).Bytes(1, 64)
 // fails with NotFound if there are no entries.
 func (m *Manifest) Entry(transportPreference string) (key string, spec ServerSpec, err error) {
 	if len(m.Servers) == 0 {
-		return "", ServerSpec{}, hub.Errorf(hub.NotFound, "%s has no servers to start", m.label())
+		return "", ServerSpec{}, core.Errorf(core.NotFound, "%s has no servers to start", m.label())
 	}
 
 	if transportPreference == "http" {
@@ -39,7 +39,7 @@ func (m *Manifest) Entry(transportPreference string) (key string, spec ServerSpe
 func (m *Manifest) EntryNamed(key string) (ServerSpec, error) {
 	spec, ok := m.Servers[key]
 	if !ok {
-		return spec, hub.Errorf(hub.NotFound, "%s has no server entry %s", m.label(), jsonc.Quote(key)).
+		return spec, core.Errorf(core.NotFound, "%s has no server entry %s", m.label(), jsonc.Quote(key)).
 			WithHint("available entries: %s", strings.Join(slices.Sorted(maps.Keys(m.Servers)), ", "))
 	}
 
@@ -155,6 +155,6 @@ type filler struct {
 
 func (f *filler) fail(format string, args ...any) {
 	if f.err == nil {
-		f.err = hub.Errorf(hub.Invalid, "%s: %s", f.m.label(), fmt.Sprintf(format, args...))
+		f.err = core.Errorf(core.Invalid, "%s: %s", f.m.label(), fmt.Sprintf(format, args...))
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest/spdx"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -19,7 +19,7 @@ var runtimes = map[string]string{
 
 // Facts returns the facts of a version for lists and filters. hasBundle reports whether it has a bundle. The caller
 // sets VersionID and State.
-func Facts(m *Manifest, hasBundle bool) hub.LatestFacts {
+func Facts(m *Manifest, hasBundle bool) core.LatestFacts {
 	types, transports := map[string]bool{}, map[string]bool{}
 	if hasBundle && m.HasCommand() {
 		types["bundle"] = true
@@ -35,7 +35,7 @@ func Facts(m *Manifest, hasBundle bool) hub.LatestFacts {
 		}
 	}
 
-	f := hub.LatestFacts{
+	f := core.LatestFacts{
 		Version: m.Version, Runtime: m.Runtime,
 		PackageTypes: slices.Sorted(maps.Keys(types)), Transports: slices.Sorted(maps.Keys(transports)),
 	}
@@ -45,11 +45,11 @@ func Facts(m *Manifest, hasBundle bool) hub.LatestFacts {
 
 	for _, c := range CapabilitiesOf(m) {
 		switch c.Type {
-		case hub.Tool:
+		case core.Tool:
 			f.Tools++
-		case hub.Resource:
+		case core.Resource:
 			f.Resources++
-		case hub.Prompt:
+		case core.Prompt:
 			f.Prompts++
 		}
 	}
@@ -84,11 +84,11 @@ func (m *Manifest) guessRuntime() string {
 
 // CapabilitiesOf returns the capabilities of all entries: tools, resources, then prompts, each sorted by name. For
 // duplicates, it returns the one of the first entry by name.
-func CapabilitiesOf(m *Manifest) []hub.Capability {
-	var out []hub.Capability
+func CapabilitiesOf(m *Manifest) []core.Capability {
+	var out []core.Capability
 
 	seen := map[string]bool{}
-	add := func(list []hub.Capability, kind hub.CapabilityType) {
+	add := func(list []core.Capability, kind core.CapabilityType) {
 		for _, c := range list {
 			c.Type = kind
 			if key := string(kind) + "\x00" + c.Name; !seen[key] {
@@ -101,15 +101,15 @@ func CapabilitiesOf(m *Manifest) []hub.Capability {
 
 	for _, key := range slices.Sorted(maps.Keys(m.Servers)) {
 		if c := m.Servers[key].Capabilities; c != nil {
-			add(c.Tools, hub.Tool)
-			add(c.Resources, hub.Resource)
-			add(c.Prompts, hub.Prompt)
+			add(c.Tools, core.Tool)
+			add(c.Resources, core.Resource)
+			add(c.Prompts, core.Prompt)
 		}
 	}
 
-	rank := map[hub.CapabilityType]int{hub.Tool: 0, hub.Resource: 1, hub.Prompt: 2}
+	rank := map[core.CapabilityType]int{core.Tool: 0, core.Resource: 1, core.Prompt: 2}
 
-	slices.SortStableFunc(out, func(a, b hub.Capability) int {
+	slices.SortStableFunc(out, func(a, b core.Capability) int {
 		if d := rank[a.Type] - rank[b.Type]; d != 0 {
 			return d
 		}
@@ -124,7 +124,7 @@ func CapabilitiesOf(m *Manifest) []hub.Capability {
 func License(s string) string { return spdx.Canonical(s) }
 
 // Declare returns the capabilities that a server listed, sorted by name, for one of its entries.
-func Declare(list []hub.Capability) *Capabilities {
+func Declare(list []core.Capability) *Capabilities {
 	c := &Capabilities{}
 
 	for _, x := range list {
@@ -132,17 +132,17 @@ func Declare(list []hub.Capability) *Capabilities {
 		x.Type = "" // the group says it
 
 		switch kind {
-		case hub.Tool:
+		case core.Tool:
 			c.Tools = append(c.Tools, x)
-		case hub.Resource:
+		case core.Resource:
 			c.Resources = append(c.Resources, x)
-		case hub.Prompt:
+		case core.Prompt:
 			c.Prompts = append(c.Prompts, x)
 		}
 	}
 
-	for _, group := range [][]hub.Capability{c.Tools, c.Resources, c.Prompts} {
-		slices.SortFunc(group, func(a, b hub.Capability) int { return strings.Compare(a.Name, b.Name) })
+	for _, group := range [][]core.Capability{c.Tools, c.Resources, c.Prompts} {
+		slices.SortFunc(group, func(a, b core.Capability) int { return strings.Compare(a.Name, b.Name) })
 	}
 
 	return c

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
@@ -17,17 +17,17 @@ func TestFacts(t *testing.T) {
 		"b":{"url":"https://a.example/mcp","transport":"sse","capabilities":{"tools":[{"name":"a","description":"second"}],"resources":[{"name":"r","uri":"x://r"}]}},
 		"c":{"command":"docker","args":["run","x/y"]}}}`)
 
-	want := hub.LatestFacts{Version: "1.2.3", PackageTypes: []string{"bundle", "npm", "oci", "remote"}, Transports: []string{"sse", "stdio"}, Runtime: "node", Tools: 2, Resources: 1, Prompts: 1}
+	want := core.LatestFacts{Version: "1.2.3", PackageTypes: []string{"bundle", "npm", "oci", "remote"}, Transports: []string{"sse", "stdio"}, Runtime: "node", Tools: 2, Resources: 1, Prompts: 1}
 	if d := cmp.Diff(want, manifest.Facts(m, true)); d != "" {
 		t.Error(d)
 	}
 
-	caps := []hub.Capability{{Type: hub.Tool, Name: "a"}, {Type: hub.Tool, Name: "b"}, {Type: hub.Resource, Name: "r", URI: "x://r"}, {Type: hub.Prompt, Name: "p"}}
+	caps := []core.Capability{{Type: core.Tool, Name: "a"}, {Type: core.Tool, Name: "b"}, {Type: core.Resource, Name: "r", URI: "x://r"}, {Type: core.Prompt, Name: "p"}}
 	if d := cmp.Diff(caps, manifest.CapabilitiesOf(m)); d != "" {
 		t.Error(d)
 	}
 
-	srv := hub.Server{Title: "T", Description: "D", License: "MIT", Homepage: "https://a.example", Repository: "https://github.com/a/b", Keywords: []string{"k"}, Icon: "https://a.example/i.png"}
+	srv := core.Server{Title: "T", Description: "D", License: "MIT", Homepage: "https://a.example", Repository: "https://github.com/a/b", Keywords: []string{"k"}, Icon: "https://a.example/i.png"}
 	if d := cmp.Diff(srv, manifest.ServerFacts(m)); d != "" {
 		t.Error(d)
 	}

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
@@ -177,7 +177,7 @@ func TestLaunch(t *testing.T) {
 
 			got, missing, err := manifest.Launch(m, spec, tt.vars)
 			if tt.err != "" {
-				if err == nil || err.Error() != tt.err || hub.KindOf(err) != hub.Invalid {
+				if err == nil || err.Error() != tt.err || core.KindOf(err) != core.Invalid {
 					t.Fatalf("error %v, want Invalid %q", err, tt.err)
 				}
 
@@ -269,7 +269,7 @@ func TestEntry(t *testing.T) {
 		}
 	}
 
-	if _, _, err := new(manifest.Manifest).Entry(""); hub.KindOf(err) != hub.NotFound {
+	if _, _, err := new(manifest.Manifest).Entry(""); core.KindOf(err) != core.NotFound {
 		t.Errorf("no entries: %v", err)
 	}
 

@@ -4,7 +4,7 @@
 package manifest
 
 import (
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
@@ -81,9 +81,9 @@ type ServerSpec struct {
 
 // Capabilities are the declared capabilities of the server. In the file, each item is a name or an object.
 type Capabilities struct {
-	Tools     []hub.Capability `json:"tools,omitempty"`
-	Resources []hub.Capability `json:"resources,omitempty"`
-	Prompts   []hub.Capability `json:"prompts,omitempty"`
+	Tools     []core.Capability `json:"tools,omitempty"`
+	Resources []core.Capability `json:"resources,omitempty"`
+	Prompts   []core.Capability `json:"prompts,omitempty"`
 }
 
 // Input is a user setting. It corresponds to Input of the official registry.

@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 )
@@ -21,7 +21,7 @@ const (
 // capabilities may be names; all become objects. It fails with Malformed for invalid JSON, with TooLarge above the
 // limits of jsonc, and with Invalid for values of the wrong type; the message has the first error and Issues has all.
 // Issues returned without an error are warnings about unknown fields and scripts. Validate checks the values.
-func Parse(data []byte) (*Manifest, []hub.Issue, error) {
+func Parse(data []byte) (*Manifest, []core.Issue, error) {
 	node, err := jsonc.Parse("mcp.json", data, true)
 	if err != nil {
 		return nil, nil, err
@@ -37,7 +37,7 @@ func Parse(data []byte) (*Manifest, []hub.Issue, error) {
 	return m, issues, nil
 }
 
-func decode(node *jsonc.Node, m *Manifest) []hub.Issue {
+func decode(node *jsonc.Node, m *Manifest) []core.Issue {
 	d := &jsonc.Decoder{Hooks: hooks, Unknown: scripts, Aliases: aliases}
 	d.Decode(node, reflect.ValueOf(m).Elem(), "")
 
@@ -45,13 +45,13 @@ func decode(node *jsonc.Node, m *Manifest) []hub.Issue {
 }
 
 // firstError returns an error for the issues of severity error, or nil.
-func firstError(file string, issues []hub.Issue) error {
-	var first *hub.Issue
+func firstError(file string, issues []core.Issue) error {
+	var first *core.Issue
 
 	count := 0
 
 	for i := range issues {
-		if issues[i].Severity == hub.SeverityError {
+		if issues[i].Severity == core.SeverityError {
 			if first == nil {
 				first = &issues[i]
 			}
@@ -74,7 +74,7 @@ func firstError(file string, issues []hub.Issue) error {
 		msg += fmt.Sprintf(" (and %d more)", count-1)
 	}
 
-	return hub.Errorf(hub.Invalid, "%s", msg).WithIssues(issues)
+	return core.Errorf(core.Invalid, "%s", msg).WithIssues(issues)
 }
 
 // aliases are field names of AI applications and other package managers.
@@ -90,7 +90,7 @@ func scripts(d *jsonc.Decoder, path string, m jsonc.Member) bool {
 		return false
 	}
 
-	d.Add(hub.SeverityWarning, CodeScripts, "scripts", m.Line,
+	d.Add(core.SeverityWarning, CodeScripts, "scripts", m.Line,
 		"scripts are ignored: mcpm runs no code during installation")
 
 	return true
@@ -146,11 +146,11 @@ func decodeCapabilities(d *jsonc.Decoder, n *jsonc.Node, v reflect.Value, path s
 		at := jsonc.Join(path, m.Name)
 		switch m.Name {
 		case "tools":
-			caps.Tools = decodeList(d, m.Value, hub.Tool, at)
+			caps.Tools = decodeList(d, m.Value, core.Tool, at)
 		case "resources":
-			caps.Resources = decodeList(d, m.Value, hub.Resource, at)
+			caps.Resources = decodeList(d, m.Value, core.Resource, at)
 		case "prompts":
-			caps.Prompts = decodeList(d, m.Value, hub.Prompt, at)
+			caps.Prompts = decodeList(d, m.Value, core.Prompt, at)
 		default:
 			rest.Members = append(rest.Members, m)
 		}
@@ -159,7 +159,7 @@ func decodeCapabilities(d *jsonc.Decoder, n *jsonc.Node, v reflect.Value, path s
 	d.Plain(&rest, v, path)
 }
 
-func decodeList(d *jsonc.Decoder, n *jsonc.Node, kind hub.CapabilityType, path string) []hub.Capability {
+func decodeList(d *jsonc.Decoder, n *jsonc.Node, kind core.CapabilityType, path string) []core.Capability {
 	if n.Kind == jsonc.Null {
 		return nil
 	}
@@ -169,10 +169,10 @@ func decodeList(d *jsonc.Decoder, n *jsonc.Node, kind hub.CapabilityType, path s
 		return nil
 	}
 
-	var list []hub.Capability
+	var list []core.Capability
 
 	for i, item := range n.Items {
-		c := hub.Capability{}
+		c := core.Capability{}
 		at := jsonc.Index(path, i)
 
 		switch item.Kind {
@@ -185,7 +185,7 @@ func decodeList(d *jsonc.Decoder, n *jsonc.Node, kind hub.CapabilityType, path s
 		}
 
 		if c.Type != "" && c.Type != kind {
-			d.Add(hub.SeverityWarning, CodeType, jsonc.Join(at, "type"), item.Line,
+			d.Add(core.SeverityWarning, CodeType, jsonc.Join(at, "type"), item.Line,
 				"type %s in a list of %ss is ignored", jsonc.Quote(string(c.Type)), kind)
 		}
 
@@ -202,11 +202,11 @@ func decodeList(d *jsonc.Decoder, n *jsonc.Node, kind hub.CapabilityType, path s
 
 // renamed maps the protocol's names, "inputSchema" of a tool and "arguments" of a prompt, to the field name of
 // mcp.json.
-func renamed(n *jsonc.Node, kind hub.CapabilityType) *jsonc.Node {
-	word := map[hub.CapabilityType]string{hub.Tool: "inputSchema", hub.Prompt: "arguments", hub.Resource: "uriTemplate"}[kind]
+func renamed(n *jsonc.Node, kind core.CapabilityType) *jsonc.Node {
+	word := map[core.CapabilityType]string{core.Tool: "inputSchema", core.Prompt: "arguments", core.Resource: "uriTemplate"}[kind]
 
 	ours := "schema"
-	if kind == hub.Resource {
+	if kind == core.Resource {
 		ours = "uri"
 	}
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
@@ -35,7 +35,7 @@ func TestCommandsForPlatforms(t *testing.T) {
 		`{"command": "bin/a", "platforms": {"linux": {"command": "npx", "args": ["unlocked", "${bundle}"]}}}`,
 		`{"url": "https://a.example/mcp", "platforms": {"linux": {"command": "bin/b"}}}`,
 	} {
-		if !hub.HasErrors(withEntry(t, entry).Validate(manifest.ForPublish)) {
+		if !core.HasErrors(withEntry(t, entry).Validate(manifest.ForPublish)) {
 			t.Errorf("%s is valid", entry)
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/Masterminds/semver/v3"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 )
@@ -21,7 +21,7 @@ var (
 // "*". The empty string means "*". It fails with Invalid, also for dist-tags such as "latest"; see IsTag.
 func ParseRange(s string) (*semver.Constraints, error) {
 	bad := func(format string, args ...any) error {
-		return hub.Errorf(hub.Invalid, "version range "+jsonc.Quote(s)+": "+format, args...).
+		return core.Errorf(core.Invalid, "version range "+jsonc.Quote(s)+": "+format, args...).
 			WithHint("use a range such as ^1.2.0, ~1.2, >=1.0.0 <3.0.0, or an exact version")
 	}
 	if len(s) > MaxRange {
@@ -37,7 +37,7 @@ func ParseRange(s string) (*semver.Constraints, error) {
 		trimmed = "*"
 	}
 
-	if corrected, changed := hub.WithPoints(trimmed); changed {
+	if corrected, changed := core.WithPoints(trimmed); changed {
 		return nil, bad("use points in versions: %s", corrected)
 	}
 
@@ -57,9 +57,9 @@ func ParseRange(s string) (*semver.Constraints, error) {
 
 // checkRange returns an error for an invalid dependency range. Tags are valid, except in workspace ranges.
 func checkRange(s string) (err error) {
-	rng, local := hub.LocalRange(s)
+	rng, local := core.LocalRange(s)
 	if local && rng == "" {
-		return hub.Errorf(hub.Invalid, "%s has no range", jsonc.Quote(s)).WithHint("use workspace:*, workspace:^, workspace:~ or workspace:1.2.0")
+		return core.Errorf(core.Invalid, "%s has no range", jsonc.Quote(s)).WithHint("use workspace:*, workspace:^, workspace:~ or workspace:1.2.0")
 	}
 
 	if local || !IsTag(s) {

@@ -3,7 +3,7 @@ package manifest
 import (
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -77,7 +77,7 @@ func options(runner string, args []string, take func(flag, value string) (known,
 
 		known, valued := take(flag, value)
 		if !known || valued && !joined && len(args) < 2 {
-			return nil, hub.Errorf(hub.Invalid, "it runs %s with the option %q, which is not supported for locked packages", runner, args[0])
+			return nil, core.Errorf(core.Invalid, "it runs %s with the option %q, which is not supported for locked packages", runner, args[0])
 		}
 
 		args = args[1:]
@@ -87,7 +87,7 @@ func options(runner string, args []string, take func(flag, value string) (known,
 	}
 
 	if len(args) == 0 {
-		return nil, hub.Errorf(hub.Invalid, "its %s command names no package", runner)
+		return nil, core.Errorf(core.Invalid, "its %s command names no package", runner)
 	}
 
 	return args, nil
@@ -125,7 +125,7 @@ func npxRunner(args []string) (Runner, error) {
 
 	parts := runnerNPM.FindStringSubmatch(spec)
 	if parts == nil {
-		return r, hub.Errorf(hub.Invalid, "%.120q is not a valid npm package", spec)
+		return r, core.Errorf(core.Invalid, "%.120q is not a valid npm package", spec)
 	}
 
 	r.Name, r.Version, r.Args = parts[1], exactVersion(parts[2]), rest[1:]
@@ -169,7 +169,7 @@ func uvxRunner(args []string) (Runner, error) {
 
 	parts := runnerPyPI.FindStringSubmatch(spec)
 	if parts == nil {
-		return r, hub.Errorf(hub.Invalid, "%.120q is not a valid PyPI package", spec)
+		return r, core.Errorf(core.Invalid, "%.120q is not a valid PyPI package", spec)
 	}
 
 	r.Name, r.Extras, r.Version, r.Args = parts[1], parts[2], exactVersion(parts[3]), rest[1:]

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
@@ -33,7 +33,7 @@ func TestRunnerOf(t *testing.T) {
 
 	for _, line := range []string{"npx", "npx -y", "npx --call x", "npx -p a -p b c", "npx -p", "npx ./x", "npx git+https://x.test/y", "uvx git+https://x.test/y", "uvx --from", "uvx a b==c"} {
 		words := strings.Fields(line)
-		if _, ok, err := manifest.RunnerOf(words[0], words[1:]); line != "uvx a b==c" && (!ok || hub.KindOf(err) != hub.Invalid) {
+		if _, ok, err := manifest.RunnerOf(words[0], words[1:]); line != "uvx a b==c" && (!ok || core.KindOf(err) != core.Invalid) {
 			t.Errorf("%s: %v %v", line, ok, err)
 		}
 	}

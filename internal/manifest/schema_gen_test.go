@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -86,7 +86,7 @@ func (g *generator) of(t reflect.Type) any {
 		return object{}
 	case reflect.TypeFor[manifest.Author](), reflect.TypeFor[manifest.Repository]():
 		return object{"anyOf": []any{object{"type": "string"}, g.ref(t)}}
-	case reflect.TypeFor[hub.Capability]():
+	case reflect.TypeFor[core.Capability]():
 		return object{"anyOf": []any{object{"type": "string", "minLength": 1}, g.ref(t)}}
 	}
 
@@ -133,7 +133,7 @@ func (g *generator) object(t reflect.Type) object {
 	g.fields(t, props, &required)
 	out := object{"type": "object", "properties": props}
 
-	if t == reflect.TypeFor[hub.Capability]() {
+	if t == reflect.TypeFor[core.Capability]() {
 		// Parse fills in the type, and the schema comes from the protocol.
 		required = []any{"name"}
 		props["inputSchema"] = object{"type": "object"}

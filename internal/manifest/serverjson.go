@@ -5,7 +5,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest/serverjson"
 	apiv0 "github.com/modelcontextprotocol/registry/pkg/api/v0"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -17,14 +17,14 @@ type Finding = serverjson.Finding
 // ParseServerJSON parses an official server.json: plain JSON of at most 1 MiB. It fails with Malformed, TooLarge, or
 // Invalid for values of the wrong type. Issues have the code "schema"; those returned without an error are warnings
 // about unknown fields.
-func ParseServerJSON(data []byte) (*apiv0.ServerJSON, []hub.Issue, error) {
+func ParseServerJSON(data []byte) (*apiv0.ServerJSON, []core.Issue, error) {
 	return serverjson.Parse(data)
 }
 
 // ValidateServerJSON checks a server.json against the rules of the official registry and returns all issues. Their code
 // is "schema", "semantic", "json" or "linter". Only errors make it invalid. CheckServerJSON also returns the names of
 // the rules.
-func ValidateServerJSON(sj *apiv0.ServerJSON) []hub.Issue {
+func ValidateServerJSON(sj *apiv0.ServerJSON) []core.Issue {
 	return issuesOf(serverjson.Check(sj))
 }
 
@@ -32,8 +32,8 @@ func ValidateServerJSON(sj *apiv0.ServerJSON) []hub.Issue {
 // of the official API.
 func CheckServerJSON(sj *apiv0.ServerJSON) []Finding { return serverjson.Check(sj) }
 
-func issuesOf(found []Finding) []hub.Issue {
-	var out []hub.Issue
+func issuesOf(found []Finding) []core.Issue {
+	var out []core.Issue
 	for _, f := range found {
 		out = append(out, f.Issue)
 	}

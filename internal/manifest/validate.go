@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/manifest/serverjson"
@@ -59,7 +59,7 @@ const (
 
 // Validate checks the values of a manifest and returns all issues. Only issues of severity error make it invalid.
 // Issues have no line; Locate adds it.
-func (m *Manifest) Validate(purpose Purpose) []hub.Issue {
+func (m *Manifest) Validate(purpose Purpose) []core.Issue {
 	v := &validator{m: m, publish: purpose == ForPublish}
 	v.identity()
 	v.texts()
@@ -95,28 +95,28 @@ func (m *Manifest) Validate(purpose Purpose) []hub.Issue {
 type validator struct {
 	m       *Manifest
 	publish bool
-	issues  []hub.Issue
+	issues  []core.Issue
 
 	undeclared int // undeclared variables so far
 }
 
-func (v *validator) add(sev hub.Severity, code, path, format string, args ...any) {
-	v.issues = append(v.issues, hub.Issue{Path: path, Message: fmt.Sprintf(format, args...), Severity: sev, Code: code})
+func (v *validator) add(sev core.Severity, code, path, format string, args ...any) {
+	v.issues = append(v.issues, core.Issue{Path: path, Message: fmt.Sprintf(format, args...), Severity: sev, Code: code})
 }
 
 func (v *validator) fail(code, path, format string, args ...any) {
-	v.add(hub.SeverityError, code, path, format, args...)
+	v.add(core.SeverityError, code, path, format, args...)
 }
 
 func (v *validator) warn(code, path, format string, args ...any) {
-	v.add(hub.SeverityWarning, code, path, format, args...)
+	v.add(core.SeverityWarning, code, path, format, args...)
 }
 
 func (v *validator) identity() {
 	m := v.m
 	switch {
 	case m.Name != "":
-		if _, err := hub.ParseName(m.Name); err != nil {
+		if _, err := core.ParseName(m.Name); err != nil {
 			v.fail(CodeName, "name", "%s", messageOf(err))
 		}
 	case v.publish:
@@ -125,7 +125,7 @@ func (v *validator) identity() {
 
 	switch {
 	case m.Version != "":
-		if _, err := hub.ParseVersion(m.Version); err != nil {
+		if _, err := core.ParseVersion(m.Version); err != nil {
 			v.fail(CodeVersion, "version", "%s", messageOf(err))
 		}
 	case v.publish:
@@ -139,7 +139,7 @@ func (v *validator) identity() {
 
 // messageOf returns the message and hint of an error.
 func messageOf(err error) string {
-	if e, ok := err.(*hub.Error); ok && e.Hint != "" {
+	if e, ok := err.(*core.Error); ok && e.Hint != "" {
 		return e.Message + "; " + e.Hint
 	}
 
@@ -272,7 +272,7 @@ func (v *validator) url(path, s string) {
 }
 
 // Locate sets the missing lines of issues by looking up their paths in the mcp.json.
-func Locate(data []byte, issues []hub.Issue) {
+func Locate(data []byte, issues []core.Issue) {
 	node, err := jsonc.Parse("mcp.json", data, true)
 	if err != nil {
 		return

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/manifest/serverjson"
@@ -83,7 +83,7 @@ func (v *validator) findings(found []serverjson.Finding) {
 	for _, f := range found {
 		f.Code = CodePackage
 		if f.Reference == "package-version-required" && !v.publish {
-			f.Severity = hub.SeverityWarning
+			f.Severity = core.SeverityWarning
 		}
 
 		v.issues = append(v.issues, f.Issue)
@@ -201,7 +201,7 @@ func (v *validator) variables(at, s string) {
 	}
 }
 
-func (v *validator) capabilities(at string, list []hub.Capability) {
+func (v *validator) capabilities(at string, list []core.Capability) {
 	if len(list) > MaxCapabilities {
 		v.fail(CodeTooMany, at, "%d items; at most %d are allowed", len(list), MaxCapabilities)
 	}
@@ -218,7 +218,7 @@ func (v *validator) capabilities(at string, list []hub.Capability) {
 			v.fail(CodeTooLong, p+".name", "a name of %d bytes; at most 256 are allowed", len(c.Name))
 		case seen[c.Name]:
 			v.fail(CodeDuplicate, p+".name", "%s is declared twice", jsonc.Quote(c.Name))
-		case c.Type == hub.Tool && !toolRE.MatchString(c.Name):
+		case c.Type == core.Tool && !toolRE.MatchString(c.Name):
 			v.warn(CodeName, p+".name", "the tool name %s has characters that some hosts reject", jsonc.Quote(c.Name))
 		}
 
@@ -231,7 +231,7 @@ func (v *validator) capabilities(at string, list []hub.Capability) {
 			v.fail(CodeTooLong, p+".schema", "%d bytes; at most %d are allowed", len(c.Schema), MaxSchema)
 		}
 
-		if c.Type == hub.Tool && len(c.Schema) > 0 && c.Schema[0] != '{' {
+		if c.Type == core.Tool && len(c.Schema) > 0 && c.Schema[0] != '{' {
 			v.fail(CodeType, p+".schema", "the input schema of a tool must be an object")
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 )
@@ -165,10 +165,10 @@ func (v *validator) dependencies() {
 }
 
 func (v *validator) dependency(at, name, rng string) {
-	spec, err := hub.ParseSpec(name, rng)
-	if strings.HasPrefix(at, "overrides") && !strings.HasPrefix(rng, hub.AliasPrefix) {
+	spec, err := core.ParseSpec(name, rng)
+	if strings.HasPrefix(at, "overrides") && !strings.HasPrefix(rng, core.AliasPrefix) {
 		spec.Range = rng
-		spec.Name, err = hub.ParseLocalName(name)
+		spec.Name, err = core.ParseLocalName(name)
 	}
 
 	if err != nil {
@@ -180,13 +180,13 @@ func (v *validator) dependency(at, name, rng string) {
 		v.fail(CodeName, at, "%s is not on a hub; published servers can only depend on servers of a hub", jsonc.Quote(rng))
 	}
 
-	if own, err := hub.ParseName(v.m.Name); err == nil && own.Claim() == spec.Name.Claim() {
+	if own, err := core.ParseName(v.m.Name); err == nil && own.Claim() == spec.Name.Claim() {
 		v.fail(CodeDuplicate, at, "%s depends on itself", spec.Name)
 	}
 
 	if err := checkRange(spec.Range); err != nil {
 		v.fail(CodeRange, at, "%s", messageOf(err))
-	} else if _, local := hub.LocalRange(spec.Range); local && v.publish {
+	} else if _, local := core.LocalRange(spec.Range); local && v.publish {
 		v.fail(CodeRange, at, "%s only works inside your workspace; use a version range", jsonc.Quote(rng))
 	}
 }

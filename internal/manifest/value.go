@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 )
 
@@ -31,15 +31,15 @@ func (r Rule) Check(name, v string) error {
 
 	switch {
 	case len(v) > Max:
-		return hub.Errorf(hub.TooLarge, "the value of %s has %d bytes; at most %d are allowed", name, len(v), Max)
+		return core.Errorf(core.TooLarge, "the value of %s has %d bytes; at most %d are allowed", name, len(v), Max)
 	case strings.ContainsRune(v, 0):
-		return hub.Errorf(hub.Invalid, "the value of %s contains a NUL byte", name)
+		return core.Errorf(core.Invalid, "the value of %s contains a NUL byte", name)
 	case len(r.Choices) > 0 && !slices.Contains(r.Choices, v):
-		return hub.Errorf(hub.Invalid, "%s is %s; it must be one of %s", name, shown, strings.Join(r.Choices, ", "))
+		return core.Errorf(core.Invalid, "%s is %s; it must be one of %s", name, shown, strings.Join(r.Choices, ", "))
 	case r.Type == "number" && !isNumber(v):
-		return hub.Errorf(hub.Invalid, "%s is %s; it must be a number", name, shown)
+		return core.Errorf(core.Invalid, "%s is %s; it must be a number", name, shown)
 	case r.Type == "boolean" && v != "true" && v != "false":
-		return hub.Errorf(hub.Invalid, "%s is %s; it must be true or false", name, shown)
+		return core.Errorf(core.Invalid, "%s is %s; it must be true or false", name, shown)
 	}
 
 	return nil

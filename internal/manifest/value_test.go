@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
@@ -13,17 +13,17 @@ func TestCheck(t *testing.T) {
 	for _, c := range []struct {
 		rule manifest.Rule
 		v    string
-		kind hub.Kind
+		kind core.Kind
 	}{
-		{manifest.Rule{}, "", ""}, {manifest.Rule{}, "anything\nat all", ""}, {manifest.Rule{}, "a\x00b", hub.Invalid},
-		{manifest.Rule{}, strings.Repeat("x", manifest.Max), ""}, {manifest.Rule{}, strings.Repeat("x", manifest.Max+1), hub.TooLarge},
-		{number, "1", ""}, {number, "-1.5e3", ""}, {number, "", hub.Invalid}, {number, "NaN", hub.Invalid}, {number, "inf", hub.Invalid}, {number, "1e999", hub.Invalid}, {number, "1 ", hub.Invalid},
-		{boolean, "true", ""}, {boolean, "false", ""}, {boolean, "True", hub.Invalid}, {boolean, "", hub.Invalid},
-		{choice, "a", ""}, {choice, "A", hub.Invalid}, {choice, "", hub.Invalid},
+		{manifest.Rule{}, "", ""}, {manifest.Rule{}, "anything\nat all", ""}, {manifest.Rule{}, "a\x00b", core.Invalid},
+		{manifest.Rule{}, strings.Repeat("x", manifest.Max), ""}, {manifest.Rule{}, strings.Repeat("x", manifest.Max+1), core.TooLarge},
+		{number, "1", ""}, {number, "-1.5e3", ""}, {number, "", core.Invalid}, {number, "NaN", core.Invalid}, {number, "inf", core.Invalid}, {number, "1e999", core.Invalid}, {number, "1 ", core.Invalid},
+		{boolean, "true", ""}, {boolean, "false", ""}, {boolean, "True", core.Invalid}, {boolean, "", core.Invalid},
+		{choice, "a", ""}, {choice, "A", core.Invalid}, {choice, "", core.Invalid},
 		{manifest.Rule{Type: "filepath"}, "/not/there", ""},
 	} {
 		err := c.rule.Check("KEY", c.v)
-		if hub.KindOf(err) != c.kind && (err != nil || c.kind != "") {
+		if core.KindOf(err) != c.kind && (err != nil || c.kind != "") {
 			t.Errorf("%+v %.20q: %v", c.rule, c.v, err)
 		}
 

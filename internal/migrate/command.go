@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -98,9 +98,9 @@ func Fill(args []string, env map[string]string) []string {
 // project directory.
 func (s *Server) mcpm() {
 	if len(s.Args) > 1 && s.Args[0] == "run" {
-		n, err := hub.ParseMirrorName(s.Args[1])
+		n, err := core.ParseMirrorName(s.Args[1])
 		if err != nil && (slices.Contains(s.Args, "-C") || strings.ContainsAny(s.Command, `/\`)) {
-			n, err = hub.ParseLocalName(s.Args[1])
+			n, err = core.ParseLocalName(s.Args[1])
 		}
 
 		if err == nil {

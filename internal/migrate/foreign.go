@@ -12,8 +12,8 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/token"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/input/yamldepth"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
@@ -57,11 +57,11 @@ func Read(format Format, text []byte) ([]Server, error) {
 	case ToolHive:
 		out, err = toolHive(raw)
 	default:
-		return nil, hub.Errorf(hub.Invalid, "unknown format %q", format)
+		return nil, core.Errorf(core.Invalid, "unknown format %q", format)
 	}
 
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "not a valid %s file: %v", format, err)
+		return nil, core.Errorf(core.Invalid, "not a valid %s file: %v", format, err)
 	}
 
 	if err := few(len(out)); err != nil {
@@ -81,12 +81,12 @@ var (
 // AsJSON converts JSON, with or without comments, or YAML to JSON. It rejects YAML aliases, since nested ones can exhaust memory.
 func AsJSON(text []byte) (json.RawMessage, error) {
 	if len(text) > MaxFile {
-		return nil, hub.Errorf(hub.TooLarge, "the file has %d bytes; the limit is %d", len(text), MaxFile)
+		return nil, core.Errorf(core.TooLarge, "the file has %d bytes; the limit is %d", len(text), MaxFile)
 	}
 
 	text, err := input.Text(text)
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "the file %v", err).WithHint(input.SaveAsUTF8)
+		return nil, core.Errorf(core.Invalid, "the file %v", err).WithHint(input.SaveAsUTF8)
 	}
 
 	if t := bytes.TrimSpace(text); len(t) > 0 && (t[0] == '{' || t[0] == '[' || t[0] == '/') {
@@ -101,24 +101,24 @@ func AsJSON(text []byte) (json.RawMessage, error) {
 	}
 
 	if err := yamldepth.Check(string(text)); err != nil {
-		return nil, hub.Errorf(hub.TooLarge, "the file %v", err)
+		return nil, core.Errorf(core.TooLarge, "the file %v", err)
 	}
 
 	for _, t := range lexer.Tokenize(string(text)) {
 		if t.Type == token.AliasType || t.Type == token.AnchorType {
-			return nil, hub.Errorf(hub.Invalid, "line %d: YAML anchors and aliases are not supported", t.Position.Line)
+			return nil, core.Errorf(core.Invalid, "line %d: YAML anchors and aliases are not supported", t.Position.Line)
 		}
 	}
 
 	var v any
 	if err := yaml.Unmarshal(text, &v); err != nil {
 		first, _, _ := strings.Cut(err.Error(), "\n")
-		return nil, hub.Errorf(hub.Invalid, "neither JSON nor YAML: %s", yamlPosition.ReplaceAllString(first, "line $1, column $2:"))
+		return nil, core.Errorf(core.Invalid, "neither JSON nor YAML: %s", yamlPosition.ReplaceAllString(first, "line $1, column $2:"))
 	}
 
 	raw, err := json.Marshal(v)
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "it contains values that JSON does not support: %v", err)
+		return nil, core.Errorf(core.Invalid, "it contains values that JSON does not support: %v", err)
 	}
 
 	if _, err := jsonc.Parse("the file", raw, false); err != nil { // nesting depth
@@ -221,7 +221,7 @@ func getmcpm(raw json.RawMessage) ([]Server, error) {
 	}
 
 	if file.Version != "1" {
-		return nil, hub.Errorf(hub.Invalid, "its version is %q; only 1 is supported", file.Version)
+		return nil, core.Errorf(core.Invalid, "its version is %q; only 1 is supported", file.Version)
 	}
 
 	var out []Server
@@ -245,7 +245,7 @@ func getmcpm(raw json.RawMessage) ([]Server, error) {
 
 // named returns a server of the official registry.
 func (s *Server) named(name, version string) {
-	n, err := hub.ParseMirrorName(name)
+	n, err := core.ParseMirrorName(name)
 	if err != nil || !strings.Contains(n.Scope(), ".") {
 		s.fail("its name is not in the official MCP Registry")
 		return
@@ -280,7 +280,7 @@ func dockerProfile(raw json.RawMessage) ([]Server, error) {
 	}
 
 	if file.Servers == nil {
-		return nil, hub.Errorf(hub.Invalid, "it has no servers")
+		return nil, core.Errorf(core.Invalid, "it has no servers")
 	}
 
 	var out []Server
@@ -401,7 +401,7 @@ func toolHive(raw json.RawMessage) ([]Server, error) {
 
 	file := all.fields
 	if file.Schema == "" || file.Name == "" {
-		return nil, hub.Errorf(hub.Invalid, "it has no schema_version or no name")
+		return nil, core.Errorf(core.Invalid, "it has no schema_version or no name")
 	}
 
 	args := file.Args

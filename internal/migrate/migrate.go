@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/bundle"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
@@ -85,7 +85,7 @@ func FromHost(h hosts.Host, text []byte) ([]Server, error) {
 
 func few(n int) error {
 	if n > MaxServers {
-		return hub.Errorf(hub.TooLarge, "it has %d servers; the limit is %d", n, MaxServers)
+		return core.Errorf(core.TooLarge, "it has %d servers; the limit is %d", n, MaxServers)
 	}
 
 	return nil

@@ -6,8 +6,8 @@ import (
 	"path"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 )
 
 // Place is the location of another tool's servers. If Pattern is set, it matches files in the directory Path.
@@ -122,5 +122,5 @@ func Mistake(file string, text []byte) error {
 		return nil
 	}
 
-	return hub.Errorf(hub.Invalid, "%s: %s", file, strings.TrimPrefix(err.Error(), "the file ")).WithHint("correct the file, and run the command again")
+	return core.Errorf(core.Invalid, "%s: %s", file, strings.TrimPrefix(err.Error(), "the file ")).WithHint("correct the file, and run the command again")
 }

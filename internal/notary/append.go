@@ -8,7 +8,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/trust"
 	"golang.org/x/mod/sumdb/tlog"
 )
@@ -22,20 +22,20 @@ type head struct {
 	Trees [2]tlog.Tree `json:"trees"` // by logID
 }
 
-func (s *Service) headTable() hub.Table[head] {
-	return hub.Table[head]{Store: s.Store, Kind: "log head"}
+func (s *Service) headTable() core.Table[head] {
+	return core.Table[head]{Store: s.Store, Kind: "log head"}
 }
 
-func (s *Service) head(ctx context.Context) (*hub.Row[head], error) {
+func (s *Service) head(ctx context.Context) (*core.Row[head], error) {
 	return find(ctx, s.headTable(), "hub")
 }
 
 // batch is one transaction of appends.
 type batch struct {
 	*Service
-	head     *hub.Row[head]
-	changed  map[string]*hub.Row[[]byte] // tiles
-	releases map[string]*hub.Row[release]
+	head     *core.Row[head]
+	changed  map[string]*core.Row[[]byte] // tiles
+	releases map[string]*core.Row[release]
 }
 
 // write calls fill with the current state of the logs, and stores what it appended.
@@ -50,7 +50,7 @@ func (s *Service) write(ctx context.Context, fill func(*batch) error) error {
 		}
 
 		before := row.Value
-		b := &batch{Service: s, head: row, changed: map[string]*hub.Row[[]byte]{}, releases: map[string]*hub.Row[release]{}}
+		b := &batch{Service: s, head: row, changed: map[string]*core.Row[[]byte]{}, releases: map[string]*core.Row[release]{}}
 
 		if err = fill(b); err == nil && row.Value != before {
 			err = b.commit(ctx, before)
@@ -61,7 +61,7 @@ func (s *Service) write(ctx context.Context, fill func(*batch) error) error {
 		}
 	}
 
-	return hub.Errorf(hub.Unavailable, "the transparency log is busy").WithHint("try again")
+	return core.Errorf(core.Unavailable, "the transparency log is busy").WithHint("try again")
 }
 
 // append adds an entry, and returns its index and its salt.
@@ -70,9 +70,9 @@ func (b *batch) append(ctx context.Context, l logID, e trust.Entry) (index int64
 		e.Salt = rand.Text()
 	}
 
-	leaf := hub.JSON(e)
+	leaf := core.JSON(e)
 	if len(leaf) > math.MaxUint16 {
-		return 0, "", hub.Errorf(hub.TooLarge, "the log entry about %.200q has %d bytes", e.Name, len(leaf))
+		return 0, "", core.Errorf(core.TooLarge, "the log entry about %.200q has %d bytes", e.Name, len(leaf))
 	}
 
 	index = b.head.Value.Trees[l].N
@@ -97,7 +97,7 @@ func (b *batch) push(ctx context.Context, l logID, level int, n int64, h tlog.Ha
 
 	switch want := int(n%tileWidth) * tlog.HashSize; {
 	case len(tile.Value) > want:
-		return hub.Errorf(hub.Conflict, "another hub has appended to the log")
+		return core.Errorf(core.Conflict, "another hub has appended to the log")
 	case len(tile.Value) < want:
 		return damagedLog(tile.Key)
 	}
@@ -118,7 +118,7 @@ func subtreeHash(hashes []byte) tlog.Hash {
 }
 
 // change returns a tile that commit will store.
-func (b *batch) change(ctx context.Context, key string) (row *hub.Row[[]byte], err error) {
+func (b *batch) change(ctx context.Context, key string) (row *core.Row[[]byte], err error) {
 	if row = b.changed[key]; row == nil {
 		row, err = find(ctx, b.tileTable(), key)
 		b.changed[key] = row
@@ -146,7 +146,7 @@ func (b *batch) commit(ctx context.Context, before head) (err error) {
 		}
 	}
 
-	changes := []hub.RecordChange{b.headTable().Saving(b.head)} // first, so that other hubs wait before they lock more
+	changes := []core.RecordChange{b.headTable().Saving(b.head)} // first, so that other hubs wait before they lock more
 
 	for _, key := range slices.Sorted(maps.Keys(b.changed)) {
 		changes = append(changes, b.tileTable().Saving(b.changed[key]))
@@ -156,5 +156,5 @@ func (b *batch) commit(ctx context.Context, before head) (err error) {
 		changes = append(changes, b.releaseTable().Saving(b.releases[key]))
 	}
 
-	return b.Store.WriteRecords(ctx, hub.Event{}, changes...)
+	return b.Store.WriteRecords(ctx, core.Event{}, changes...)
 }

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/notary"
 	"github.com/mcphub/mcphub/internal/report"
@@ -25,7 +25,7 @@ func BenchmarkVerification(b *testing.B) {
 	v := f.publish("db", "1.0.0")
 	grow := func(n int) {
 		for range n {
-			f.ok(f.store.WriteRecords(f.ctx, hub.Event{Action: notary.ActionRotated}))
+			f.ok(f.store.WriteRecords(f.ctx, core.Event{Action: notary.ActionRotated}))
 		}
 
 		f.ok(f.CatchUp(f.ctx))
@@ -39,7 +39,7 @@ func BenchmarkVerification(b *testing.B) {
 		if query := r.URL.Query(); query.Has("proof") {
 			root, _ := strconv.Atoi(query.Get("root"))
 			since, _ := strconv.ParseInt(query.Get("since"), 10, 64)
-			d.Policies = must(f.PoliciesFor(f.ctx, hub.Actor{}, v.Name))
+			d.Policies = must(f.PoliciesFor(f.ctx, core.Actor{}, v.Name))
 			d.Proof, d.Provenance = must(f.Prove(f.ctx, v, wire.ProofQuery{Root: root, Since: []int64{since}})), must(f.Evidence(f.ctx, v))
 		}
 

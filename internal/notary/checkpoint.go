@@ -14,7 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/trust"
 	"golang.org/x/mod/sumdb/tlog"
 )
@@ -36,7 +36,7 @@ func ParseWitness(text string) (Witness, error) {
 	address, key, _ := strings.Cut(text, "#")
 
 	if u, err := url.Parse(address); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || key == "" {
-		return Witness{}, hub.Errorf(hub.Invalid, "the witness %.200q is not URL#KEY", text).WithHint("mcphub witness prints this value when it starts")
+		return Witness{}, core.Errorf(core.Invalid, "the witness %.200q is not URL#KEY", text).WithHint("mcphub witness prints this value when it starts")
 	}
 
 	parsed, err := trust.ParseWitnessKey(key)

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/trust"
 	"github.com/mcphub/mcphub/internal/wire"
 )
@@ -25,11 +25,11 @@ type Evidence = wire.Provenance
 
 // Attester fetches and verifies the attestations of a version. signers has those of each artifact, or is nil unless all have
 // one. It fails if a source does not answer.
-type Attester func(ctx context.Context, v *hub.Version) (found []wire.Attestation, signers [][]string, err error)
+type Attester func(ctx context.Context, v *core.Version) (found []wire.Attestation, signers [][]string, err error)
 
 // Rebuilder builds the bundle of a version from a commit, or from the tag of the version if repository and commit are "". It
 // returns nil if it finds no source, and fails if the hub cannot build at all.
-type Rebuilder func(ctx context.Context, v *hub.Version, repository, commit string) (*wire.Rebuild, error)
+type Rebuilder func(ctx context.Context, v *core.Version, repository, commit string) (*wire.Rebuild, error)
 
 // findings is what the hub has checked about a version.
 type findings struct {
@@ -43,12 +43,12 @@ func (f *findings) reproducible() bool {
 	return f.Rebuild != nil && f.Rebuild.Status == wire.RebuildMatches
 }
 
-func (s *Service) findingsTable() hub.Table[findings] {
-	return hub.Table[findings]{Store: s.Store, Kind: "provenance"}
+func (s *Service) findingsTable() core.Table[findings] {
+	return core.Table[findings]{Store: s.Store, Kind: "provenance"}
 }
 
 // Evidence returns where a version in any state comes from. It only reads. The caller checks who may see the version.
-func (s *Service) Evidence(ctx context.Context, v *hub.Version) (*Evidence, error) {
+func (s *Service) Evidence(ctx context.Context, v *core.Version) (*Evidence, error) {
 	by, at, err := s.certified(ctx, v)
 	if err != nil {
 		return nil, err
@@ -66,7 +66,7 @@ func (s *Service) Evidence(ctx context.Context, v *hub.Version) (*Evidence, erro
 }
 
 // certified returns the uploader that the log has for a version, or that it will have.
-func (s *Service) certified(ctx context.Context, v *hub.Version) (trust.Uploader, *wire.LogPosition, error) {
+func (s *Service) certified(ctx context.Context, v *core.Version) (trust.Uploader, *wire.LogPosition, error) {
 	for _, l := range []logID{publicLog, restrictedLog} {
 		r, err := s.stored(ctx, l, v)
 		if err != nil {
@@ -92,7 +92,7 @@ func (s *Service) certified(ctx context.Context, v *hub.Version) (trust.Uploader
 
 // Attest fetches, verifies, and stores the attestations of a version. It does nothing on a hub without a Sigstore trusted
 // root. If a source does not answer, it fails, and the earlier results stay.
-func (s *Service) Attest(ctx context.Context, v *hub.Version) error {
+func (s *Service) Attest(ctx context.Context, v *core.Version) error {
 	if s.Attester == nil {
 		return nil
 	}
@@ -115,7 +115,7 @@ func (s *Service) Attest(ctx context.Context, v *hub.Version) error {
 // Rebuild builds the bundle of a version from its source in a sandbox, and stores whether it matches. That can take
 // minutes. It does nothing if rebuilds are off, the source is unknown, or there is a result already. Call Attest first,
 // since an attestation can name the commit.
-func (s *Service) Rebuild(ctx context.Context, v *hub.Version) error {
+func (s *Service) Rebuild(ctx context.Context, v *core.Version) error {
 	if s.Rebuilder == nil || v.Bundle == nil {
 		return nil
 	}
@@ -150,18 +150,18 @@ func (s *Service) Rebuild(ctx context.Context, v *hub.Version) error {
 }
 
 // note changes the findings of a version. It appends an event if the values that edit returns differ.
-func (s *Service) note(ctx context.Context, v *hub.Version, action string, edit func(*findings) (before, after any)) (err error) {
+func (s *Service) note(ctx context.Context, v *core.Version, action string, edit func(*findings) (before, after any)) (err error) {
 	for range maxRaces {
-		var row *hub.Row[findings]
+		var row *core.Row[findings]
 		if row, err = find(ctx, s.findingsTable(), v.ID); err != nil {
 			return err
 		}
 
 		before, after := edit(&row.Value)
 
-		ev := hub.System("").Event(action, v.ServerID, v.Name.String()+" "+v.Version)
-		if ev.Before, ev.After = hub.JSON(before), hub.JSON(after); bytes.Equal(ev.Before, ev.After) {
-			ev = hub.Event{}
+		ev := core.System("").Event(action, v.ServerID, v.Name.String()+" "+v.Version)
+		if ev.Before, ev.After = core.JSON(before), core.JSON(after); bytes.Equal(ev.Before, ev.After) {
+			ev = core.Event{}
 		}
 
 		if err = s.findingsTable().Save(ctx, row, ev); !lostRace(err) {

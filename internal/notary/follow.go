@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/trust"
 )
 
@@ -66,7 +66,7 @@ func (s *Service) CatchUp(ctx context.Context) error {
 
 // follow appends the next events, and reports whether there may be more.
 func (s *Service) follow(ctx context.Context) (more bool, err error) {
-	ctx = hub.SeeingAll(ctx)
+	ctx = core.SeeingAll(ctx)
 
 	at, err := s.head(ctx)
 	if err != nil {
@@ -107,9 +107,9 @@ func (s *Service) follow(ctx context.Context) (more bool, err error) {
 
 // change is an event that affects what people install.
 type change struct {
-	hub.Event
-	version *hub.Version // for a change of its state
-	server  *hub.Server  // that it is about, or nil
+	core.Event
+	version *core.Version // for a change of its state
+	server  *core.Server  // that it is about, or nil
 }
 
 // loggedActions are the starts of the actions that affect what people install, or who can publish it.
@@ -137,15 +137,15 @@ func field(data json.RawMessage, name string) string {
 	return text
 }
 
-func (s *Service) changesOf(ctx context.Context, events []hub.Event) ([]change, error) {
+func (s *Service) changesOf(ctx context.Context, events []core.Event) ([]change, error) {
 	var (
 		changes              []change
 		versionIDs, subjects []string
 	)
 
 	for _, ev := range events {
-		state := hub.State(strings.TrimPrefix(ev.Action, "version."))
-		if startsWithAny(ev.Action, loggedActions...) && !state.Pending() && state != hub.Rejected {
+		state := core.State(strings.TrimPrefix(ev.Action, "version."))
+		if startsWithAny(ev.Action, loggedActions...) && !state.Pending() && state != core.Rejected {
 			changes = append(changes, change{Event: ev})
 			versionIDs = append(versionIDs, versionOf(ev))
 		}
@@ -171,7 +171,7 @@ func (s *Service) changesOf(ctx context.Context, events []hub.Event) ([]change, 
 	}
 
 	for i := range changes {
-		if at := slices.IndexFunc(servers, func(srv *hub.Server) bool { return srv.ID == changes[i].Subject }); at >= 0 {
+		if at := slices.IndexFunc(servers, func(srv *core.Server) bool { return srv.ID == changes[i].Subject }); at >= 0 {
 			changes[i].server = servers[at]
 		}
 	}
@@ -180,8 +180,8 @@ func (s *Service) changesOf(ctx context.Context, events []hub.Event) ([]change, 
 }
 
 // versionOf returns the ID of the version that an event gives a visible state, or "".
-func versionOf(ev hub.Event) string {
-	if state, ok := strings.CutPrefix(ev.Action, "version."); !ok || !hub.State(state).Visible() {
+func versionOf(ev core.Event) string {
+	if state, ok := strings.CutPrefix(ev.Action, "version."); !ok || !core.State(state).Visible() {
 		return ""
 	}
 
@@ -206,7 +206,7 @@ func (b *batch) add(ctx context.Context, c change) error {
 
 	if c.version != nil {
 		_, err := b.release(ctx, logOf(!public), c.version)
-		if first := !hub.State(field(c.Before, "state")).Visible(); err != nil || first && c.Action == trust.ActionPublished {
+		if first := !core.State(field(c.Before, "state")).Visible(); err != nil || first && c.Action == trust.ActionPublished {
 			return err
 		}
 
@@ -215,7 +215,7 @@ func (b *batch) add(ctx context.Context, c change) error {
 
 	if !public { // enough to find the event in the audit log, and to notice if it was changed there
 		e.Details["event"] = strconv.FormatInt(c.Seq, 10)
-		e.Details["digest"] = digest.SHA256(hub.JSON([]string{c.Actor, c.Subject, string(c.Before), string(c.After)}))
+		e.Details["digest"] = digest.SHA256(core.JSON([]string{c.Actor, c.Subject, string(c.Before), string(c.After)}))
 	}
 
 	_, _, err = b.append(ctx, logOf(!public), e)
@@ -236,7 +236,7 @@ func (b *batch) isPublicChange(ctx context.Context, c change, e *trust.Entry) (b
 		return false, nil
 	}
 
-	servers, err := b.Store.List(hub.SeeingPublic(ctx), hub.ServerQuery{Sort: hub.SortName, Limit: 1, Scope: c.Subject})
+	servers, err := b.Store.List(core.SeeingPublic(ctx), core.ServerQuery{Sort: core.SortName, Limit: 1, Scope: c.Subject})
 	if len(servers) > 0 {
 		e.Name = c.Subject
 	}
@@ -245,15 +245,15 @@ func (b *batch) isPublicChange(ctx context.Context, c change, e *trust.Entry) (b
 }
 
 // detailsOf returns what monitors need to know about an event besides its subject.
-func detailsOf(ev hub.Event) map[string]string {
+func detailsOf(ev core.Event) map[string]string {
 	details := map[string]string{}
 
 	switch {
-	case ev.Action == hub.ActionServerRenamed:
+	case ev.Action == core.ActionServerRenamed:
 		details["from"], details["to"] = field(ev.Before, "name"), field(ev.After, "name")
-	case ev.Action == hub.ActionServerUpdated && strings.HasPrefix(ev.Reason, "dist-tag ") && len(ev.Reason) < 400:
+	case ev.Action == core.ActionServerUpdated && strings.HasPrefix(ev.Reason, "dist-tag ") && len(ev.Reason) < 400:
 		details["tag"] = strings.TrimPrefix(ev.Reason, "dist-tag ")
-	case ev.Action == hub.ActionServerUpdated:
+	case ev.Action == core.ActionServerUpdated:
 		details["visibility"] = field(ev.After, "visibility")
 	case ev.Action == ActionRotated:
 		details["root"], details["version"], details["revoked"] = field(ev.After, "id"), field(ev.After, "version"), field(ev.After, "revoked")

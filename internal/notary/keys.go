@@ -8,7 +8,7 @@ import (
 	"encoding/json"
 	"encoding/pem"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/trust"
 )
 
@@ -58,23 +58,23 @@ func ParseKey(text []byte) (ed25519.PrivateKey, error) {
 		}
 	}
 
-	return nil, hub.Errorf(hub.Invalid, "the file has no Ed25519 private key in PEM")
+	return nil, core.Errorf(core.Invalid, "the file has no Ed25519 private key in PEM")
 }
 
-func (s *Service) keyTable() hub.Table[storedKeys] {
-	return hub.Table[storedKeys]{Store: s.Store, Kind: keysKind}
+func (s *Service) keyTable() core.Table[storedKeys] {
+	return core.Table[storedKeys]{Store: s.Store, Kind: keysKind}
 }
 
 // createKeys gives a new hub its keys. Of several hubs that start at once, the first one wins.
 func (s *Service) createKeys(ctx context.Context) error {
-	if _, err := s.keys(ctx); hub.KindOf(err) != hub.NotFound {
+	if _, err := s.keys(ctx); core.KindOf(err) != core.NotFound {
 		return err
 	}
 
 	root, signing := NewKey(), NewKey()
 	keys := storedKeys{Roots: []json.RawMessage{trust.FirstRoot(root, signing, s.Now())}, Root: root.Seed(), Signing: signing.Seed()}
 
-	if err := s.keyTable().Save(ctx, &hub.Row[storedKeys]{Key: keysKey, Value: keys}, hub.Event{}); hub.KindOf(err) != hub.Exists {
+	if err := s.keyTable().Save(ctx, &core.Row[storedKeys]{Key: keysKey, Value: keys}, core.Event{}); core.KindOf(err) != core.Exists {
 		return err
 	}
 
@@ -118,14 +118,14 @@ func (s *Service) Roots(ctx context.Context) (*trust.Root, []json.RawMessage, er
 	return ring.root, ring.roots, nil
 }
 
-// Sign implements hub.Signer.
+// Sign implements core.Signer.
 func (s *Service) Sign(ctx context.Context, payloadType string, payload []byte) ([]byte, error) {
 	ring, err := s.keys(ctx)
 	if err != nil {
 		return nil, err
 	}
 
-	return hub.JSON(trust.Seal(payloadType, payload, ring.signing)), nil
+	return core.JSON(trust.Seal(payloadType, payload, ring.signing)), nil
 }
 
 // Rotation says how to replace the keys.
@@ -136,9 +136,9 @@ type Rotation struct {
 }
 
 // Rotate replaces the root key and the signing key. Clients follow by themselves, since the old root key signs the new root.
-func (s *Service) Rotate(ctx context.Context, actor hub.Actor, r Rotation) (*trust.Root, error) {
+func (s *Service) Rotate(ctx context.Context, actor core.Actor, r Rotation) (*trust.Root, error) {
 	if !actor.Admin() {
-		return nil, hub.Errorf(hub.Forbidden, "only administrators can rotate the keys of the hub")
+		return nil, core.Errorf(core.Forbidden, "only administrators can rotate the keys of the hub")
 	}
 
 	row, err := s.keyTable().Get(ctx, keysKey)
@@ -156,7 +156,7 @@ func (s *Service) Rotate(ctx context.Context, actor hub.Actor, r Rotation) (*tru
 	}
 
 	if r.RootKey == nil || !ed25519.PublicKey(old.RootKey).Equal(r.RootKey.Public()) {
-		return nil, hub.Errorf(hub.Invalid, "the rotation needs the root key %s", trust.KeyID(old.RootKey)).
+		return nil, core.Errorf(core.Invalid, "the rotation needs the root key %s", trust.KeyID(old.RootKey)).
 			WithHint("use --root-key with the file that the last rotation saved")
 	}
 
@@ -177,7 +177,7 @@ func (s *Service) Rotate(ctx context.Context, actor hub.Actor, r Rotation) (*tru
 	}
 
 	ev := actor.Event(ActionRotated, "", next.Origin)
-	ev.After = hub.JSON(map[string]any{"id": trust.KeyID(next.RootKey), "version": next.Version, "revoked": r.Revoke})
+	ev.After = core.JSON(map[string]any{"id": trust.KeyID(next.RootKey), "version": next.Version, "revoked": r.Revoke})
 
 	return next, s.keyTable().Save(ctx, row, ev)
 }

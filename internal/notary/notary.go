@@ -12,17 +12,17 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
 // Store is the part of the store that this package uses.
 type Store interface {
-	hub.Records
-	hub.Events
-	hub.Servers
-	hub.Matches
-	hub.Namespaces
+	core.Records
+	core.Events
+	core.Servers
+	core.Matches
+	core.Namespaces
 }
 
 // Config configures a Service.
@@ -56,10 +56,10 @@ func New(ctx context.Context, c Config) (*Service, error) {
 }
 
 // find returns a row, or a new one with that key.
-func find[T any](ctx context.Context, table hub.Table[T], key string) (*hub.Row[T], error) {
+func find[T any](ctx context.Context, table core.Table[T], key string) (*core.Row[T], error) {
 	row, err := table.Get(ctx, key)
-	if hub.KindOf(err) == hub.NotFound {
-		return &hub.Row[T]{Key: key}, nil
+	if core.KindOf(err) == core.NotFound {
+		return &core.Row[T]{Key: key}, nil
 	}
 
 	return row, err
@@ -67,5 +67,5 @@ func find[T any](ctx context.Context, table hub.Table[T], key string) (*hub.Row[
 
 // lostRace reports whether a write failed because another one was faster.
 func lostRace(err error) bool {
-	return hub.KindOf(err) == hub.Conflict || hub.KindOf(err) == hub.Exists
+	return core.KindOf(err) == core.Conflict || core.KindOf(err) == core.Exists
 }

@@ -18,7 +18,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore"
 	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/notary"
 	"github.com/mcphub/mcphub/internal/notary/witness"
 	"github.com/mcphub/mcphub/internal/registry"
@@ -32,7 +32,7 @@ type fixture struct {
 	t     testing.TB
 	ctx   context.Context
 	store *sqlstore.Store
-	acme  hub.Actor
+	acme  core.Actor
 }
 
 func must[T any](value T, err error) T {
@@ -60,19 +60,19 @@ func newFixture(t testing.TB) *fixture {
 	f.Service = must(notary.New(f.ctx, notary.Config{Store: f.store, Registry: reg, Log: log, Now: now, HTTP: http.DefaultClient}))
 	reg.AddCondition(f.CheckUpload)
 
-	account := &hub.Account{ID: hub.NewID(), Name: "acme", Email: "acme@example.com", Role: hub.RoleUser}
-	f.ok(f.store.CreateAccount(f.ctx, account, hub.Event{}))
-	f.acme = hub.Actor{AccountID: account.ID, Name: "acme", Scopes: hub.Scopes, Namespaces: []string{"acme"}, SessionID: "s", Login: hub.Login{Factor: hub.PasskeyFactor}}
+	account := &core.Account{ID: core.NewID(), Name: "acme", Email: "acme@example.com", Role: core.RoleUser}
+	f.ok(f.store.CreateAccount(f.ctx, account, core.Event{}))
+	f.acme = core.Actor{AccountID: account.ID, Name: "acme", Scopes: core.Scopes, Namespaces: []string{"acme"}, SessionID: "s", Login: core.Login{Factor: core.PasskeyFactor}}
 
 	return f
 }
 
-func upload(name, version string, visibility hub.Visibility) registry.Publish {
-	return registry.Publish{Format: hub.FormatMCP, Visibility: visibility, Manifest: fmt.Appendf(nil,
+func upload(name, version string, visibility core.Visibility) registry.Publish {
+	return registry.Publish{Format: core.FormatMCP, Visibility: visibility, Manifest: fmt.Appendf(nil,
 		`{"name": "@acme/%s", "version": %q, "description": "A server.", "servers": {"default": {"url": "https://%[1]s.example.com/mcp"}}}`, name, version)}
 }
 
-func (f *fixture) publish(name, version string) *hub.Version {
+func (f *fixture) publish(name, version string) *core.Version {
 	return must(f.Registry.Publish(f.ctx, f.acme, upload(name, version, "")))
 }
 
@@ -84,7 +84,7 @@ func (f *fixture) root() *trust.Root {
 }
 
 // verify verifies a version like a client.
-func (f *fixture) verify(s *notary.Service, v *hub.Version, q wire.ProofQuery) *trust.Logged {
+func (f *fixture) verify(s *notary.Service, v *core.Version, q wire.ProofQuery) *trust.Logged {
 	p := must(s.Prove(f.ctx, v, q))
 	root := must(trust.Follow(nil, p.Roots))
 	proof := &trust.Proof{Index: p.Index, Salt: p.Salt, Statement: string(must(root.OpenBundle(p.Signature))), Hashes: p.Hashes, Checkpoint: p.Checkpoint, Checked: string(p.Checked)}
@@ -102,7 +102,7 @@ func (f *fixture) entries(restricted bool) (all string) {
 	f.ok(f.CatchUp(f.ctx))
 
 	for {
-		more := must(f.Entries(f.ctx, hub.System(""), restricted, int64(strings.Count(all, "\n"))))
+		more := must(f.Entries(f.ctx, core.System(""), restricted, int64(strings.Count(all, "\n"))))
 		if len(more) == 0 {
 			return all
 		}
@@ -130,10 +130,10 @@ func (f tiles) ReadTiles(list []tlog.Tile) (data [][]byte, _ error) {
 func TestHistory(t *testing.T) {
 	f := newFixture(t)
 	starter := must(catalogs.Starter())[:5]
-	must(f.Registry.Import(f.ctx, hub.System(""), starter))
+	must(f.Registry.Import(f.ctx, core.System(""), starter))
 
 	for i := range 520 {
-		f.ok(f.store.WriteRecords(f.ctx, hub.Event{Action: notary.ActionRotated, After: hub.JSON(map[string]int{"version": i})}))
+		f.ok(f.store.WriteRecords(f.ctx, core.Event{Action: notary.ActionRotated, After: core.JSON(map[string]int{"version": i})}))
 	}
 
 	v := f.publish("db", "1.0.0")
@@ -159,7 +159,7 @@ func TestHistory(t *testing.T) {
 	}
 
 	for _, path := range []string{"0/002", "0/002.p/255", "1/000.p/3", "9/000", "data/000", "entries/003", "0/0", "../x", "0/x999/x999/x999/x999/x999/x999/999"} {
-		if _, err := f.Tile(f.ctx, path); hub.KindOf(err) != hub.NotFound {
+		if _, err := f.Tile(f.ctx, path); core.KindOf(err) != core.NotFound {
 			t.Errorf("%s: %v", path, err)
 		}
 	}
@@ -168,11 +168,11 @@ func TestHistory(t *testing.T) {
 func TestChangesAreLogged(t *testing.T) {
 	f := newFixture(t)
 	v := f.publish("db", "1.0.0")
-	must(f.Registry.ChangeState(f.ctx, f.acme, "acme/db", "1.0.0", registry.Change{To: hub.Yanked, Message: "a private remark"}))
-	must(f.Rotate(f.ctx, hub.System(""), notary.Rotation{}))
+	must(f.Registry.ChangeState(f.ctx, f.acme, "acme/db", "1.0.0", registry.Change{To: core.Yanked, Message: "a private remark"}))
+	must(f.Rotate(f.ctx, core.System(""), notary.Rotation{}))
 
 	for _, action := range []string{"advisory.published", "moderation.quarantined", "moderation.reported", "publisher.added", "token.created", "session.started"} {
-		f.ok(f.store.WriteRecords(f.ctx, hub.Event{Action: action, Subject: v.ServerID, ActorName: "eve", After: []byte(`{"id": "MCP-1"}`)}))
+		f.ok(f.store.WriteRecords(f.ctx, core.Event{Action: action, Subject: v.ServerID, ActorName: "eve", After: []byte(`{"id": "MCP-1"}`)}))
 	}
 
 	must(f.Registry.MoveServer(f.ctx, f.acme, "acme/db", "@acme/sql"))
@@ -197,15 +197,15 @@ func TestPrivateServersAreNotInThePublicLog(t *testing.T) {
 	f.publish("db", "1.0.0")
 	before := f.entries(false)
 
-	v := must(f.Registry.Publish(f.ctx, f.acme, upload("zebra", "1.0.0", hub.Private)))
-	must(f.Registry.ChangeState(f.ctx, f.acme, "acme/zebra", "1.0.0", registry.Change{To: hub.Deprecated, Message: "old"}))
-	f.ok(f.store.WriteRecords(f.ctx, hub.Event{Action: "advisory.published", Subject: v.ServerID}))
+	v := must(f.Registry.Publish(f.ctx, f.acme, upload("zebra", "1.0.0", core.Private)))
+	must(f.Registry.ChangeState(f.ctx, f.acme, "acme/zebra", "1.0.0", registry.Change{To: core.Deprecated, Message: "old"}))
+	f.ok(f.store.WriteRecords(f.ctx, core.Event{Action: "advisory.published", Subject: v.ServerID}))
 
 	if !f.verify(f.Service, v, wire.ProofQuery{}).Checkpoint.Restricted() || f.entries(false) != before || !strings.Contains(f.entries(true), `"salt"`) {
 		t.Errorf("the public log:\n%s", f.entries(false))
 	}
 
-	if _, err := f.Entries(f.ctx, f.acme, true, 0); hub.KindOf(err) != hub.Forbidden {
+	if _, err := f.Entries(f.ctx, f.acme, true, 0); core.KindOf(err) != core.Forbidden {
 		t.Errorf("a user reads the restricted log: %v", err)
 	}
 
@@ -220,7 +220,7 @@ func TestSeveralHubs(t *testing.T) {
 	f := newFixture(t)
 
 	var (
-		versions []*hub.Version
+		versions []*core.Version
 		wg       sync.WaitGroup
 	)
 
@@ -229,7 +229,7 @@ func TestSeveralHubs(t *testing.T) {
 	}
 
 	other := must(notary.New(f.ctx, f.Config))
-	must(other.Rotate(f.ctx, hub.System(""), notary.Rotation{Revoke: true}))
+	must(other.Rotate(f.ctx, core.System(""), notary.Rotation{Revoke: true}))
 
 	for _, s := range []*notary.Service{f.Service, other} {
 		wg.Go(func() { must(0, s.CatchUp(f.ctx)) })
@@ -250,21 +250,21 @@ func TestSeveralHubs(t *testing.T) {
 
 func TestWhoPublished(t *testing.T) {
 	f := newFixture(t)
-	job := func(issuer string) func(*hub.Actor) {
-		return func(a *hub.Actor) {
-			a.Build = &hub.Build{Issuer: issuer, Repository: "acme/db", Workflow: "ci.yml", Ref: "refs/tags/v1"}
+	job := func(issuer string) func(*core.Actor) {
+		return func(a *core.Actor) {
+			a.Build = &core.Build{Issuer: issuer, Repository: "acme/db", Workflow: "ci.yml", Ref: "refs/tags/v1"}
 		}
 	}
 
 	for i, tt := range []struct {
-		change func(*hub.Actor)
+		change func(*core.Actor)
 		want   string
 	}{
-		{func(*hub.Actor) {}, "@acme passkey "},
-		{func(a *hub.Actor) { a.Login.Factor = hub.SecondFactor }, "@acme mfa "},
-		{func(a *hub.Actor) { a.Login.Factor = hub.OneFactor }, "@acme session "},
-		{func(a *hub.Actor) { a.KeyID = "k" }, "@acme key "},
-		{func(a *hub.Actor) { a.Login.Application = "editor" }, "@acme key "},
+		{func(*core.Actor) {}, "@acme passkey "},
+		{func(a *core.Actor) { a.Login.Factor = core.SecondFactor }, "@acme mfa "},
+		{func(a *core.Actor) { a.Login.Factor = core.OneFactor }, "@acme session "},
+		{func(a *core.Actor) { a.KeyID = "k" }, "@acme key "},
+		{func(a *core.Actor) { a.Login.Application = "editor" }, "@acme key "},
 		{job("https://token.actions.githubusercontent.com"), "https://github.com/acme/db ci https://github.com/acme/db/.github/workflows/ci.yml@refs/tags/v1"},
 		{job("https://git.example.com"), "https://git.example.com/acme/db ci https://git.example.com/acme/db//ci.yml@refs/tags/v1"},
 	} {
@@ -282,11 +282,11 @@ func TestWhoPublished(t *testing.T) {
 
 func TestHubPolicies(t *testing.T) {
 	f := newFixture(t)
-	must(f.SetPolicy(f.ctx, hub.System(""), "", []byte(`{"servers": ["@acme/db", "@acme/zebra"], "minimumReleaseAge": "7d",
+	must(f.SetPolicy(f.ctx, core.System(""), "", []byte(`{"servers": ["@acme/db", "@acme/zebra"], "minimumReleaseAge": "7d",
 		"exceptions": [{"server": "@acme/zebra", "rule": "minimumReleaseAge", "reason": "stripes"}]}`)))
 	must(f.SetPolicy(f.ctx, f.acme, "acme", []byte(`{"credentials": ["passkey"]}`)))
 
-	if anonymous := string(hub.JSON(must(f.PoliciesFor(f.ctx, hub.Actor{}, "acme/db")))); !strings.Contains(anonymous, "7d") || strings.Contains(anonymous, "zebra") ||
+	if anonymous := string(core.JSON(must(f.PoliciesFor(f.ctx, core.Actor{}, "acme/db")))); !strings.Contains(anonymous, "7d") || strings.Contains(anonymous, "zebra") ||
 		strings.Contains(anonymous, "stripes") || strings.Contains(anonymous, "passkey") || len(must(f.PoliciesFor(f.ctx, f.acme, "acme/db"))) != 2 {
 		t.Errorf("for a visitor: %s", anonymous)
 	}
@@ -294,7 +294,7 @@ func TestHubPolicies(t *testing.T) {
 	f.publish("db", "1.0.0")
 	f.acme.KeyID = "k"
 
-	if _, err := f.Registry.Publish(f.ctx, f.acme, upload("db", "1.0.1", "")); hub.KindOf(err) != hub.Forbidden || !strings.Contains(err.Error(), "rule credentials in the policy of @acme") {
+	if _, err := f.Registry.Publish(f.ctx, f.acme, upload("db", "1.0.1", "")); core.KindOf(err) != core.Forbidden || !strings.Contains(err.Error(), "rule credentials in the policy of @acme") {
 		t.Errorf("an upload with a key: %v", err)
 	}
 
@@ -306,13 +306,13 @@ func TestHubPolicies(t *testing.T) {
 func TestFindingsAreSigned(t *testing.T) {
 	f := newFixture(t)
 	v := f.publish("db", "1.0.0")
-	v.Bundle = &hub.Bundle{Digest: "sha256:ab"}
+	v.Bundle = &core.Bundle{Digest: "sha256:ab"}
 	builds := ""
 
-	f.Attester = func(context.Context, *hub.Version) ([]wire.Attestation, [][]string, error) {
+	f.Attester = func(context.Context, *core.Version) ([]wire.Attestation, [][]string, error) {
 		return []wire.Attestation{{Digest: "sha256:ab", Repository: "r", Commit: "c"}}, [][]string{{"workflow"}}, nil
 	}
-	f.Rebuilder = func(_ context.Context, _ *hub.Version, repository, commit string) (*wire.Rebuild, error) {
+	f.Rebuilder = func(_ context.Context, _ *core.Version, repository, commit string) (*wire.Rebuild, error) {
 		builds += repository + commit
 		return &wire.Rebuild{Status: wire.RebuildMatches}, nil
 	}
@@ -355,7 +355,7 @@ func TestWitness(t *testing.T) {
 			t.Fatalf("version %d has no cosignature", i)
 		}
 
-		must(f.Rotate(f.ctx, hub.System(""), notary.Rotation{}))
+		must(f.Rotate(f.ctx, core.System(""), notary.Rotation{}))
 	}
 
 	a, b := tlog.RecordHash([]byte("a")), tlog.RecordHash([]byte("b"))

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/trust"
 	"github.com/mcphub/mcphub/internal/wire"
@@ -25,8 +25,8 @@ const (
 )
 
 // policyTable has the operator's policy, and one for each account or organization by its ID.
-func (s *Service) policyTable() hub.Table[json.RawMessage] {
-	return hub.Table[json.RawMessage]{Store: s.Store, Kind: "policy"}
+func (s *Service) policyTable() core.Table[json.RawMessage] {
+	return core.Table[json.RawMessage]{Store: s.Store, Kind: "policy"}
 }
 
 func sourceOf(namespace string) string {
@@ -34,14 +34,14 @@ func sourceOf(namespace string) string {
 		return operatorSource
 	}
 
-	return strings.TrimSuffix(hub.Name(namespace+"/x").String(), "/x")
+	return strings.TrimSuffix(core.Name(namespace+"/x").String(), "/x")
 }
 
 // policyRow returns the policy of a namespace, or the operator's for "", if the actor has a permission for it.
-func (s *Service) policyRow(ctx context.Context, actor hub.Actor, p hub.Permission, namespace string) (row *hub.Row[json.RawMessage], source string, err error) {
+func (s *Service) policyRow(ctx context.Context, actor core.Actor, p core.Permission, namespace string) (row *core.Row[json.RawMessage], source string, err error) {
 	if namespace == "" {
 		if !actor.Admin() {
-			return nil, "", hub.Errorf(hub.Forbidden, "only administrators can manage the policy of the hub").WithHint("ask an administrator of this hub")
+			return nil, "", core.Errorf(core.Forbidden, "only administrators can manage the policy of the hub").WithHint("ask an administrator of this hub")
 		}
 
 		row, err = find(ctx, s.policyTable(), operatorKey)
@@ -63,7 +63,7 @@ func (s *Service) policyRow(ctx context.Context, actor hub.Actor, p hub.Permissi
 	return row, sourceOf(n.Scope), nil
 }
 
-func rulesOf(row *hub.Row[json.RawMessage]) json.RawMessage {
+func rulesOf(row *core.Row[json.RawMessage]) json.RawMessage {
 	if row.Value == nil {
 		return json.RawMessage("[]")
 	}
@@ -72,8 +72,8 @@ func rulesOf(row *hub.Row[json.RawMessage]) json.RawMessage {
 }
 
 // Policy returns the policy of a namespace, or the operator's for "".
-func (s *Service) Policy(ctx context.Context, actor hub.Actor, namespace string) (*wire.HubPolicy, error) {
-	row, source, err := s.policyRow(ctx, actor, hub.MayManage, namespace)
+func (s *Service) Policy(ctx context.Context, actor core.Actor, namespace string) (*wire.HubPolicy, error) {
+	row, source, err := s.policyRow(ctx, actor, core.MayManage, namespace)
 	if err != nil {
 		return nil, err
 	}
@@ -82,8 +82,8 @@ func (s *Service) Policy(ctx context.Context, actor hub.Actor, namespace string)
 }
 
 // SetPolicy replaces the policy of a namespace, or the operator's for "". All namespaces of an organization share one.
-func (s *Service) SetPolicy(ctx context.Context, actor hub.Actor, namespace string, text []byte) (*wire.HubPolicy, error) {
-	row, source, err := s.policyRow(ctx, actor, hub.MayManage, namespace)
+func (s *Service) SetPolicy(ctx context.Context, actor core.Actor, namespace string, text []byte) (*wire.HubPolicy, error) {
+	row, source, err := s.policyRow(ctx, actor, core.MayManage, namespace)
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +94,7 @@ func (s *Service) SetPolicy(ctx context.Context, actor hub.Actor, namespace stri
 	}
 
 	ev := actor.Event(ActionPolicyChanged, row.Owner, source)
-	ev.Before, ev.After = rulesOf(row), hub.JSON(append([]*trust.Policy{}, policies...))
+	ev.Before, ev.After = rulesOf(row), core.JSON(append([]*trust.Policy{}, policies...))
 
 	if _, err := trust.ParsePolicies(ev.After, source); err != nil { // escapes can make it too long for clients
 		return nil, err
@@ -116,7 +116,7 @@ func (s *Service) SetPolicy(ctx context.Context, actor hub.Actor, namespace stri
 }
 
 // logExceptions appends an event for each new exception, so that the audit log shows it with its reason.
-func (s *Service) logExceptions(ctx context.Context, changed hub.Event, policies []*trust.Policy) error {
+func (s *Service) logExceptions(ctx context.Context, changed core.Event, policies []*trust.Policy) error {
 	var old []trust.Policy
 
 	_ = json.Unmarshal(changed.Before, &old) // if it is damaged, all exceptions are new
@@ -128,7 +128,7 @@ func (s *Service) logExceptions(ctx context.Context, changed hub.Event, policies
 			}
 
 			ev := changed
-			ev.Action, ev.Before, ev.After, ev.Reason = ActionExcepted, nil, hub.JSON(e), fmt.Sprintf("%.500s", hub.Plain(e.Reason))
+			ev.Action, ev.Before, ev.After, ev.Reason = ActionExcepted, nil, core.JSON(e), fmt.Sprintf("%.500s", core.Plain(e.Reason))
 
 			if err := s.Store.WriteRecords(ctx, ev); err != nil {
 				return err
@@ -145,7 +145,7 @@ func (s *Service) policies(ctx context.Context, namespaces []string) ([]*trust.P
 
 	for _, scope := range namespaces {
 		n, err := s.Store.Namespace(ctx, strings.ToLower(scope))
-		if hub.KindOf(err) == hub.NotFound {
+		if core.KindOf(err) == core.NotFound {
 			continue
 		}
 
@@ -183,7 +183,7 @@ func (s *Service) policies(ctx context.Context, namespaces []string) ([]*trust.P
 
 // PoliciesFor returns the policies that apply when an actor installs a server: the operator's, and those of the namespaces in
 // which the actor has a role. They say nothing about other servers.
-func (s *Service) PoliciesFor(ctx context.Context, actor hub.Actor, name hub.Name) ([]wire.HubPolicy, error) {
+func (s *Service) PoliciesFor(ctx context.Context, actor core.Actor, name core.Name) ([]wire.HubPolicy, error) {
 	var namespaces []string
 
 	for _, g := range actor.AllGrants() {
@@ -201,7 +201,7 @@ func (s *Service) PoliciesFor(ctx context.Context, actor hub.Actor, name hub.Nam
 
 	for _, p := range all {
 		if p.Applies(name.String()) {
-			out = append(out, wire.HubPolicy{Source: p.Source, Rules: hub.JSON([]*trust.Policy{p.For(name.String())})})
+			out = append(out, wire.HubPolicy{Source: p.Source, Rules: core.JSON([]*trust.Policy{p.For(name.String())})})
 		}
 	}
 
@@ -210,13 +210,13 @@ func (s *Service) PoliciesFor(ctx context.Context, actor hub.Actor, name hub.Nam
 
 // CheckUpload is a registry.Condition. It refuses an upload that the policy of the operator or of its namespace would not
 // let anyone install.
-func (s *Service) CheckUpload(ctx context.Context, actor hub.Actor, _ hub.Permission, target string) error {
+func (s *Service) CheckUpload(ctx context.Context, actor core.Actor, _ core.Permission, target string) error {
 	version := registry.Uploading(ctx)
 	if version == "" {
 		return nil
 	}
 
-	name := hub.Name(target)
+	name := core.Name(target)
 
 	all, err := s.policiesAbout(ctx, name, []string{name.Scope()})
 	if err != nil {
@@ -226,7 +226,7 @@ func (s *Service) CheckUpload(ctx context.Context, actor hub.Actor, _ hub.Permis
 	for _, p := range all {
 		for _, v := range p.CheckUpload(name.String(), version, uploaderOf(actor, registry.CredentialOf(actor)), s.Now()) {
 			if v.Exception == nil {
-				return hub.Errorf(hub.Forbidden, "%s %s is refused: %s", name, version, v).WithHint("publish it as the rule requires, or ask %s for an exception", v.Source)
+				return core.Errorf(core.Forbidden, "%s %s is refused: %s", name, version, v).WithHint("publish it as the rule requires, or ask %s for an exception", v.Source)
 			}
 		}
 	}

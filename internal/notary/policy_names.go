@@ -5,13 +5,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/trust"
 )
 
 // policiesAbout is policies for one server. What they say about former names of the server or of a publisher holds for the
 // current ones, so that a rename neither escapes a rule nor breaks one.
-func (s *Service) policiesAbout(ctx context.Context, name hub.Name, namespaces []string) ([]*trust.Policy, error) {
+func (s *Service) policiesAbout(ctx context.Context, name core.Name, namespaces []string) ([]*trust.Policy, error) {
 	all, err := s.policies(ctx, namespaces)
 	if err != nil || len(all) == 0 {
 		return nil, err
@@ -24,7 +24,7 @@ func (s *Service) policiesAbout(ctx context.Context, name hub.Name, namespaces [
 
 	for _, p := range all {
 		for _, old := range former {
-			if err := s.inherit(ctx, p, hub.Name(old), name); err != nil {
+			if err := s.inherit(ctx, p, core.Name(old), name); err != nil {
 				return nil, err
 			}
 		}
@@ -38,7 +38,7 @@ func (s *Service) policiesAbout(ctx context.Context, name hub.Name, namespaces [
 }
 
 // inherit makes what a policy says about a former name hold for the current one.
-func (s *Service) inherit(ctx context.Context, p *trust.Policy, old, name hub.Name) error {
+func (s *Service) inherit(ctx context.Context, p *trust.Policy, old, name core.Name) error {
 	if len(p.Servers) > 0 && p.Applies(old.String()) {
 		p.Servers = append(p.Servers, name.String())
 	}

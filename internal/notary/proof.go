@@ -4,15 +4,15 @@ import (
 	"context"
 	"slices"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/trust"
 	"github.com/mcphub/mcphub/internal/wire"
 	"golang.org/x/mod/sumdb/tlog"
 )
 
 // Prove returns all that a client needs to verify a visible version. The caller checks who may see it.
-func (s *Service) Prove(ctx context.Context, v *hub.Version, q wire.ProofQuery) (*wire.Proof, error) {
+func (s *Service) Prove(ctx context.Context, v *core.Version, q wire.ProofQuery) (*wire.Proof, error) {
 	r, err := s.logged(ctx, v)
 	if err != nil {
 		return nil, err
@@ -63,7 +63,7 @@ func (s *Service) Prove(ctx context.Context, v *hub.Version, q wire.ProofQuery) 
 
 	if checked := (trust.Checked{Signers: found.Value.Signers, Reproducible: found.Value.reproducible()}); checked.Signers != nil || checked.Reproducible {
 		checked.Statement = digest.SHA256(r.Statement)
-		p.Checked = hub.JSON(trust.Seal(trust.CheckedType, hub.JSON(checked), ring.signing))
+		p.Checked = core.JSON(trust.Seal(trust.CheckedType, core.JSON(checked), ring.signing))
 	}
 
 	return p, nil
@@ -75,7 +75,7 @@ func (k *keyring) bundle(r *release) []byte {
 
 // Signature returns the Sigstore bundle in which the hub certifies who published a visible version. The caller checks who
 // may see it.
-func (s *Service) Signature(ctx context.Context, v *hub.Version) ([]byte, error) {
+func (s *Service) Signature(ctx context.Context, v *core.Version) ([]byte, error) {
 	r, err := s.logged(ctx, v)
 	if err != nil {
 		return nil, err

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/trust"
 )
 
@@ -22,17 +22,17 @@ type release struct {
 }
 
 // releaseTable has no owners, since a transfer must not erase who published a version.
-func (s *Service) releaseTable() hub.Table[release] {
-	return hub.Table[release]{Store: s.Store, Kind: "log release"}
+func (s *Service) releaseTable() core.Table[release] {
+	return core.Table[release]{Store: s.Store, Kind: "log release"}
 }
 
 // releaseKey includes the content, because a mirror can add the bundle to a version that it listed before.
-func releaseKey(l logID, v *hub.Version) string {
+func releaseKey(l logID, v *core.Version) string {
 	return fmt.Sprintf("%d %s %.23s %t", l, v.ID, v.ManifestDigest, v.Bundle != nil)
 }
 
 // stored returns the release of a version in a log, or nil.
-func (s *Service) stored(ctx context.Context, l logID, v *hub.Version) (*release, error) {
+func (s *Service) stored(ctx context.Context, l logID, v *core.Version) (*release, error) {
 	row, err := find(ctx, s.releaseTable(), releaseKey(l, v))
 	if err != nil || row.Revision == 0 {
 		return nil, err
@@ -43,19 +43,19 @@ func (s *Service) stored(ctx context.Context, l logID, v *hub.Version) (*release
 
 // logged returns the release of a visible version. It appends it if Run has not come to it yet, or if the server became
 // public, so that no install waits for the history.
-func (s *Service) logged(ctx context.Context, v *hub.Version) (*release, error) {
+func (s *Service) logged(ctx context.Context, v *core.Version) (*release, error) {
 	r, err := s.stored(ctx, publicLog, v)
 	if err != nil || r != nil {
 		return r, err
 	}
 
-	servers, err := s.Store.ServersByID(hub.SeeingAll(ctx), []string{v.ServerID})
+	servers, err := s.Store.ServersByID(core.SeeingAll(ctx), []string{v.ServerID})
 	if err != nil {
 		return nil, err
 	}
 
 	if len(servers) == 0 || !v.State.Visible() {
-		return nil, hub.Errorf(hub.NotFound, "%s %s is not published", v.Name, v.Version)
+		return nil, core.Errorf(core.NotFound, "%s %s is not published", v.Name, v.Version)
 	}
 
 	l := logOf(!isPublic(servers[0]))
@@ -71,12 +71,12 @@ func (s *Service) logged(ctx context.Context, v *hub.Version) (*release, error) 
 	return r, err
 }
 
-func isPublic(srv *hub.Server) bool {
+func isPublic(srv *core.Server) bool {
 	return srv != nil && srv.Restriction == "" && srv.Latest.Version != ""
 }
 
 // release appends a version unless the log has it.
-func (b *batch) release(ctx context.Context, l logID, v *hub.Version) (*release, error) {
+func (b *batch) release(ctx context.Context, l logID, v *core.Version) (*release, error) {
 	key := releaseKey(l, v)
 	if row := b.releases[key]; row != nil {
 		return &row.Value, nil
@@ -102,21 +102,21 @@ func (b *batch) release(ctx context.Context, l logID, v *hub.Version) (*release,
 
 	_ = json.Unmarshal(v.Manifest, &named) // clients refuse a manifest without a name
 
-	statement := trust.NewStatement(trust.Publication{Hub: ring.root.Origin, Name: hub.Name(strings.TrimPrefix(cmp.Or(named.Name, string(v.Name)), "@")).String(),
+	statement := trust.NewStatement(trust.Publication{Hub: ring.root.Origin, Name: core.Name(strings.TrimPrefix(cmp.Or(named.Name, string(v.Name)), "@")).String(),
 		Version: v.Version, PublishedAt: v.PublishedAt.UTC().Truncate(time.Second), Imported: v.Mirrored, Uploader: by}, v.ManifestDigest, v.Bundle)
 
-	r := release{Restricted: l == restrictedLog, Statement: hub.JSON(statement)}
+	r := release{Restricted: l == restrictedLog, Statement: core.JSON(statement)}
 	if r.Index, r.Salt, err = b.append(ctx, l, statement.Entry(r.Statement)); err != nil {
 		return nil, err
 	}
 
-	b.releases[key] = &hub.Row[release]{Key: key, Value: r}
+	b.releases[key] = &core.Row[release]{Key: key, Value: r}
 
 	return &r, nil
 }
 
 // uploader returns who uploaded a version, from the event of the upload.
-func (s *Service) uploader(ctx context.Context, v *hub.Version) (trust.Uploader, error) {
+func (s *Service) uploader(ctx context.Context, v *core.Version) (trust.Uploader, error) {
 	if v.Mirrored {
 		return trust.Uploader{}, nil
 	}
@@ -133,9 +133,9 @@ func (s *Service) uploader(ctx context.Context, v *hub.Version) (trust.Uploader,
 
 	var upload struct{ Credential string }
 
-	actor := hub.Actor{AccountID: v.PublishedBy, Name: v.Publisher, Build: origin.Build}
+	actor := core.Actor{AccountID: v.PublishedBy, Name: v.Publisher, Build: origin.Build}
 
-	if len(events) == 1 && events[0].Action == hub.ActionVersionSubmitted {
+	if len(events) == 1 && events[0].Action == core.ActionVersionSubmitted {
 		actor.Name = cmp.Or(events[0].ActorName, actor.Name)
 		_ = json.Unmarshal(events[0].After, &upload) // earlier releases did not record it
 	}
@@ -145,7 +145,7 @@ func (s *Service) uploader(ctx context.Context, v *hub.Version) (trust.Uploader,
 
 const gitHubIssuer = "https://token.actions.githubusercontent.com"
 
-func uploaderOf(actor hub.Actor, credential string) trust.Uploader {
+func uploaderOf(actor core.Actor, credential string) trust.Uploader {
 	b := actor.Build
 
 	switch {

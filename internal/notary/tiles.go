@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/trust"
 	"golang.org/x/mod/sumdb/tlog"
 )
@@ -48,14 +48,14 @@ func (l logID) origin(root *trust.Root) string {
 }
 
 // tileTable has each tile at its current width. Narrower versions are prefixes of it.
-func (s *Service) tileTable() hub.Table[[]byte] {
-	return hub.Table[[]byte]{Store: s.Store, Kind: "log tile"}
+func (s *Service) tileTable() core.Table[[]byte] {
+	return core.Table[[]byte]{Store: s.Store, Kind: "log tile"}
 }
 
 func tileKey(l logID, level int, n int64) string { return fmt.Sprintf("%d/%d/%d", l, level, n) }
 
 func damagedLog(key string) error {
-	return hub.Errorf(hub.Unavailable, "the tile %s of the transparency log is damaged", key).WithHint("restore the database from a backup")
+	return core.Errorf(core.Unavailable, "the tile %s of the transparency log is damaged", key).WithHint("restore the database from a backup")
 }
 
 // tileCache has recently read tiles of hashes. They only grow, so one that is wide enough is never out of date.
@@ -151,7 +151,7 @@ func (s *Service) entryTile(ctx context.Context, l logID, n int64, width int) (e
 // Tile returns a tile of the public log by its path below "tile/", such as "0/x001/234.p/5" or "entries/000". It fails with
 // NotFound if the log does not have all of it.
 func (s *Service) Tile(ctx context.Context, path string) ([]byte, error) {
-	missing := hub.Errorf(hub.NotFound, "the log has no tile %.80q", path).WithHint("its size is in /log/checkpoint")
+	missing := core.Errorf(core.NotFound, "the log has no tile %.80q", path).WithHint("its size is in /log/checkpoint")
 	if strings.HasPrefix(path, "data") || len(path) > 40 { // x/mod has another name for entries
 		return nil, missing
 	}
@@ -181,9 +181,9 @@ func (s *Service) Tile(ctx context.Context, path string) ([]byte, error) {
 
 // Entries returns the entries from an index to the end of its tile, or none at the end of the log. Only administrators can
 // read the restricted log.
-func (s *Service) Entries(ctx context.Context, actor hub.Actor, restricted bool, from int64) ([]json.RawMessage, error) {
+func (s *Service) Entries(ctx context.Context, actor core.Actor, restricted bool, from int64) ([]json.RawMessage, error) {
 	if restricted && !actor.Admin() {
-		return nil, hub.Errorf(hub.Forbidden, "only administrators can read the restricted log")
+		return nil, core.Errorf(core.Forbidden, "only administrators can read the restricted log")
 	}
 
 	head, err := s.head(ctx)

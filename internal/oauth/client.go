@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Limits of clients.
@@ -25,8 +25,8 @@ const (
 
 // Registration needs no account. These rates and unusedClientTTL bound what it can store.
 var (
-	networkRegistrations = hub.Rate{Limit: 60, Window: time.Hour}
-	allRegistrations     = hub.Rate{Limit: 2000, Window: time.Hour}
+	networkRegistrations = core.Rate{Limit: 60, Window: time.Hour}
+	allRegistrations     = core.Rate{Limit: 2000, Window: time.Hour}
 )
 
 // Metadata is what a client says about itself (RFC 7591).
@@ -72,7 +72,7 @@ func (s *Service) Register(ctx context.Context, m Metadata, requestID string) (*
 		return nil, err
 	}
 
-	if err := s.count(ctx, "register "+hub.ClientOf(ctx).Network, networkRegistrations, "registrations"); err != nil {
+	if err := s.count(ctx, "register "+core.ClientOf(ctx).Network, networkRegistrations, "registrations"); err != nil {
 		return nil, err
 	}
 
@@ -80,17 +80,17 @@ func (s *Service) Register(ctx context.Context, m Metadata, requestID string) (*
 		return nil, err
 	}
 
-	m.ID = hub.NewID()
+	m.ID = core.NewID()
 	out := &Registration{Metadata: m, ResponseTypes: []string{"code"}, IssuedAt: s.Now().Unix()}
-	row := &hub.Row[Client]{Key: m.ID, Value: Client{Metadata: m}, ExpiresAt: s.Now().Add(unusedClientTTL)}
+	row := &core.Row[Client]{Key: m.ID, Value: Client{Metadata: m}, ExpiresAt: s.Now().Add(unusedClientTTL)}
 
 	if m.AuthMethod != "none" {
 		out.Secret = rand.Text() + rand.Text()
 		row.Value.SecretHash = hash(out.Secret)
 	}
 
-	ev := hub.Actor{RequestID: requestID}.Event(ActionRegistered, m.ID, m.Name)
-	ev.After = hub.JSON(m)
+	ev := core.Actor{RequestID: requestID}.Event(ActionRegistered, m.ID, m.Name)
+	ev.After = core.JSON(m)
 
 	return out, s.clients.Save(ctx, row, ev)
 }
@@ -153,7 +153,7 @@ func (s *Service) knownClient(ctx context.Context, id string) (Client, error) {
 	}
 
 	row, err := s.clients.Get(ctx, id)
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return Client{}, unknown
 	}
 
@@ -196,7 +196,7 @@ func (s *Service) keep(ctx context.Context, c Client) error {
 	}
 
 	row.ExpiresAt = s.Now().Add(usedClientTTL)
-	if err := s.clients.Save(ctx, row, hub.Event{}); hub.KindOf(err) != hub.Conflict { // else another request did it
+	if err := s.clients.Save(ctx, row, core.Event{}); core.KindOf(err) != core.Conflict { // else another request did it
 		return err
 	}
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const (
@@ -23,7 +23,7 @@ var (
 	challengeRE = regexp.MustCompile(`^[\w-]{43}$`)
 	verifierRE  = regexp.MustCompile(`^[\w.~-]{43,128}$`)
 
-	accountApprovals = hub.Rate{Limit: 60, Window: time.Hour}
+	accountApprovals = core.Rate{Limit: 60, Window: time.Hour}
 )
 
 // Request is a client's request for a user's approval.
@@ -85,7 +85,7 @@ func (s *Service) Request(ctx context.Context, q url.Values) (*Request, error) {
 }
 
 // Decide records the user's answer, and returns the URL that gives it to the client.
-func (s *Service) Decide(ctx context.Context, actor hub.Actor, r *Request, approved bool) (string, error) {
+func (s *Service) Decide(ctx context.Context, actor core.Actor, r *Request, approved bool) (string, error) {
 	if err := s.count(ctx, "decide "+actor.AccountID, accountApprovals, "authorizations"); err != nil {
 		return "", err
 	}
@@ -99,7 +99,7 @@ func (s *Service) Decide(ctx context.Context, actor hub.Actor, r *Request, appro
 	}
 
 	secret := rand.Text() + rand.Text()
-	row := &hub.Row[code]{Key: hash(secret), Owner: actor.AccountID, ExpiresAt: s.Now().Add(codeKept), Value: code{
+	row := &core.Row[code]{Key: hash(secret), Owner: actor.AccountID, ExpiresAt: s.Now().Add(codeKept), Value: code{
 		Client: r.Client.ID, Access: r.Access, By: consentOf(actor), RedirectURI: r.RedirectURI, Challenge: r.challenge, Until: s.Now().Add(codeTTL),
 	}}
 
@@ -137,17 +137,17 @@ func (s *Service) redeemCode(ctx context.Context, c Client, form url.Values, req
 	// One write uses up the code and names its session, so that a second use always finds the session to end.
 	row.Value.Started = session.ID
 
-	err = s.codes.Save(ctx, row, hub.Event{})
+	err = s.codes.Save(ctx, row, core.Event{})
 	if err == nil {
 		s.announce(ctx, c, session)
 		return session, nil
 	}
 
-	if err := s.end(ctx, hub.Actor{RequestID: requestID}, session.ID, "the authorization code could not be used up"); err != nil {
+	if err := s.end(ctx, core.Actor{RequestID: requestID}, session.ID, "the authorization code could not be used up"); err != nil {
 		return nil, err
 	}
 
-	if hub.KindOf(err) == hub.Conflict {
+	if core.KindOf(err) == core.Conflict {
 		return s.redeemCode(ctx, c, form, requestID) // finds the other use
 	}
 
@@ -156,9 +156,9 @@ func (s *Service) redeemCode(ctx context.Context, c Client, form url.Values, req
 
 // presentedCode returns the code of a request if it can be exchanged. If it was before, one of the two requests is from a
 // thief, so that session ends.
-func (s *Service) presentedCode(ctx context.Context, c Client, form url.Values, requestID string) (*hub.Row[code], error) {
+func (s *Service) presentedCode(ctx context.Context, c Client, form url.Values, requestID string) (*core.Row[code], error) {
 	row, err := s.codes.Get(ctx, hash(form.Get("code")))
-	if hub.KindOf(err) == hub.NotFound || err == nil && row.Value.Client != c.ID {
+	if core.KindOf(err) == core.NotFound || err == nil && row.Value.Client != c.ID {
 		return nil, refuse(InvalidGrant, "the code is invalid or expired")
 	}
 
@@ -174,7 +174,7 @@ func (s *Service) presentedCode(ctx context.Context, c Client, form url.Values, 
 	case form.Has("redirect_uri") && form.Get("redirect_uri") != v.RedirectURI:
 		return nil, refuse(InvalidGrant, "redirect_uri differs from that of the authorization")
 	case v.Started != "":
-		if err := s.end(ctx, hub.Actor{RequestID: requestID}, v.Started, "the authorization code was used twice"); err != nil {
+		if err := s.end(ctx, core.Actor{RequestID: requestID}, v.Started, "the authorization code was used twice"); err != nil {
 			return nil, err
 		}
 

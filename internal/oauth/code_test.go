@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/oauth"
 	"golang.org/x/oauth2"
 )
@@ -51,7 +51,7 @@ func TestAuthorizationCode(t *testing.T) {
 	f.must(err)
 
 	actor, err := f.Auth.Actor(t.Context(), "Bearer "+token.AccessToken, "")
-	if err != nil || actor.Admin() || actor.InPerson() || actor.Login.Factor != hub.SecondFactor || token.Extra("scope") != "read publish" {
+	if err != nil || actor.Admin() || actor.InPerson() || actor.Login.Factor != core.SecondFactor || token.Extra("scope") != "read publish" {
 		t.Errorf("%+v, scope %v: %v", actor, token.Extra("scope"), err)
 	}
 
@@ -67,7 +67,7 @@ func TestAuthorizationCode(t *testing.T) {
 	f.must(err)
 
 	for _, action := range []string{oauth.ActionRegistered, oauth.ActionDenied, oauth.ActionAuthorized, oauth.ActionRevoked} {
-		if !slices.ContainsFunc(events, func(e hub.Event) bool { return e.Action == action }) {
+		if !slices.ContainsFunc(events, func(e core.Event) bool { return e.Action == action }) {
 			t.Errorf("no event %s", action)
 		}
 	}
@@ -114,7 +114,7 @@ func TestInvalidAuthorizations(t *testing.T) {
 
 func TestMoreThanReadingNeedsARecentSignIn(t *testing.T) {
 	f := newFixture(t, "", nil)
-	f.pass(hub.ConfirmWindow)
+	f.pass(core.ConfirmWindow)
 	f.token(f.register("none", "read"))
 
 	for _, c := range []*oauth2.Config{f.register("none", "publish"), f.config("mcpm")} {
@@ -163,7 +163,7 @@ func TestMcpmGetsASessionOfTheUser(t *testing.T) {
 	token := f.token(f.config("mcpm"))
 
 	actor, err := f.Auth.Actor(t.Context(), "Bearer "+token.AccessToken, "")
-	if err != nil || !actor.Admin() || !actor.InPerson() || actor.Confirmed(hub.OneFactor, f.Now()) {
+	if err != nil || !actor.Admin() || !actor.InPerson() || actor.Confirmed(core.OneFactor, f.Now()) {
 		t.Errorf("%+v: %v", actor, err)
 	}
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Connection is an application that can use an account.
@@ -18,7 +18,7 @@ type Connection struct {
 
 // Connections lists the actor's applications, the most recently used first. The sessions of an application are one entry, with
 // the widest access among them.
-func (s *Service) Connections(ctx context.Context, actor hub.Actor) ([]*Connection, error) {
+func (s *Service) Connections(ctx context.Context, actor core.Actor) ([]*Connection, error) {
 	sessions, err := s.sessionsOf(ctx, actor)
 	if err != nil {
 		return nil, err
@@ -39,7 +39,7 @@ func (s *Service) Connections(ctx context.Context, actor hub.Actor) ([]*Connecti
 			}
 
 			i = len(all)
-			all = append(all, &Connection{Client: c, Access: Access{hub.ScopeRead, t.Login.Resource}, Since: t.Login.Started, Refreshed: t.CreatedAt})
+			all = append(all, &Connection{Client: c, Access: Access{core.ScopeRead, t.Login.Resource}, Since: t.Login.Started, Refreshed: t.CreatedAt})
 		}
 
 		all[i].include(t)
@@ -48,9 +48,9 @@ func (s *Service) Connections(ctx context.Context, actor hub.Actor) ([]*Connecti
 	return all, nil
 }
 
-func (c *Connection) include(t *hub.Token) {
-	if slices.Contains(t.Scopes, hub.ScopePublish) {
-		c.Scope = hub.ScopePublish
+func (c *Connection) include(t *core.Token) {
+	if slices.Contains(t.Scopes, core.ScopePublish) {
+		c.Scope = core.ScopePublish
 	}
 
 	if t.Login.Resource == "" {
@@ -63,7 +63,7 @@ func (c *Connection) include(t *hub.Token) {
 }
 
 // Disconnect ends all sessions that an application has for the actor.
-func (s *Service) Disconnect(ctx context.Context, actor hub.Actor, clientID string) error {
+func (s *Service) Disconnect(ctx context.Context, actor core.Actor, clientID string) error {
 	sessions, err := s.sessionsOf(ctx, actor)
 	if err != nil {
 		return err
@@ -82,26 +82,26 @@ func (s *Service) Disconnect(ctx context.Context, actor hub.Actor, clientID stri
 	return nil
 }
 
-func (s *Service) sessionsOf(ctx context.Context, actor hub.Actor) ([]*hub.Token, error) {
+func (s *Service) sessionsOf(ctx context.Context, actor core.Actor) ([]*core.Token, error) {
 	if err := inPerson(actor); err != nil {
 		return nil, err
 	}
 
 	all, err := s.Store.SessionsOf(ctx, actor.AccountID, s.Now())
 
-	return slices.DeleteFunc(all, func(t *hub.Token) bool { return t.Login.Application == "" }), err
+	return slices.DeleteFunc(all, func(t *core.Token) bool { return t.Login.Application == "" }), err
 }
 
 // end ends a session, unless it has ended.
-func (s *Service) end(ctx context.Context, by hub.Actor, sessionID, reason string) error {
+func (s *Service) end(ctx context.Context, by core.Actor, sessionID, reason string) error {
 	t, err := s.Store.Session(ctx, sessionID, s.Now())
 	if err == nil {
 		ev := by.Event(ActionRevoked, t.AccountID, t.Login.Application)
-		ev.Before, ev.Reason = hub.JSON(t.Login), reason
+		ev.Before, ev.Reason = core.JSON(t.Login), reason
 		err = s.Store.RevokeToken(ctx, t.AccountID, t.ID, ev)
 	}
 
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return nil
 	}
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const (
@@ -22,9 +22,9 @@ const (
 )
 
 var (
-	networkDevices = hub.Rate{Limit: 100, Window: deviceTTL}
-	wrongUserCodes = hub.Rate{Limit: 10, Window: deviceTTL}
-	polls          = hub.Rate{Limit: 2, Window: 2 * pollInterval} // allows for jitter
+	networkDevices = core.Rate{Limit: 100, Window: deviceTTL}
+	wrongUserCodes = core.Rate{Limit: 10, Window: deviceTTL}
+	polls          = core.Rate{Limit: 2, Window: 2 * pollInterval} // allows for jitter
 )
 
 // device is a request of the device flow (RFC 8628). Its key is the hash of the user code.
@@ -53,7 +53,7 @@ func (s *Service) StartDevice(ctx context.Context, cred Credentials, form url.Va
 		return nil, err
 	}
 
-	if err := s.count(ctx, "device "+hub.ClientOf(ctx).Network, networkDevices, "device codes"); err != nil {
+	if err := s.count(ctx, "device "+core.ClientOf(ctx).Network, networkDevices, "device codes"); err != nil {
 		return nil, err
 	}
 
@@ -81,9 +81,9 @@ func (s *Service) StartDevice(ctx context.Context, cred Credentials, form url.Va
 		ExpiresIn: int(deviceTTL.Seconds()), Interval: int(pollInterval.Seconds()),
 	}
 
-	return out, s.devices.Save(ctx, &hub.Row[device]{Key: hash(userCode), ExpiresAt: s.Now().Add(deviceTTL), Value: device{
-		Client: c.ID, Access: access, SecretHash: hash(out.DeviceCode), Address: hub.ClientOf(ctx).Address,
-	}}, hub.Event{})
+	return out, s.devices.Save(ctx, &core.Row[device]{Key: hash(userCode), ExpiresAt: s.Now().Add(deviceTTL), Value: device{
+		Client: c.ID, Access: access, SecretHash: hash(out.DeviceCode), Address: core.ClientOf(ctx).Address,
+	}}, core.Event{})
 }
 
 func newUserCode() string {
@@ -111,12 +111,12 @@ func userCodeIn(text string) string {
 }
 
 // Device returns the request for a code that a user typed. It fails with NotFound if none is waiting.
-func (s *Service) Device(ctx context.Context, actor hub.Actor, typed string) (*Request, error) {
+func (s *Service) Device(ctx context.Context, actor core.Actor, typed string) (*Request, error) {
 	r, _, err := s.waitingDevice(ctx, actor, typed)
 	return r, err
 }
 
-func (s *Service) waitingDevice(ctx context.Context, actor hub.Actor, typed string) (*Request, *hub.Row[device], error) {
+func (s *Service) waitingDevice(ctx context.Context, actor core.Actor, typed string) (*Request, *core.Row[device], error) {
 	if err := inPerson(actor); err != nil {
 		return nil, nil, err
 	}
@@ -129,9 +129,9 @@ func (s *Service) waitingDevice(ctx context.Context, actor hub.Actor, typed stri
 	userCode := userCodeIn(typed)
 
 	row, err := s.devices.Get(ctx, hash(userCode))
-	if hub.KindOf(err) == hub.NotFound || err == nil && (row.Value.By != nil || row.Value.Denied) {
+	if core.KindOf(err) == core.NotFound || err == nil && (row.Value.By != nil || row.Value.Denied) {
 		s.Limiter.Allow(ctx, guesses, wrongUserCodes)
-		return nil, nil, hub.Errorf(hub.NotFound, "this code is incorrect, expired, or already used")
+		return nil, nil, core.Errorf(core.NotFound, "this code is incorrect, expired, or already used")
 	}
 
 	if err != nil {
@@ -144,7 +144,7 @@ func (s *Service) waitingDevice(ctx context.Context, actor hub.Actor, typed stri
 }
 
 // DecideDevice records the user's answer, which the device gets when it asks next.
-func (s *Service) DecideDevice(ctx context.Context, actor hub.Actor, typed string, approved bool) error {
+func (s *Service) DecideDevice(ctx context.Context, actor core.Actor, typed string, approved bool) error {
 	r, row, err := s.waitingDevice(ctx, actor, typed)
 	if err != nil {
 		return err
@@ -160,7 +160,7 @@ func (s *Service) DecideDevice(ctx context.Context, actor hub.Actor, typed strin
 	}
 
 	row.Owner, row.Value.By = actor.AccountID, consentOf(actor)
-	row.Value.By.Login.Factor = min(actor.Login.Factor, hub.SecondFactor) // unlike a passkey, a code can be phished
+	row.Value.By.Login.Factor = min(actor.Login.Factor, core.SecondFactor) // unlike a passkey, a code can be phished
 
 	return s.devices.Save(ctx, row, decision(actor, ActionAuthorized, r.Client, r.Access))
 }
@@ -176,7 +176,7 @@ func (s *Service) redeemDevice(ctx context.Context, c Client, form url.Values, r
 	row, err := s.devices.Get(ctx, hash(userCode))
 
 	switch {
-	case hub.KindOf(err) == hub.NotFound:
+	case core.KindOf(err) == core.NotFound:
 		return nil, invalid
 	case err != nil:
 		return nil, err
@@ -195,8 +195,8 @@ func (s *Service) redeemDevice(ctx context.Context, c Client, form url.Values, r
 		return nil, err
 	}
 
-	err = s.devices.Delete(ctx, row, hub.Event{})
-	if hub.KindOf(err) == hub.Conflict {
+	err = s.devices.Delete(ctx, row, core.Event{})
+	if core.KindOf(err) == core.Conflict {
 		return nil, invalid
 	}
 

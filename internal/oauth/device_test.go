@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/oauth2"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func (f *fixture) device(c *oauth2.Config) *oauth2.DeviceAuthResponse {
@@ -59,7 +59,7 @@ func TestDeviceFlow(t *testing.T) {
 // TestDeviceCodeIsNoPasskey: a code can be phished, however its user signed in.
 func TestDeviceCodeIsNoPasskey(t *testing.T) {
 	f := newFixture(t, "", nil)
-	session, err := f.Auth.StartSession(t.Context(), f.user, hub.Login{Method: "passkey", Factor: hub.PasskeyFactor}, nil, "")
+	session, err := f.Auth.StartSession(t.Context(), f.user, core.Login{Method: "passkey", Factor: core.PasskeyFactor}, nil, "")
 	f.must(err)
 
 	f.cookie = "mcphub_access=" + session.Access
@@ -71,7 +71,7 @@ func TestDeviceCodeIsNoPasskey(t *testing.T) {
 	token, err := c.DeviceAccessToken(t.Context(), codes)
 	f.must(err)
 
-	if actor, err := f.Auth.Actor(t.Context(), "Bearer "+token.AccessToken, ""); err != nil || actor.Login.Factor != hub.SecondFactor {
+	if actor, err := f.Auth.Actor(t.Context(), "Bearer "+token.AccessToken, ""); err != nil || actor.Login.Factor != core.SecondFactor {
 		t.Errorf("%+v: %v", actor.Login, err)
 	}
 }

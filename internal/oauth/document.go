@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/neterr"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/neterr"
 	"github.com/mcphub/mcphub/internal/safehttp"
 )
 
@@ -20,7 +20,7 @@ const (
 	documentTTL = 10 * time.Minute
 )
 
-var networkFetches = hub.Rate{Limit: 60, Window: time.Hour}
+var networkFetches = core.Rate{Limit: 60, Window: time.Hour}
 
 // Host returns the host that publishes the client's metadata document, or "" if it has none. Unlike the name, it is verified.
 func (c Client) Host() string {
@@ -42,15 +42,15 @@ func (s *Service) document(ctx context.Context, id string) (Client, error) {
 	row, err := s.clients.Get(ctx, id)
 
 	switch {
-	case hub.KindOf(err) == hub.NotFound:
-		row = &hub.Row[Client]{Key: id}
+	case core.KindOf(err) == core.NotFound:
+		row = &core.Row[Client]{Key: id}
 	case err != nil:
 		return Client{}, err
 	case s.Now().Sub(row.Value.Fetched) < documentTTL:
 		return row.Value, nil
 	}
 
-	if err := s.count(ctx, "fetch "+hub.ClientOf(ctx).Network, networkFetches, "new applications"); err != nil {
+	if err := s.count(ctx, "fetch "+core.ClientOf(ctx).Network, networkFetches, "new applications"); err != nil {
 		return Client{}, err
 	}
 
@@ -62,10 +62,10 @@ func (s *Service) document(ctx context.Context, id string) (Client, error) {
 	return s.keepDocument(ctx, row, m)
 }
 
-func (s *Service) keepDocument(ctx context.Context, row *hub.Row[Client], m Metadata) (Client, error) {
-	var ev hub.Event
-	if after := hub.JSON(m); string(after) != string(hub.JSON(row.Value.Metadata)) {
-		ev = hub.Event{Action: ActionRegistered, Subject: m.ID, Name: m.Name, After: after}
+func (s *Service) keepDocument(ctx context.Context, row *core.Row[Client], m Metadata) (Client, error) {
+	var ev core.Event
+	if after := core.JSON(m); string(after) != string(core.JSON(row.Value.Metadata)) {
+		ev = core.Event{Action: ActionRegistered, Subject: m.ID, Name: m.Name, After: after}
 	}
 
 	row.Value = Client{Metadata: m, Fetched: s.Now()}
@@ -74,7 +74,7 @@ func (s *Service) keepDocument(ctx context.Context, row *hub.Row[Client], m Meta
 	}
 
 	err := s.clients.Save(ctx, row, ev)
-	if kind := hub.KindOf(err); kind == hub.Exists || kind == hub.Conflict { // another request stored it
+	if kind := core.KindOf(err); kind == core.Exists || kind == core.Conflict { // another request stored it
 		err = nil
 	}
 
@@ -118,7 +118,7 @@ func (s *Service) get(ctx context.Context, address string) ([]byte, error) {
 	defer resp.Body.Close()
 
 	if resp.StatusCode != http.StatusOK {
-		return nil, hub.Errorf(hub.Unavailable, "%s responded with %s", address, neterr.Describe(resp))
+		return nil, core.Errorf(core.Unavailable, "%s responded with %s", address, neterr.Describe(resp))
 	}
 
 	return safehttp.ReadLimited(resp.Body, maxDocument, "the metadata")

@@ -19,7 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/backend/bleveindex"
 	"github.com/mcphub/mcphub/internal/backend/memcache"
 	"github.com/mcphub/mcphub/internal/backend/sqlstore"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/oauth"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/search"
@@ -39,7 +39,7 @@ type fixture struct {
 	*testing.T
 	*oauth.Service
 	store  *sqlstore.Store
-	user   *hub.Account
+	user   *core.Account
 	cookie string
 	passed atomic.Int64
 }
@@ -83,8 +83,8 @@ func newFixture(t *testing.T, prefix string, documents *http.Client) *fixture {
 	f.must(err)
 	server.Start()
 
-	f.user = &hub.Account{ID: hub.NewID(), Name: "ada", Email: "ada@example.com", Role: hub.RoleAdmin}
-	f.must(store.CreateAccount(t.Context(), f.user, hub.Event{}))
+	f.user = &core.Account{ID: core.NewID(), Name: "ada", Email: "ada@example.com", Role: core.RoleAdmin}
+	f.must(store.CreateAccount(t.Context(), f.user, core.Event{}))
 	f.signIn()
 
 	return f
@@ -101,7 +101,7 @@ func (f *fixture) must(err error) {
 func (f *fixture) pass(d time.Duration) { f.passed.Add(int64(d)) }
 
 func (f *fixture) signIn() {
-	session, err := f.Auth.StartSession(f.Context(), f.user, hub.Login{Method: "password", Factor: hub.SecondFactor}, nil, "")
+	session, err := f.Auth.StartSession(f.Context(), f.user, core.Login{Method: "password", Factor: core.SecondFactor}, nil, "")
 	f.must(err)
 
 	f.cookie = "mcphub_access=" + session.Access
@@ -190,7 +190,7 @@ func (f *fixture) register(method string, scopes ...string) *oauth2.Config {
 	}
 
 	var out oauth.Registration
-	f.must(json.Unmarshal([]byte(f.send("POST", "/oauth/register", string(hub.JSON(m)), nil, 201).text), &out))
+	f.must(json.Unmarshal([]byte(f.send("POST", "/oauth/register", string(core.JSON(m)), nil, 201).text), &out))
 
 	c := f.config(out.ID, scopes...)
 	c.ClientSecret = out.Secret

@@ -7,13 +7,13 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Access is what a client asks for.
 type Access struct {
-	Scope    hub.Scope `json:"scope,omitempty"`    // "" for mcpm, which can do what the account can
-	Resource string    `json:"resource,omitempty"` // the only URL for which tokens are valid; "" for all
+	Scope    core.Scope `json:"scope,omitempty"`    // "" for mcpm, which can do what the account can
+	Resource string     `json:"resource,omitempty"` // the only URL for which tokens are valid; "" for all
 }
 
 // access reads the parameters scope and resource. Unknown scopes are ignored, since many clients add their own.
@@ -30,13 +30,13 @@ func (s *Service) access(c Client, params url.Values) (Access, error) {
 		return Access{}, refuse(InvalidTarget, "the client mcpm cannot be restricted to %s", resource).WithHint("register an application")
 	case c.BuiltIn():
 		return Access{}, nil
-	case slices.Contains(scopes, string(hub.ScopeAdmin)):
+	case slices.Contains(scopes, string(core.ScopeAdmin)):
 		return Access{}, refuse(InvalidScope, "applications cannot have the scope admin: use read or publish")
-	case slices.Contains(scopes, string(hub.ScopePublish)) && resource == "":
-		return Access{Scope: hub.ScopePublish}, nil
+	case slices.Contains(scopes, string(core.ScopePublish)) && resource == "":
+		return Access{Scope: core.ScopePublish}, nil
 	}
 
-	return Access{Scope: hub.ScopeRead, Resource: resource}, nil
+	return Access{Scope: core.ScopeRead, Resource: resource}, nil
 }
 
 // resource reads the parameter of RFC 8707.
@@ -68,8 +68,8 @@ func single(params url.Values) error {
 
 // MayGrant fails unless the user can give that access now. More than reading requires a recent sign-in; the cause of that error
 // is auth.ErrConfirm.
-func (s *Service) MayGrant(ctx context.Context, actor hub.Actor, a Access) error {
-	if err := inPerson(actor); err != nil || a.Scope == hub.ScopeRead {
+func (s *Service) MayGrant(ctx context.Context, actor core.Actor, a Access) error {
+	if err := inPerson(actor); err != nil || a.Scope == core.ScopeRead {
 		return err
 	}
 
@@ -78,9 +78,9 @@ func (s *Service) MayGrant(ctx context.Context, actor hub.Actor, a Access) error
 	return err
 }
 
-func inPerson(actor hub.Actor) error {
+func inPerson(actor core.Actor) error {
 	if !actor.InPerson() || actor.SessionID == "" {
-		return hub.Errorf(hub.Forbidden, "only the owner of an account can manage its applications").WithHint("sign out and sign in again")
+		return core.Errorf(core.Forbidden, "only the owner of an account can manage its applications").WithHint("sign out and sign in again")
 	}
 
 	return nil
@@ -88,18 +88,18 @@ func inPerson(actor hub.Actor) error {
 
 // consent is a user's approval, until the client exchanges it for tokens.
 type consent struct {
-	Account string    `json:"account"`
-	Session string    `json:"session"` // in which the user approved
-	Login   hub.Login `json:"login"`
+	Account string     `json:"account"`
+	Session string     `json:"session"` // in which the user approved
+	Login   core.Login `json:"login"`
 }
 
-func consentOf(actor hub.Actor) *consent {
-	return &consent{Account: actor.AccountID, Session: actor.SessionID, Login: hub.Login{Method: actor.Login.Method, Factor: actor.Login.Factor}}
+func consentOf(actor core.Actor) *consent {
+	return &consent{Account: actor.AccountID, Session: actor.SessionID, Login: core.Login{Method: actor.Login.Method, Factor: actor.Login.Factor}}
 }
 
-func decision(actor hub.Actor, action string, c Client, a Access) hub.Event {
+func decision(actor core.Actor, action string, c Client, a Access) core.Event {
 	ev := actor.Event(action, actor.AccountID, c.Name)
-	ev.After = hub.JSON(map[string]any{"client": c.ID, "access": a})
+	ev.After = core.JSON(map[string]any{"client": c.ID, "access": a})
 
 	return ev
 }
@@ -107,7 +107,7 @@ func decision(actor hub.Actor, action string, c Client, a Access) hub.Event {
 // start begins the session that a user approved.
 func (s *Service) start(ctx context.Context, c Client, a Access, by *consent, requestID string) (*auth.Session, error) {
 	_, err := s.Store.Session(ctx, by.Session, s.Now())
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return nil, refuse(InvalidGrant, "the user has signed out since approving")
 	}
 
@@ -126,7 +126,7 @@ func (s *Service) start(ctx context.Context, c Client, a Access, by *consent, re
 
 	// Any program can claim to be mcpm. Its session must not count as a confirmation, or it could change how the user signs in.
 	l := by.Login
-	l.At = s.Now().Add(-2 * hub.ConfirmWindow)
+	l.At = s.Now().Add(-2 * core.ConfirmWindow)
 
 	if c.BuiltIn() {
 		return s.Auth.StartSession(ctx, acc, l, nil, requestID)
@@ -134,7 +134,7 @@ func (s *Service) start(ctx context.Context, c Client, a Access, by *consent, re
 
 	l.Application, l.Resource = c.ID, a.Resource
 
-	return s.Auth.StartSession(ctx, acc, l, []hub.Scope{a.Scope}, requestID)
+	return s.Auth.StartSession(ctx, acc, l, []core.Scope{a.Scope}, requestID)
 }
 
 func (s *Service) announce(ctx context.Context, c Client, session *auth.Session) {
@@ -143,7 +143,7 @@ func (s *Service) announce(ctx context.Context, c Client, session *auth.Session)
 		page = "/account/security"
 	}
 
-	s.Auth.Notify(ctx, session.Account.ID, hub.Notice{
+	s.Auth.Notify(ctx, session.Account.ID, core.Notice{
 		Subject: "An application was connected to your account",
 		Text: "The application \"" + c.Name + "\" can now use your account, with the permission \"" + string(session.Scopes[0]) + "\".\n\n" +
 			"If you did not authorize it, revoke its access: " + s.BaseURL + page,

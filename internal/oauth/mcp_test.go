@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	sdkauth "github.com/modelcontextprotocol/go-sdk/auth"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 	"github.com/modelcontextprotocol/go-sdk/oauthex"
@@ -81,7 +81,7 @@ func TestTokenForMCPIsValidOnlyThere(t *testing.T) {
 	f.must(err)
 
 	for _, token := range []string{narrowed.AccessToken, refreshed.AccessToken} {
-		if actor, err := f.MCPActor(t.Context(), "Bearer "+token, ""); err != nil || actor.Name != "ada" || actor.Can(hub.ScopePublish) {
+		if actor, err := f.MCPActor(t.Context(), "Bearer "+token, ""); err != nil || actor.Name != "ada" || actor.Can(core.ScopePublish) {
 			t.Errorf("%+v: %v", actor, err)
 		}
 
@@ -89,7 +89,7 @@ func TestTokenForMCPIsValidOnlyThere(t *testing.T) {
 		f.me(token, 401)
 		f.send("GET", "/account", "", http.Header{"Cookie": {"mcphub_access=" + token}}, 303)
 
-		if _, err := f.Auth.Basic(t.Context(), "ada", token, ""); hub.KindOf(err) != hub.Unauthenticated {
+		if _, err := f.Auth.Basic(t.Context(), "ada", token, ""); core.KindOf(err) != core.Unauthenticated {
 			t.Errorf("docker login: %v", err)
 		}
 	}

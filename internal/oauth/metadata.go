@@ -1,6 +1,6 @@
 package oauth
 
-import "github.com/mcphub/mcphub/internal/hub"
+import "github.com/mcphub/mcphub/internal/core"
 
 // Grant types.
 const (
@@ -25,7 +25,7 @@ func (s *Service) Metadata() map[string]any {
 		"revocation_endpoint":           s.BaseURL + "/oauth/revoke",
 		"service_documentation":         s.BaseURL + "/docs/sign-in",
 
-		"scopes_supported":         []hub.Scope{hub.ScopeRead, hub.ScopePublish},
+		"scopes_supported":         []core.Scope{core.ScopeRead, core.ScopePublish},
 		"response_types_supported": []string{"code"},
 		"response_modes_supported": []string{"query"},
 		"grant_types_supported":    grantTypes,
@@ -39,7 +39,7 @@ func (s *Service) Metadata() map[string]any {
 }
 
 // ResourceMetadata returns the document of RFC 9728 for a URL of this hub.
-func (s *Service) ResourceMetadata(resource string, scopes ...hub.Scope) map[string]any {
+func (s *Service) ResourceMetadata(resource string, scopes ...core.Scope) map[string]any {
 	return map[string]any{
 		"resource":                 resource,
 		"resource_name":            "mcphub",

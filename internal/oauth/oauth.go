@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Events.
@@ -25,17 +25,17 @@ const (
 
 // Store is the part of the store that this package uses.
 type Store interface {
-	hub.Accounts
-	hub.Tokens
-	hub.Sessions
-	hub.Records
+	core.Accounts
+	core.Tokens
+	core.Sessions
+	core.Records
 }
 
 // Config configures the server.
 type Config struct {
 	Store   Store
 	Auth    *auth.Service
-	Limiter hub.Limiter
+	Limiter core.Limiter
 	HTTP    *http.Client // fetches client ID metadata documents, whose URLs anyone can choose
 	BaseURL string       // the issuer, without a trailing slash
 	Now     func() time.Time
@@ -44,9 +44,9 @@ type Config struct {
 // Service is the authorization server.
 type Service struct {
 	Config
-	clients hub.Table[Client]
-	codes   hub.Table[code]
-	devices hub.Table[device]
+	clients core.Table[Client]
+	codes   core.Table[code]
+	devices core.Table[device]
 }
 
 // New returns a Service.
@@ -57,13 +57,13 @@ func New(c Config) *Service {
 
 	return &Service{
 		Config:  c,
-		clients: hub.Table[Client]{Store: c.Store, Kind: "oauth-client"},
-		codes:   hub.Table[code]{Store: c.Store, Kind: "oauth-code"},
-		devices: hub.Table[device]{Store: c.Store, Kind: "oauth-device"},
+		clients: core.Table[Client]{Store: c.Store, Kind: "oauth-client"},
+		codes:   core.Table[code]{Store: c.Store, Kind: "oauth-code"},
+		devices: core.Table[device]{Store: c.Store, Kind: "oauth-device"},
 	}
 }
 
-// Code is an error code of OAuth. It is the cause of a hub.Error.
+// Code is an error code of OAuth. It is the cause of a core.Error.
 type Code string
 
 // Error returns the code.
@@ -93,22 +93,22 @@ func CodeOf(err error) Code {
 	return c
 }
 
-func refuse(c Code, format string, args ...any) *hub.Error {
-	return hub.Errorf(hub.Malformed, format, args...).WithCause(c)
+func refuse(c Code, format string, args ...any) *core.Error {
+	return core.Errorf(core.Malformed, format, args...).WithCause(c)
 }
 
 // count fails with RateLimited if a key has exceeded its rate.
-func (s *Service) count(ctx context.Context, key string, rate hub.Rate, what string) error {
+func (s *Service) count(ctx context.Context, key string, rate core.Rate, what string) error {
 	return tooMany(s.Limiter.Allow(ctx, "oauth "+key, rate), what)
 }
 
-func tooMany(a hub.Allowance, what string) error {
+func tooMany(a core.Allowance, what string) error {
 	if a.OK {
 		return nil
 	}
 
 	wait := a.Retry.Truncate(time.Second) + time.Second
-	err := hub.Errorf(hub.RateLimited, "too many %s", what).WithHint("try again in %s", wait)
+	err := core.Errorf(core.RateLimited, "too many %s", what).WithHint("try again in %s", wait)
 	err.RetryAfter = wait
 
 	return err

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Tokens that are bound to a client or a resource are those of the session, encrypted for it. So every other place that takes
@@ -51,7 +51,7 @@ func (s *Service) Token(ctx context.Context, cred Credentials, form url.Values, 
 		err = refuse(UnsupportedGrant, "grant_type %.50q is not supported: use %s", grant, strings.Join(grantTypes, ", "))
 	}
 
-	if hub.KindOf(err) == hub.Unauthenticated {
+	if core.KindOf(err) == core.Unauthenticated {
 		return nil, refuse(InvalidGrant, "%v", err)
 	}
 
@@ -65,8 +65,8 @@ func (s *Service) Token(ctx context.Context, cred Credentials, form url.Values, 
 func (s *Service) tokens(c Client, session *auth.Session) *Tokens {
 	t := &Tokens{Access: session.Access, Type: "Bearer", ExpiresIn: int(session.Expires.Sub(s.Now()).Seconds()), Refresh: session.Refresh}
 
-	for _, scope := range hub.Scopes {
-		if (hub.Actor{Scopes: session.Scopes}).Can(scope) {
+	for _, scope := range core.Scopes {
+		if (core.Actor{Scopes: session.Scopes}).Can(scope) {
 			t.Scope = strings.TrimSpace(t.Scope + " " + string(scope))
 		}
 	}
@@ -123,7 +123,7 @@ func (s *Service) refresh(ctx context.Context, c Client, form url.Values, reques
 }
 
 // MCPActor is auth.Service.Actor for requests to the hub's MCP server. It also accepts tokens that are only valid there.
-func (s *Service) MCPActor(ctx context.Context, header, requestID string) (hub.Actor, error) {
+func (s *Service) MCPActor(ctx context.Context, header, requestID string) (core.Actor, error) {
 	scheme, token, _ := strings.Cut(header, " ")
 	token, _ = s.unwrap(resourcePrefix, s.MCP(), strings.TrimSpace(token))
 
@@ -147,7 +147,7 @@ func (s *Service) Revoke(ctx context.Context, cred Credentials, form url.Values,
 	switch {
 	case err == nil && actor.SessionID != "" && (actor.Login.Application == c.ID || c.BuiltIn() && actor.InPerson()):
 		return s.end(ctx, actor, actor.SessionID, "revoked by the application")
-	case hub.KindOf(err) != hub.Unauthenticated:
+	case core.KindOf(err) != core.Unauthenticated:
 		return err
 	}
 

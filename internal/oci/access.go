@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/opencontainers/go-digest"
 )
@@ -21,7 +21,7 @@ const (
 
 // caller is the actor of a request, and the permissions of its token.
 type caller struct {
-	hub.Actor
+	core.Actor
 	access []auth.ImageAccess
 	token  bool // has a token, which may be anonymous
 }
@@ -29,12 +29,12 @@ type caller struct {
 func (s *Service) caller(r *http.Request) (*caller, error) {
 	header := r.Header.Get("Authorization")
 	if header == "" {
-		return &caller{Actor: hub.Actor{Scopes: []hub.Scope{hub.ScopeRead}}}, nil
+		return &caller{Actor: core.Actor{Scopes: []core.Scope{core.ScopeRead}}}, nil
 	}
 
 	kind, token, _ := strings.Cut(header, " ")
 	if !strings.EqualFold(kind, "Bearer") {
-		return nil, hub.Errorf(hub.Unauthenticated, "this registry requires a token from %s", TokenPath)
+		return nil, core.Errorf(core.Unauthenticated, "this registry requires a token from %s", TokenPath)
 	}
 
 	actor, access, err := s.Auth.ImageActor(r.Context(), strings.TrimSpace(token), s.host, "")
@@ -82,7 +82,7 @@ func (s *Service) unauthorized(r *http.Request, scope string, cause error) error
 
 // needed has the permission for each action that changes something. No one runs a new image until a version uses it, so
 // staging is enough for a push.
-var needed = map[string]hub.Permission{push: hub.MayStage, remove: hub.MayPublish}
+var needed = map[string]core.Permission{push: core.MayStage, remove: core.MayPublish}
 
 // serverOf returns the server to which a repository belongs: acme/db for acme/db/tools. Repositories keep their names when the
 // server or its owner is renamed.
@@ -92,7 +92,7 @@ func (s *Service) serverOf(ctx context.Context, repository string) (string, erro
 }
 
 // may reports whether an actor has a permission for the server of a repository.
-func (s *Service) may(ctx context.Context, actor hub.Actor, p hub.Permission, repository string) (bool, error) {
+func (s *Service) may(ctx context.Context, actor core.Actor, p core.Permission, repository string) (bool, error) {
 	if actor.Anonymous() {
 		return false, nil
 	}
@@ -104,8 +104,8 @@ func (s *Service) may(ctx context.Context, actor hub.Actor, p hub.Permission, re
 
 // mayPull reports whether an actor may read a repository. Those with a role for its server can, and those who can see
 // a server of that namespace with a version that uses an image in it.
-func (s *Service) mayPull(ctx context.Context, actor hub.Actor, name, namespace string) (bool, error) {
-	if may, err := s.may(ctx, actor, hub.MayRead, name); may || err != nil {
+func (s *Service) mayPull(ctx context.Context, actor core.Actor, name, namespace string) (bool, error) {
+	if may, err := s.may(ctx, actor, core.MayRead, name); may || err != nil {
 		return may, err
 	}
 
@@ -156,7 +156,7 @@ func (s *Service) authorize(r *http.Request, q *request, action string) (*caller
 		return nil, err
 	}
 
-	if !c.RolesAllow(hub.MayRead, server) { // the refusal must not reveal the new name of a private server
+	if !c.RolesAllow(core.MayRead, server) { // the refusal must not reveal the new name of a private server
 		server = q.namespace
 	}
 
@@ -174,7 +174,7 @@ func (s *Service) authorize(r *http.Request, q *request, action string) (*caller
 // record adds a change of an image to the audit log of its namespace.
 func (s *Service) record(ctx context.Context, c *caller, action string, q *request, dgst digest.Digest) {
 	ev := c.Event(action, q.namespace, q.name+":"+q.ref)
-	ev.After = hub.JSON(map[string]any{"digest": dgst})
+	ev.After = core.JSON(map[string]any{"digest": dgst})
 
 	s.Catalog.Record(ctx, ev)
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/backend/memcache"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/oci"
 )
 
@@ -79,9 +79,9 @@ func TestTokenGrantsNoMoreThanTheRight(t *testing.T) {
 		{"another's repository", "other", password, all("acme/secret"), ""},
 		{"nobody, public", "", "", all("acme/db"), "acme/db:pull"},
 		{"nobody, not public", "", "", all("acme/secret"), ""},
-		{"a key to publish", "anything", f.key("acme", hub.ScopePublish), all("acme/db"), "acme/db:pull,push,delete"},
+		{"a key to publish", "anything", f.key("acme", core.ScopePublish), all("acme/db"), "acme/db:pull,push,delete"},
 		{"the access token of a session", "mcpm", session.Access, all("acme/db"), "acme/db:pull,push,delete"},
-		{"a key to read", "acme", f.key("acme", hub.ScopeRead), all("acme/secret"), "acme/secret:pull"},
+		{"a key to read", "acme", f.key("acme", core.ScopeRead), all("acme/secret"), "acme/secret:pull"},
 		{"e-mail address", "acme@example.com", password, all("acme/db"), "acme/db:pull,push,delete"},
 		{"an action that is none", "acme", password, "repository:acme/db:pull,*,pull", "acme/db:pull"},
 		{"the whole registry", "acme", password, "registry:catalog:*", ""},
@@ -123,7 +123,7 @@ func TestTokenRefusals(t *testing.T) {
 }
 
 // mustKey creates a key, without the rules for passwords.
-func (f *fixture) mustKey() string { return f.key("acme", hub.ScopePublish) }
+func (f *fixture) mustKey() string { return f.key("acme", core.ScopePublish) }
 
 func TestTokensAreKeptApart(t *testing.T) {
 	f := newFixture(t, "", nil)
@@ -131,7 +131,7 @@ func TestTokensAreKeptApart(t *testing.T) {
 	must(t, err)
 	f.want("an access token of the API", f.do(http.MethodGet, "/v2/", session.Access, nil), http.StatusUnauthorized, "UNAUTHORIZED")
 
-	if _, err := f.auth.Actor(t.Context(), "Bearer "+f.publisher("acme/db"), ""); hub.KindOf(err) != hub.Unauthenticated {
+	if _, err := f.auth.Actor(t.Context(), "Bearer "+f.publisher("acme/db"), ""); core.KindOf(err) != core.Unauthenticated {
 		t.Errorf("the API takes a token for images: %v", err)
 	}
 }
@@ -187,14 +187,14 @@ func TestPushNeedsRightAndGrant(t *testing.T) {
 	}
 
 	f.want("with a token for another repository", f.do(http.MethodPost, start, f.publisher("acme/dbs"), nil), http.StatusUnauthorized, "UNAUTHORIZED")
-	f.want("with a key to read", f.do(http.MethodPost, start, f.token("acme", f.key("acme", hub.ScopeRead), "repository:acme/db:pull,push"), nil), http.StatusForbidden, "DENIED")
+	f.want("with a key to read", f.do(http.MethodPost, start, f.token("acme", f.key("acme", core.ScopeRead), "repository:acme/db:pull,push"), nil), http.StatusForbidden, "DENIED")
 	token := f.publisher("acme/db")
 	f.want("with the right", f.do(http.MethodPost, start, token, nil), http.StatusAccepted, "")
 	actor, err := f.auth.Basic(t.Context(), "acme", password, "")
 	must(t, err)
 	acc, err := f.auth.Account(t.Context(), actor)
 	must(t, err)
-	must(t, f.auth.SetDisabled(t.Context(), hub.System(""), acc, true))
+	must(t, f.auth.SetDisabled(t.Context(), core.System(""), acc, true))
 	f.want("after the account was disabled", f.do(http.MethodPost, start, token, nil), http.StatusUnauthorized, "UNAUTHORIZED")
 }
 

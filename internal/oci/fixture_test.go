@@ -22,7 +22,7 @@ import (
 	"github.com/mcphub/mcphub/internal/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/backend/memcache"
 	"github.com/mcphub/mcphub/internal/backend/sqlstore"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/oci"
 	"github.com/mcphub/mcphub/internal/registry"
 )
@@ -62,7 +62,7 @@ func newFixture(t *testing.T, blobs string, change func(*oci.Config)) *fixture {
 	must(t, err)
 
 	for _, name := range []string{"acme", "other"} {
-		_, err := f.auth.CreateAccount(t.Context(), hub.System(""), auth.NewAccount{Name: name, Email: name + "@example.com", Password: password})
+		_, err := f.auth.CreateAccount(t.Context(), core.System(""), auth.NewAccount{Name: name, Email: name + "@example.com", Password: password})
 		must(t, err)
 	}
 
@@ -81,7 +81,7 @@ func newFixture(t *testing.T, blobs string, change func(*oci.Config)) *fixture {
 
 	f.oci, err = oci.New(t.Context(), c)
 	must(t, err)
-	f.registry.AddStage(registry.Stage{Name: "images", State: hub.Scanning, Check: f.oci.CheckVersion})
+	f.registry.AddStage(registry.Stage{Name: "images", State: core.Scanning, Check: f.oci.CheckVersion})
 	server := httptest.NewUnstartedServer(f.oci)
 	server.Listener.Close()
 	server.Listener = l
@@ -100,11 +100,11 @@ func must(t *testing.T, err error) {
 }
 
 // key creates an API key of an account.
-func (f *fixture) key(account string, scopes ...hub.Scope) string {
+func (f *fixture) key(account string, scopes ...core.Scope) string {
 	f.t.Helper()
 	a, err := f.auth.Basic(f.t.Context(), account, password, "")
 	must(f.t, err)
-	_, secret, err := f.auth.IssueKey(f.t.Context(), hub.System(""), a.AccountID, "test", scopes, 0)
+	_, secret, err := f.auth.IssueKey(f.t.Context(), core.System(""), a.AccountID, "test", scopes, 0)
 	must(f.t, err)
 
 	return secret
@@ -235,12 +235,12 @@ func (f *fixture) publish(account, name, version, image string) {
 	v, err := f.tryPublish(account, name, version, image)
 	must(f.t, err)
 
-	if v.State != hub.Published {
+	if v.State != core.Published {
 		f.t.Fatalf("%s is %s", version, v.State)
 	}
 }
 
-func (f *fixture) tryPublish(account, name, version, image string) (*hub.Version, error) {
+func (f *fixture) tryPublish(account, name, version, image string) (*core.Version, error) {
 	f.t.Helper()
 	a, err := f.auth.Basic(f.t.Context(), account, password, "")
 	must(f.t, err)
@@ -248,11 +248,11 @@ func (f *fixture) tryPublish(account, name, version, image string) (*hub.Version
 	text := fmt.Sprintf(`{"$schema":"https://static.modelcontextprotocol.io/schemas/2025-12-11/server.schema.json","name":%q,"description":"A server in an image","version":%q,`+
 		`"packages":[{"registryType":"oci","identifier":%q,"transport":{"type":"stdio"}}]}`, strings.TrimPrefix(name, "@"), version, image)
 
-	return f.registry.Publish(f.t.Context(), a, registry.Publish{Format: hub.FormatServer, Manifest: []byte(text)})
+	return f.registry.Publish(f.t.Context(), a, registry.Publish{Format: core.FormatServer, Manifest: []byte(text)})
 }
 
-func (f *fixture) change(name, version string, to hub.State) {
+func (f *fixture) change(name, version string, to core.State) {
 	f.t.Helper()
-	_, err := f.registry.ChangeState(f.t.Context(), hub.System(""), name, version, registry.Change{To: to, Message: "test"})
+	_, err := f.registry.ChangeState(f.t.Context(), core.System(""), name, version, registry.Change{To: to, Message: "test"})
 	must(f.t, err)
 }

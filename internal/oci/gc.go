@@ -7,7 +7,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/oci/gc"
 )
 
@@ -17,7 +17,7 @@ const (
 	sweepAsk   = 10 * time.Minute
 )
 
-// sweptAt is the hub.Settings entry with the start time of the last run. Hubs on the same database share it.
+// sweptAt is the core.Settings entry with the start time of the last run. Hubs on the same database share it.
 const sweptAt = "images.swept_at"
 
 // Run collects garbage once a day until ctx ends. Of several hubs on one database, only one does it.
@@ -58,7 +58,7 @@ func (s *Service) sweepDue(ctx context.Context) (bool, error) {
 
 	at, err := time.Parse(time.RFC3339, string(last))
 	if err != nil {
-		return false, hub.Errorf(hub.Integrity, "the setting %s has the invalid time %q", sweptAt, short(string(last))).WithCause(err)
+		return false, core.Errorf(core.Integrity, "the setting %s has the invalid time %q", sweptAt, short(string(last))).WithCause(err)
 	}
 
 	if now.Sub(at) < sweepEvery {

@@ -10,7 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	v1 "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/oci/layout"
 )
 
@@ -84,7 +84,7 @@ func (s *Service) layersOf(ctx context.Context, d digest.Digest, depth int) ([]v
 	}
 
 	if chosen == "" || depth == 0 {
-		return nil, hub.Errorf(hub.Invalid, "%s has no image for Linux", d)
+		return nil, core.Errorf(core.Invalid, "%s has no image for Linux", d)
 	}
 
 	return s.layersOf(ctx, chosen, depth-1)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func TestManifestRefusals(t *testing.T) {
@@ -85,9 +85,9 @@ func TestPublishedTagStays(t *testing.T) {
 	f.want("a tag of no version", f.put("acme/db", "edge", token, second), http.StatusCreated, "")
 	f.want("deleting the other manifest", f.do(http.MethodDelete, "/v2/acme/db/manifests/"+digest.FromBytes(second).String(), token, nil), http.StatusAccepted, "")
 	f.want("its tag after that", f.do(http.MethodGet, "/v2/acme/db/manifests/edge", token, nil), http.StatusNotFound, "MANIFEST_UNKNOWN")
-	f.change("acme/db", "1.0.0", hub.Yanked)
+	f.change("acme/db", "1.0.0", core.Yanked)
 	f.want("push over a yanked version", f.put("acme/db", "stable", token, second), http.StatusForbidden, "DENIED")
-	f.change("acme/db", "1.0.0", hub.Unpublished)
+	f.change("acme/db", "1.0.0", core.Unpublished)
 	f.want("push over what was taken back", f.put("acme/db", "stable", token, second), http.StatusCreated, "")
 }
 
@@ -113,7 +113,7 @@ func TestOthersHoldNothing(t *testing.T) {
 	token := f.publisher("acme/db")
 	f.pushImage("acme/db", "dev", token, "one")
 
-	if _, err := f.tryPublish("other", "other/db", "1.0.0", f.host+"/acme/db:dev"); hub.KindOf(err) != hub.Invalid {
+	if _, err := f.tryPublish("other", "other/db", "1.0.0", f.host+"/acme/db:dev"); core.KindOf(err) != core.Invalid {
 		t.Errorf("an image that is nobody else's: %v", err)
 	}
 
@@ -134,7 +134,7 @@ func TestImageHasToBeHere(t *testing.T) {
 	there := f.pushImage("acme/db", "1.0.0", token, "one")
 	for _, missing := range []string{"acme/db:2.0.0", "acme/db", "acme/other:1.0.0", "acme/db@" + digest.FromString("x").String(), "db:1.0.0"} {
 		_, err := f.tryPublish("acme", "acme/db", "1.0.0", f.host+"/"+missing)
-		if hub.KindOf(err) != hub.Invalid || !strings.Contains(err.Error(), "not found on this hub") {
+		if core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), "not found on this hub") {
 			t.Errorf("%s: %v", missing, err)
 		}
 	}
@@ -151,7 +151,7 @@ func TestQuarantineIsNotGiven(t *testing.T) {
 	f.publish("acme", "acme/db", "1.0.0", f.host+"/acme/db:1.0.0")
 	f.publish("acme", "acme/db", "1.1.0", f.host+"/acme/db:1.1.0")
 	f.want("before", f.do(http.MethodGet, "/v2/acme/db/manifests/1.0.0", "", nil), http.StatusOK, "")
-	f.change("acme/db", "1.0.0", hub.Quarantined)
+	f.change("acme/db", "1.0.0", core.Quarantined)
 
 	own, shared, others := digest.FromString("one"), digest.FromString("{}"), digest.FromString("two")
 
@@ -173,7 +173,7 @@ func TestQuarantineIsNotGiven(t *testing.T) {
 		f.want("a layer", f.do(http.MethodGet, "/v2/acme/db/blobs/"+d.String(), "", nil), want, map[int]string{http.StatusForbidden: "DENIED"}[want])
 	}
 
-	f.change("acme/db", "1.0.0", hub.Published)
+	f.change("acme/db", "1.0.0", core.Published)
 	f.want("after", f.do(http.MethodGet, "/v2/acme/db/manifests/1.0.0", "", nil), http.StatusOK, "")
 }
 

@@ -20,7 +20,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
@@ -30,16 +30,16 @@ type Catalog interface {
 	ImagesOf(ctx context.Context, namespace string) ([]registry.ImageUse, error)
 
 	// MayPushImages returns an error unless the actor may push images to a namespace.
-	MayPushImages(actor hub.Actor, namespace string) error
+	MayPushImages(actor core.Actor, namespace string) error
 
 	// Authorize returns an error unless the actor may do something with a server, and meets the operator's conditions.
-	Authorize(ctx context.Context, actor hub.Actor, p hub.Permission, target string) error
+	Authorize(ctx context.Context, actor core.Actor, p core.Permission, target string) error
 
 	// WithSameOwner returns what a server is called after it or its owner was renamed.
 	WithSameOwner(ctx context.Context, name string) (string, error)
 
 	// Record appends an event to the audit log.
-	Record(ctx context.Context, ev hub.Event)
+	Record(ctx context.Context, ev core.Event)
 
 	// Generation changes whenever visible data changes.
 	Generation() (local uint64, seen int64)
@@ -50,8 +50,8 @@ type Config struct {
 	Storage  driver.StorageDriver
 	Catalog  Catalog
 	Auth     *auth.Service
-	Limiter  hub.Limiter // limits wrong passwords
-	Settings hub.Settings
+	Limiter  core.Limiter // limits wrong passwords
+	Settings core.Settings
 	Log      *slog.Logger
 	Now      func() time.Time
 

@@ -9,7 +9,7 @@ import (
 	"syscall"
 
 	"github.com/distribution/distribution/v3"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/oci/layout"
 )
 
@@ -73,10 +73,10 @@ func problemOf(err error) *problem {
 		return p
 	}
 
-	var h *hub.Error
+	var h *core.Error
 	if errors.As(err, &h) {
-		c, ok := map[hub.Kind]code{hub.Unauthenticated: unauthorized, hub.Forbidden: denied, hub.RateLimited: tooManyRequests, hub.NotFound: nameUnknown,
-			hub.Invalid: nameInvalid, hub.Malformed: nameInvalid, hub.TooLarge: sizeInvalid, hub.Unavailable: unavailable}[h.Kind]
+		c, ok := map[core.Kind]code{core.Unauthenticated: unauthorized, core.Forbidden: denied, core.RateLimited: tooManyRequests, core.NotFound: nameUnknown,
+			core.Invalid: nameInvalid, core.Malformed: nameInvalid, core.TooLarge: sizeInvalid, core.Unavailable: unavailable}[h.Kind]
 		if !ok {
 			c = unknown
 		}

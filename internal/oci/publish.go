@@ -6,7 +6,7 @@ import (
 
 	"github.com/distribution/reference"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/oci/layout"
 	"github.com/mcphub/mcphub/internal/registry"
 )
@@ -26,7 +26,7 @@ func (s *Service) CheckVersion(ctx context.Context, w *registry.Work) error {
 		}
 
 		if !ok {
-			return hub.Errorf(hub.Invalid, "image %s not found on this hub", image.Reference).
+			return core.Errorf(core.Invalid, "image %s not found on this hub", image.Reference).
 				WithHint("push it before you publish the version: docker push %s", reference.TagNameOnly(named))
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/distribution/distribution/v3/registry/storage/driver"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/oci/layout"
 )
 
@@ -97,7 +97,7 @@ func (s *Service) room(ctx context.Context, namespace string, n int64) error {
 
 // spelled returns the display form of a namespace.
 func spelled(namespace string) string {
-	name := hub.Name(namespace + "/x").String()
+	name := core.Name(namespace + "/x").String()
 	return name[:len(name)-len("/x")]
 }
 
@@ -204,8 +204,8 @@ type Usage struct {
 }
 
 // UsageOf measures a namespace. It fails like MayPushImages, since the result includes private images.
-func (s *Service) UsageOf(ctx context.Context, actor hub.Actor, namespace string) (*Usage, error) {
-	namespace, err := hub.ParseScope(namespace)
+func (s *Service) UsageOf(ctx context.Context, actor core.Actor, namespace string) (*Usage, error) {
+	namespace, err := core.ParseScope(namespace)
 	if err != nil {
 		return nil, err
 	}
@@ -215,7 +215,7 @@ func (s *Service) UsageOf(ctx context.Context, actor hub.Actor, namespace string
 		return nil, err
 	}
 
-	if err := s.Catalog.MayPushImages(actor, hub.Name(server).Scope()); err != nil {
+	if err := s.Catalog.MayPushImages(actor, core.Name(server).Scope()); err != nil {
 		return nil, err
 	}
 

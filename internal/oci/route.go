@@ -8,7 +8,7 @@ import (
 	"github.com/distribution/reference"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // TokenPath is the path of the token endpoint.
@@ -92,7 +92,7 @@ func parseName(name string) (reference.Named, string, error) {
 		return nil, "", invalid
 	}
 
-	if parsed, err := hub.ParseScope(scope); err != nil || parsed != scope {
+	if parsed, err := core.ParseScope(scope); err != nil || parsed != scope {
 		return nil, "", invalid
 	}
 

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // maxScopes is the maximum number of repositories per token. docker also requests those from which it may mount blobs.
@@ -75,14 +75,14 @@ func (s *Service) giveToken(w http.ResponseWriter, r *http.Request) error {
 }
 
 // basic authenticates a token request. It shares the rate limit for passwords with the API's sign-in.
-func (s *Service) basic(r *http.Request) (hub.Actor, error) {
+func (s *Service) basic(r *http.Request) (core.Actor, error) {
 	if r.Header.Get("Authorization") == "" {
-		return hub.Actor{Scopes: []hub.Scope{hub.ScopeRead}}, nil
+		return core.Actor{Scopes: []core.Scope{core.ScopeRead}}, nil
 	}
 
 	user, password, ok := r.BasicAuth()
 	if !ok {
-		return hub.Actor{}, hub.Errorf(hub.Unauthenticated, "invalid Authorization header: expected HTTP Basic").
+		return core.Actor{}, core.Errorf(core.Unauthenticated, "invalid Authorization header: expected HTTP Basic").
 			WithHint("use your username and password, or any username with an API key as the password")
 	}
 
@@ -90,17 +90,17 @@ func (s *Service) basic(r *http.Request) (hub.Actor, error) {
 		return s.Auth.Basic(r.Context(), user, password, "")
 	}
 
-	var actor hub.Actor
+	var actor core.Actor
 
 	err := s.Auth.Try(r.Context(), auth.Attempt{Limiter: s.Limiter, Network: s.client(r), User: user}, func() (err error) {
 		actor, err = s.Auth.Basic(r.Context(), user, password, "")
 		return err
 	})
-	if e, ok := errors.AsType[*hub.Error](err); ok && e.Kind == hub.RateLimited {
+	if e, ok := errors.AsType[*core.Error](err); ok && e.Kind == core.RateLimited {
 		p := problemf(tooManyRequests, "too many incorrect passwords; try again later or use an API key")
 		p.retry = int(e.RetryAfter / time.Second)
 
-		return hub.Actor{}, p
+		return core.Actor{}, p
 	}
 
 	return actor, err
@@ -119,7 +119,7 @@ func (s *Service) client(r *http.Request) string {
 }
 
 // grant returns the part of a scope ("repository:acme/db:pull,push") that the actor has, or nil.
-func (s *Service) grant(r *http.Request, actor hub.Actor, scope string) (*auth.ImageAccess, error) {
+func (s *Service) grant(r *http.Request, actor core.Actor, scope string) (*auth.ImageAccess, error) {
 	kind, rest, _ := strings.Cut(scope, ":")
 
 	name, actions, ok := strings.Cut(rest, ":")
@@ -181,7 +181,7 @@ func (s *Service) challenge(r *http.Request, scope, reason string) string {
 // Other host names in requests are ignored. Behind a proxy, a loopback address says nothing about the client or TLS.
 func (s *Service) realm(r *http.Request) string {
 	proxied := r.Header["X-Forwarded-For"] != nil || r.Header["X-Forwarded-Proto"] != nil || r.Header["Forwarded"] != nil
-	if hub.Loopback(r.Host) && !proxied && r.Host != s.base.Host {
+	if core.Loopback(r.Host) && !proxied && r.Host != s.base.Host {
 		return "http://" + r.Host + TokenPath
 	}
 

@@ -17,7 +17,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/validate"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/oci"
 	"github.com/mcphub/mcphub/internal/oci/layout"
 )
@@ -27,7 +27,7 @@ func TestImageAndIndexComeBack(t *testing.T) {
 	for kind, blobs := range map[string]string{"directory": "", "bucket": "mem://"} {
 		t.Run(kind, func(t *testing.T) {
 			f := newFixture(t, blobs, nil)
-			login := remote.WithAuth(&authn.Basic{Username: "x", Password: f.key("acme", hub.ScopePublish)})
+			login := remote.WithAuth(&authn.Basic{Username: "x", Password: f.key("acme", core.ScopePublish)})
 			image, err := random.Image(300_000, 3)
 			must(t, err)
 			ref, err := name.ParseReference(f.host + "/acme/db:1.0.0")
@@ -233,7 +233,7 @@ func TestQuota(t *testing.T) {
 		t.Errorf("usage %+v", u)
 	}
 
-	if _, err := f.oci.UsageOf(t.Context(), actor, "other"); hub.KindOf(err) != hub.Forbidden {
+	if _, err := f.oci.UsageOf(t.Context(), actor, "other"); core.KindOf(err) != core.Forbidden {
 		t.Errorf("another's usage: %v", err)
 	}
 

@@ -9,7 +9,7 @@ import (
 	"github.com/distribution/reference"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/oci/layout"
 	"github.com/mcphub/mcphub/internal/registry"
 )
@@ -45,7 +45,7 @@ func (s *Service) here(host string) bool {
 		return true
 	}
 
-	if !hub.Loopback(host) || !hub.Loopback(s.host) {
+	if !core.Loopback(host) || !core.Loopback(s.host) {
 		return false
 	}
 
@@ -77,7 +77,7 @@ func usesOf(images []registry.ImageUse, namespace string, here func(host string)
 			continue
 		}
 
-		by := use{label: image.Name.String() + " " + image.Version, quarantined: image.State == hub.Quarantined}
+		by := use{label: image.Name.String() + " " + image.Version, quarantined: image.State == core.Quarantined}
 		if image.Restriction != "" {
 			by.label = "a version that is not public"
 		}

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages"
@@ -50,7 +50,7 @@ func TestScripts(t *testing.T) {
 			continue
 		}
 
-		if hub.KindOf(err) != hub.Invalid || !strings.Contains(err.Error(), "y 2.0.0 has no compiled files for this machine, and cannot be built here") {
+		if core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), "y 2.0.0 has no compiled files for this machine, and cannot be built here") {
 			t.Errorf("%s: %v", file, err)
 		}
 	}

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -66,7 +66,7 @@ func (pm *Manager) resolveDependencies(ctx context.Context, d *Document, deps De
 	if d.Type == model.RegistryTypeNPM {
 		for _, name := range slices.Sorted(maps.Keys(deps.NPM)) {
 			if from := deps.NPM[name]; strings.ContainsAny(from, ":/") && !strings.HasPrefix(from, "npm:") {
-				return hub.Errorf(hub.Invalid, "cannot lock the dependency %.80q from %.120q, which is not a registry", name, from).WithHint(oneFile)
+				return core.Errorf(core.Invalid, "cannot lock the dependency %.80q from %.120q, which is not a registry", name, from).WithHint(oneFile)
 			}
 		}
 
@@ -121,7 +121,7 @@ func (d Document) of(m *manifest.Manifest, bundle string) (*Document, error) {
 	}
 
 	if !d.OfBundle() {
-		return nil, hub.Errorf(hub.Invalid, "%s names no dependencies", manifest.PackagesFile)
+		return nil, core.Errorf(core.Invalid, "%s names no dependencies", manifest.PackagesFile)
 	}
 
 	return &d, d.check()
@@ -146,7 +146,7 @@ func (pm *Manager) lockBundled(m *manifest.Manifest, e, old *install.Locked) err
 
 	var written Document
 	if err := json.Unmarshal(raw, &written); err != nil {
-		return hub.Errorf(hub.Invalid, "the %s of %s is invalid: %v", manifest.PackagesFile, m.Name, err).WithHint("use another version")
+		return core.Errorf(core.Invalid, "the %s of %s is invalid: %v", manifest.PackagesFile, m.Name, err).WithHint("use another version")
 	}
 
 	doc, err := written.of(m, b.Integrity)
@@ -195,7 +195,7 @@ func Bundled(e *install.Locked) (*install.Artifact, error) {
 		}
 
 		if doc.Type == model.RegistryTypeNPM && doc.Bundle != e.Bundle().Integrity {
-			return nil, hub.Errorf(hub.Integrity, "its locked packages belong to another bundle").WithHint("restore mcpm-lock.json from version control")
+			return nil, core.Errorf(core.Integrity, "its locked packages belong to another bundle").WithHint("restore mcpm-lock.json from version control")
 		}
 
 		return art, nil

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
@@ -27,7 +27,7 @@ func TestBundled(t *testing.T) {
 	}
 
 	for from, to := range map[string]string{`["a"]`: `[]`, "node_modules/a": "../a", `"integrity"`: `"resolved"`, `"npm"`: `"oci"`} {
-		if _, err := read(strings.Replace(text, from, to, 1)); hub.KindOf(err) != hub.Invalid {
+		if _, err := read(strings.Replace(text, from, to, 1)); core.KindOf(err) != core.Invalid {
 			t.Errorf("with %s: %v", to, err)
 		}
 	}
@@ -42,13 +42,13 @@ func TestBundled(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for bundle, want := range map[string]hub.Kind{own: "", other: hub.Integrity} {
+	for bundle, want := range map[string]core.Kind{own: "", other: core.Integrity} {
 		e := &install.Locked{Artifacts: []install.Artifact{
 			{Type: "bundle", Integrity: bundle},
 			{Type: "npm", Identifier: doc.Name, Version: doc.Version, Tree: &install.Tree{Integrity: digest.SRI512(raw), Document: raw}},
 		}}
 
-		if art, err := Bundled(e); hub.KindOf(err) != want || (art == nil) != (want != "") {
+		if art, err := Bundled(e); core.KindOf(err) != want || (art == nil) != (want != "") {
 			t.Errorf("%v, %v; want %q", art, err, want)
 		}
 	}

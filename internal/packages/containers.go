@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages/images"
@@ -26,7 +26,7 @@ func (pm *Manager) pinImage(ctx context.Context, ref images.Reference, e, old *i
 
 	if digest == "" {
 		if pm.Offline && ref.Digest == "" {
-			return hub.Errorf(hub.Unavailable, "the digest of %s:%s is unknown, and --offline is set", ref.Repository, ref.Tag).
+			return core.Errorf(core.Unavailable, "the digest of %s:%s is unknown, and --offline is set", ref.Repository, ref.Tag).
 				WithHint("run it again without --offline")
 		}
 

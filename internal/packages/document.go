@@ -13,8 +13,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -91,7 +91,7 @@ func ParseDocument(raw []byte) (*Document, error) {
 
 	d := &Document{}
 	if err := json.Unmarshal(raw, d); err != nil {
-		return nil, hub.Errorf(hub.Invalid, "the locked packages are invalid: %v", err)
+		return nil, core.Errorf(core.Invalid, "the locked packages are invalid: %v", err)
 	}
 
 	if err := d.check(); err != nil {
@@ -126,18 +126,18 @@ func isIntegrity(s string) bool {
 func (d *Document) check() error {
 	switch {
 	case d.Type != model.RegistryTypeNPM && d.Type != model.RegistryTypePyPI:
-		return hub.Errorf(hub.Invalid, "cannot lock packages of type %.40q", d.Type)
+		return core.Errorf(core.Invalid, "cannot lock packages of type %.40q", d.Type)
 	case !versionRE.MatchString(d.Version):
-		return hub.Errorf(hub.Invalid, "%.80q is not a valid package version", d.Version)
+		return core.Errorf(core.Invalid, "%.80q is not a valid package version", d.Version)
 	case !pythonRE.MatchString(d.Python):
-		return hub.Errorf(hub.Invalid, "%.40q is not a valid Python version", d.Python)
+		return core.Errorf(core.Invalid, "%.40q is not a valid Python version", d.Python)
 	case !markerRE.MatchString(d.SupportedPython) || len(d.Needs) > MaxPackages || d.Bundle != "" && !isIntegrity(d.Bundle),
 		d.OfBundle() && report.Clean(d.Name) != d.Name:
-		return hub.Errorf(hub.Invalid, "the locked dependencies of %.80q are invalid", d.Name)
+		return core.Errorf(core.Invalid, "the locked dependencies of %.80q are invalid", d.Name)
 	case !extrasRE.MatchString(d.Extras) || !registryRE.MatchString(d.Registry):
-		return hub.Errorf(hub.Invalid, "the extras or the registry of the package %.80q are invalid", d.Name)
+		return core.Errorf(core.Invalid, "the extras or the registry of the package %.80q are invalid", d.Name)
 	case len(d.Packages) == 0 || len(d.Packages) > MaxPackages:
-		return hub.Errorf(hub.Invalid, "%d packages are locked; the limit is 1 to %d", len(d.Packages), MaxPackages)
+		return core.Errorf(core.Invalid, "%d packages are locked; the limit is 1 to %d", len(d.Packages), MaxPackages)
 	case d.Type == model.RegistryTypeNPM:
 		return d.checkNPM()
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 )
 
@@ -17,9 +17,9 @@ const gitTime = 5 * time.Minute // for one command
 var commitRE = lazyregexp.New(`^[0-9a-f]{40}$`)
 
 // git runs the user's Git, with their logins and proxies. A checkout has the same bytes on every machine, and runs nothing.
-func (pm *Manager) git(ctx context.Context, source hub.GitSource, dir string, args ...string) (string, error) {
+func (pm *Manager) git(ctx context.Context, source core.GitSource, dir string, args ...string) (string, error) {
 	if pm.Offline {
-		return "", hub.Errorf(hub.Unavailable, "%s is not on this machine, and --offline is set", source.URL).WithHint("run it again without --offline")
+		return "", core.Errorf(core.Unavailable, "%s is not on this machine, and --offline is set", source.URL).WithHint("run it again without --offline")
 	}
 
 	t := pm.tools()
@@ -46,7 +46,7 @@ func (pm *Manager) git(ctx context.Context, source hub.GitSource, dir string, ar
 }
 
 // commitOf returns the commit to which a revision points now.
-func (pm *Manager) commitOf(ctx context.Context, source hub.GitSource) (string, error) {
+func (pm *Manager) commitOf(ctx context.Context, source core.GitSource) (string, error) {
 	revision := cmp.Or(source.Revision, "HEAD")
 	if commitRE.MatchString(revision) {
 		return revision, nil
@@ -65,13 +65,13 @@ func (pm *Manager) commitOf(ctx context.Context, source hub.GitSource) (string, 
 		}
 	}
 
-	return "", hub.Errorf(hub.NotFound, "%s has no branch or tag %s", source.URL, revision).WithHint("check the name; a commit needs all 40 digits")
+	return "", core.Errorf(core.NotFound, "%s has no branch or tag %s", source.URL, revision).WithHint("check the name; a commit needs all 40 digits")
 }
 
 // Checkout puts the files of one commit into an empty directory.
-func (pm *Manager) Checkout(ctx context.Context, source hub.GitSource, commit, dir string) error {
+func (pm *Manager) Checkout(ctx context.Context, source core.GitSource, commit, dir string) error {
 	if !commitRE.MatchString(commit) {
-		return hub.Errorf(hub.Invalid, "%.80q is not a commit", commit).WithHint("restore mcpm-lock.json from version control")
+		return core.Errorf(core.Invalid, "%.80q is not a commit", commit).WithHint("restore mcpm-lock.json from version control")
 	}
 
 	defer pm.progress("downloading " + source.URL)()

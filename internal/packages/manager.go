@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages/archives"
@@ -109,7 +109,7 @@ func (pm *Manager) Lock(ctx context.Context, m *manifest.Manifest, e, old *insta
 
 		if p := spec.Package; p != nil && p.RegistryType == model.RegistryTypeMCPB {
 			err := install.AsRefused(keeper.Pin(ctx, p, e, old))
-			if k := hub.KindOf(err); k == install.RefusedKind || k == hub.Invalid || k == hub.Malformed {
+			if k := core.KindOf(err); k == install.RefusedKind || k == core.Invalid || k == core.Malformed {
 				refused, err = err, nil // another entry may work
 			}
 
@@ -182,7 +182,7 @@ func (pm *Manager) anyStartable(m *manifest.Manifest, e *install.Locked, refused
 		return err
 	}
 
-	if err := Startable(spec, e); err != nil && (refused == nil || hub.KindOf(err) != hub.NotFound) {
+	if err := Startable(spec, e); err != nil && (refused == nil || core.KindOf(err) != core.NotFound) {
 		return err
 	} else if err != nil {
 		return refused

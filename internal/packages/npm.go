@@ -6,7 +6,7 @@ import (
 	"encoding/json"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/pypi"
 	"github.com/mcphub/mcphub/internal/packages/pypi/pep508"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -60,18 +60,18 @@ func (t Tools) resolve(ctx context.Context, d *Document, p Package) error {
 		}
 
 		if !npmName.MatchString(p.Name) || !versionRE.MatchString(d.Version) {
-			return hub.Errorf(hub.Invalid, "%.80q at %.80q is not a valid npm package", p.Name, p.Version)
+			return core.Errorf(core.Invalid, "%.80q at %.80q is not a valid npm package", p.Name, p.Version)
 		}
 
 		return t.resolveNPM(ctx, d)
 	case model.RegistryTypePyPI:
 		if !pypiName.MatchString(p.Name) || p.Version != "" && !versionRE.MatchString(p.Version) || !extrasRE.MatchString(p.Extras) {
-			return hub.Errorf(hub.Invalid, "%.80q at %.80q is not a valid PyPI package", p.Name+p.Extras, p.Version)
+			return core.Errorf(core.Invalid, "%.80q at %.80q is not a valid PyPI package", p.Name+p.Extras, p.Version)
 		}
 
 		for _, with := range p.With {
 			if _, err := pep508.ParseRequirement(with); err != nil || strings.Contains(with, "://") {
-				return hub.Errorf(hub.Invalid, "%.80q is not a PyPI package with a version", with)
+				return core.Errorf(core.Invalid, "%.80q is not a PyPI package with a version", with)
 			}
 		}
 
@@ -90,7 +90,7 @@ func (t Tools) resolve(ctx context.Context, d *Document, p Package) error {
 		return nil
 	}
 
-	return hub.Errorf(hub.Invalid, "cannot lock packages of type %.40q", p.Type)
+	return core.Errorf(core.Invalid, "cannot lock packages of type %.40q", p.Type)
 }
 
 func (t Tools) resolveNPM(ctx context.Context, d *Document) error {
@@ -117,30 +117,30 @@ func (t Tools) resolveNPM(ctx context.Context, d *Document) error {
 // checkNPM rejects packages that are not a registry tarball with a digest, in their own directory.
 func (d *Document) checkNPM() error {
 	if !d.OfBundle() && !npmName.MatchString(d.Name) {
-		return hub.Errorf(hub.Invalid, "%.80q is not a valid package name", d.Name)
+		return core.Errorf(core.Invalid, "%.80q is not a valid package name", d.Name)
 	}
 
 	for _, path := range d.keys() {
 		var p npmPackage
 		if err := json.Unmarshal(d.Packages[path], &p); err != nil {
-			return hub.Errorf(hub.Invalid, "invalid locked package %.80q: %v", path, err)
+			return core.Errorf(core.Invalid, "invalid locked package %.80q: %v", path, err)
 		}
 
 		name, ok := nameIn(path)
 		switch {
 		case !ok:
-			return hub.Errorf(hub.Invalid, "%.120q is not a valid package path", path)
+			return core.Errorf(core.Invalid, "%.120q is not a valid package path", path)
 		case p.Link || p.Resolved != "" || p.Integrity == "" && !p.InBundle:
-			return hub.Errorf(hub.Invalid, "cannot lock %s: it needs %s, which has no digest from a registry", d.Name, name).
+			return core.Errorf(core.Invalid, "cannot lock %s: it needs %s, which has no digest from a registry", d.Name, name).
 				WithHint("use another version of %s", d.Name)
 		case p.Integrity != "" && !isIntegrity(p.Integrity):
-			return hub.Errorf(hub.Invalid, "cannot lock %s: it needs %s %s, which only has the weak digest %.30q", d.Name, name, p.Version, p.Integrity).
+			return core.Errorf(core.Invalid, "cannot lock %s: it needs %s %s, which only has the weak digest %.30q", d.Name, name, p.Version, p.Integrity).
 				WithHint("use another version of %s", d.Name)
 		}
 	}
 
 	if _, ok := d.Packages["node_modules/"+d.Name]; !ok && !d.OfBundle() {
-		return hub.Errorf(hub.Invalid, "%s is not in its locked packages", d.Name)
+		return core.Errorf(core.Invalid, "%s is not in its locked packages", d.Name)
 	}
 
 	return nil

@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/resolve"
 )
 
@@ -12,33 +12,33 @@ import (
 const onlyVersion = "latest"
 
 // Offer returns the versions of a package that no hub describes, from its own registry.
-func (pm *Manager) Offer(ctx context.Context, name hub.Name) (*resolve.Offer, error) {
+func (pm *Manager) Offer(ctx context.Context, name core.Name) (*resolve.Offer, error) {
 	o := &resolve.Offer{Name: name, DistTags: map[string]string{}}
 
 	switch kind, identifier := name.Package(); kind {
-	case hub.NPMPackage:
+	case core.NPMPackage:
 		return o, pm.offerNPM(ctx, o, identifier)
-	case hub.PyPIPackage:
+	case core.PyPIPackage:
 		return o, pm.offerPyPI(ctx, o, identifier)
 	}
 
 	version, err := pm.currentVersion(ctx, name)
-	o.Versions, o.DistTags["latest"] = []resolve.Version{{Version: version, State: hub.Published}}, version
+	o.Versions, o.DistTags["latest"] = []resolve.Version{{Version: version, State: core.Published}}, version
 
 	return o, err
 }
 
 // currentVersion returns the version of a package that has one at a time.
-func (pm *Manager) currentVersion(ctx context.Context, name hub.Name) (string, error) {
+func (pm *Manager) currentVersion(ctx context.Context, name core.Name) (string, error) {
 	kind, identifier := name.Package()
-	_, local := hub.FilePath(identifier)
+	_, local := core.FilePath(identifier)
 
 	switch tag := strings.LastIndexByte(identifier, ':'); {
-	case kind == hub.GitPackage:
-		return pm.commitOf(ctx, hub.ParseGitSource(identifier))
-	case kind == hub.OCIPackage && tag > strings.LastIndexByte(identifier, '/'):
+	case kind == core.GitPackage:
+		return pm.commitOf(ctx, core.ParseGitSource(identifier))
+	case kind == core.OCIPackage && tag > strings.LastIndexByte(identifier, '/'):
 		return identifier[tag+1:], nil
-	case kind == hub.MCPBPackage && local: // so that a changed file is an update
+	case kind == core.MCPBPackage && local: // so that a changed file is an update
 		sum, err := pm.ArchiveDigest(ctx, identifier)
 		return "sha256-" + sum[:min(len(sum), 12)], err
 	}
@@ -70,13 +70,13 @@ func (pm *Manager) offerNPM(ctx context.Context, o *resolve.Offer, identifier st
 	o.DistTags = tags
 
 	for _, r := range list {
-		v := resolve.Version{Version: r.Version, State: hub.Published, PublishedAt: r.Published}
+		v := resolve.Version{Version: r.Version, State: core.Published, PublishedAt: r.Published}
 
 		switch {
 		case r.TooNew:
 			v.State = resolve.TooNew
 		case r.Deprecated:
-			v.State = hub.Deprecated
+			v.State = core.Deprecated
 		}
 
 		o.Versions = append(o.Versions, v)
@@ -99,16 +99,16 @@ func (pm *Manager) offerPyPI(ctx context.Context, o *resolve.Offer, identifier s
 	}
 
 	for _, r := range list {
-		v := resolve.Version{Version: r.Version, State: hub.Published}
+		v := resolve.Version{Version: r.Version, State: core.Published}
 
 		switch {
 		case r.TooNew:
 			v.State = resolve.TooNew
 		case r.Yanked:
-			v.State = hub.Yanked
+			v.State = core.Yanked
 		}
 
-		if o.DistTags["latest"] == "" && v.State == hub.Published {
+		if o.DistTags["latest"] == "" && v.State == core.Published {
 			o.DistTags["latest"] = r.Version // final versions come first
 		}
 

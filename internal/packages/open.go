@@ -3,7 +3,7 @@ package packages
 import (
 	"encoding/json"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -41,7 +41,7 @@ func (pm *Manager) Open(e *install.Locked, p Package, whole bool) (*Tree, *Docum
 	}
 
 	if doc == nil {
-		return nil, nil, hub.Errorf(hub.NotFound, "the dependencies of its package %s are not locked", p.Name)
+		return nil, nil, core.Errorf(core.NotFound, "the dependencies of its package %s are not locked", p.Name)
 	}
 
 	t, err := pm.OpenArtifact(art, whole)
@@ -72,7 +72,7 @@ func (pm *Manager) OpenArtifact(art *install.Artifact, whole bool) (*Tree, error
 
 	var n TreeNote
 	if err := json.Unmarshal([]byte(note), &n); err != nil {
-		return nil, hub.Errorf(hub.Integrity, "the description of its packages is damaged")
+		return nil, core.Errorf(core.Integrity, "the description of its packages is damaged")
 	}
 
 	t, err := h.Trees().Open(id, art.Tree.Files[n.Platform], whole)

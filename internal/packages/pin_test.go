@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 	"github.com/mcphub/mcphub/internal/packages"
 	"github.com/mcphub/mcphub/internal/packages/fetch"
@@ -110,7 +110,7 @@ func TestRefusedNPM(t *testing.T) {
 		"not itself":     {`"node_modules/y": {"version": "1.0.0", "integrity": "` + sri + `"}`, "is not in its locked packages"},
 	} {
 		_, err := packages.ParseDocument([]byte(`{"type": "npm", "name": "x", "version": "1.0.0", "packages": {` + c.packages + `}}`))
-		if hub.KindOf(err) != hub.Invalid || !strings.Contains(err.Error(), c.want) {
+		if core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -118,7 +118,7 @@ func TestRefusedNPM(t *testing.T) {
 	for _, p := range []packages.Package{{Type: "npm", Name: "--version", Version: "1"}, {Type: "npm", Name: "x", Version: "1 --global"}, {Type: "npm", Name: "../x", Version: "1"},
 		{Type: "pypi", Name: "x y", Version: "1"}, {Type: "pypi", Name: "x", Version: "1", With: []string{"-r /etc/passwd"}}, {Type: "pypi", Name: "x", Version: "1", With: []string{"y @ https://example.com/y.whl"}},
 		{Type: "oci", Name: "x", Version: "1"}} {
-		if _, err := (packages.Tools{LookPath: func(string) (string, error) { t.Fatal("a program was looked for"); return "", nil }}).Resolve(t.Context(), p); hub.KindOf(err) != hub.Invalid {
+		if _, err := (packages.Tools{LookPath: func(string) (string, error) { t.Fatal("a program was looked for"); return "", nil }}).Resolve(t.Context(), p); core.KindOf(err) != core.Invalid {
 			t.Errorf("%+v: %v", p, err)
 		}
 	}
@@ -140,7 +140,7 @@ func TestRefusedDocuments(t *testing.T) {
 		"nothing":             `{"type":"npm","name":"x","version":"1","packages":{}}`,
 		"not JSON":            `{`,
 	} {
-		if _, err := packages.ParseDocument([]byte(raw)); hub.KindOf(err) != hub.Invalid {
+		if _, err := packages.ParseDocument([]byte(raw)); core.KindOf(err) != core.Invalid {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -148,11 +148,11 @@ func TestRefusedDocuments(t *testing.T) {
 
 func TestFailures(t *testing.T) {
 	_, err := fake(t, map[string]string{"python3": "printf 'no \\033[31mmodules\\n' >&2; exit 1"}).Python(t.Context(), "")
-	if text := fmt.Sprintf("%+v", err); hub.KindOf(err) != hub.Invalid || strings.Contains(text, "\x1b") {
+	if text := fmt.Sprintf("%+v", err); core.KindOf(err) != core.Invalid || strings.Contains(text, "\x1b") {
 		t.Errorf("a Python that does not start: %q", text)
 	}
 
-	if _, err := fake(t, nil).Python(t.Context(), ""); hub.KindOf(err) != hub.NotFound {
+	if _, err := fake(t, nil).Python(t.Context(), ""); core.KindOf(err) != core.NotFound {
 		t.Errorf("without Python: %v", err)
 	}
 

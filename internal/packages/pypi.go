@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 )
 
@@ -30,27 +30,27 @@ func (d *Document) checkPyPI() error {
 	found := false
 
 	if d.Version == "" {
-		return hub.Errorf(hub.Invalid, "%s is not in its locked packages", d.Name)
+		return core.Errorf(core.Invalid, "%s is not in its locked packages", d.Name)
 	}
 
 	for _, key := range d.keys() {
 		var p pypiPackage
 		if err := json.Unmarshal(d.Packages[key], &p); err != nil {
-			return hub.Errorf(hub.Invalid, "invalid locked package %.80q: %v", key, err)
+			return core.Errorf(core.Invalid, "invalid locked package %.80q: %v", key, err)
 		}
 
 		name, _, _ := strings.Cut(key, " ")
 
 		bad := slices.ContainsFunc(p.Hashes, func(h string) bool { return !isPyPIHash(h) })
 		if !pypiName.MatchString(name) || !versionRE.MatchString(p.Version) || !markerRE.MatchString(p.Marker) || bad || len(p.Hashes) == 0 {
-			return hub.Errorf(hub.Invalid, "the locked package %.80q %.40q has no valid digests", name, p.Version)
+			return core.Errorf(core.Invalid, "the locked package %.80q %.40q has no valid digests", name, p.Version)
 		}
 
 		found = found || SameProject(name, d.Name) && p.Version == d.Version
 	}
 
 	if !d.OfBundle() && (!found || !pypiName.MatchString(d.Name)) {
-		return hub.Errorf(hub.Invalid, "%.80q %s is not in its locked packages", d.Name, d.Version)
+		return core.Errorf(core.Invalid, "%.80q %s is not in its locked packages", d.Name, d.Version)
 	}
 
 	return nil

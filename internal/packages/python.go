@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/pypi"
 	"github.com/mcphub/mcphub/internal/packages/pypi/wheel"
 )
@@ -66,7 +66,7 @@ func (t Tools) managed(ctx context.Context, version string) (string, error) {
 		}
 	}
 
-	return "", hub.Errorf(hub.NotFound, "a PyPI package needs Python %s, which is not installed", version).WithHint("%s", HowToGet["python"])
+	return "", core.Errorf(core.NotFound, "a PyPI package needs Python %s, which is not installed", version).WithHint("%s", HowToGet["python"])
 }
 
 // engineFor returns the engine for a PyPI package. If the package does not support the Python on PATH, it uses another

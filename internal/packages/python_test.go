@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages"
 )
 
@@ -30,7 +30,7 @@ func TestPythonBehindScript(t *testing.T) {
 			return shim, nil
 		}
 
-		return "", hub.Errorf(hub.NotFound, "there is no %s", name)
+		return "", core.Errorf(core.NotFound, "there is no %s", name)
 	}
 
 	p, err := packages.Tools{LookPath: find, Environ: os.Environ()}.Python(t.Context(), "")

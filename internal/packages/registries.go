@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/packages/fetch"
 	"github.com/mcphub/mcphub/internal/packages/npm"
@@ -63,7 +63,7 @@ func (pm *Manager) npmEngine(ctx context.Context, registry string) (*npm.Engine,
 	e := &npm.Engine{
 		Fetch: client, Config: config, Store: h.Trees(), Host: pm.nodeHost(ctx), Show: pm.line.counter(),
 		Before: func(name string) time.Time { return s.NewestRelease("npm", name) },
-		Build:  pm.builder(h), Programs: pm.nodePrograms, Avoid: pm.avoids(hub.NPMPackage),
+		Build:  pm.builder(h), Programs: pm.nodePrograms, Avoid: pm.avoids(core.NPMPackage),
 	}
 
 	if pm.npm == nil {
@@ -146,7 +146,7 @@ func (pm *Manager) engineWith(registry string, python Python) (*pypi.Engine, Pyt
 	e := &pypi.Engine{
 		Fetch: client, Indexes: settings.With(registry), Store: h.Trees(), Python: python.Python,
 		Before: func(name string) time.Time { return s.NewestRelease("pypi", name) }, Show: pm.line.counter(),
-		Build: pm.builder(h), Interpreter: python.Path, Avoid: pm.avoids(hub.PyPIPackage),
+		Build: pm.builder(h), Interpreter: python.Path, Avoid: pm.avoids(core.PyPIPackage),
 	}
 
 	if registry != "" && !slices.ContainsFunc(settings.Indexes, func(i pypi.Index) bool { return strings.TrimRight(i.URL, "/") == strings.TrimRight(registry, "/") }) {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/npm"
 	"github.com/mcphub/mcphub/internal/packages/pypi"
 )
@@ -46,7 +46,7 @@ func (t Tools) find(what string, names ...string) (string, error) {
 		}
 	}
 
-	return "", hub.Errorf(hub.NotFound, "%s needs %s, which is not installed", what, strings.Join(names, " or ")).WithHint("install it and try again")
+	return "", core.Errorf(core.NotFound, "%s needs %s, which is not installed", what, strings.Join(names, " or ")).WithHint("install it and try again")
 }
 
 // run runs a program in dir and returns its output. It is killed when ctx ends.
@@ -74,7 +74,7 @@ func (t Tools) run(ctx context.Context, what, dir string, command ...string) ([]
 	case err == nil:
 		return out.bytes, nil
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return nil, hub.Errorf(hub.Unavailable, "%s took longer than %s", what, runFor).WithHint("start the program yourself to see what is wrong")
+		return nil, core.Errorf(core.Unavailable, "%s took longer than %s", what, runFor).WithHint("start the program yourself to see what is wrong")
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	}
@@ -84,12 +84,12 @@ func (t Tools) run(ctx context.Context, what, dir string, command ...string) ([]
 
 // failed reports a program that does not work, with its first lines.
 func failed(what, said string, err error) error {
-	e := hub.Errorf(hub.Invalid, "%s failed", what).WithHint("start the program yourself to see what is wrong").WithCause(err)
+	e := core.Errorf(core.Invalid, "%s failed", what).WithHint("start the program yourself to see what is wrong").WithCause(err)
 
 	lines := strings.Split(said, "\n")
 	for _, line := range lines[:min(len(lines), maxLines)] {
 		if line = strings.TrimSpace(line); line != "" {
-			e.Issues = append(e.Issues, hub.Issue{Message: line[:min(len(line), 200)], Severity: hub.SeverityError})
+			e.Issues = append(e.Issues, core.Issue{Message: line[:min(len(line), 200)], Severity: core.SeverityError})
 		}
 	}
 

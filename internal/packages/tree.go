@@ -8,7 +8,7 @@ import (
 	"errors"
 	"os"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 	"github.com/mcphub/mcphub/internal/install/projectlock"
@@ -25,7 +25,7 @@ func (pm *Manager) fetchTree(ctx context.Context, h install.Home, art *install.A
 	defer unlock()
 
 	have, err := trees.Note(id)
-	if hub.KindOf(err) == hub.Integrity {
+	if core.KindOf(err) == core.Integrity {
 		return err
 	}
 
@@ -143,7 +143,7 @@ func (pm *Manager) unpack(ctx context.Context, b *contentstore.Builder, note *Tr
 
 	skipped, err := engine.RunScripts(ctx, doc.Packages, b)
 	if len(skipped) > 0 {
-		pm.Report.Notef("%s: skipped the install scripts of %s.\n", doc.Name, hub.Some(skipped, 20))
+		pm.Report.Notef("%s: skipped the install scripts of %s.\n", doc.Name, core.Some(skipped, 20))
 	}
 
 	return err

@@ -16,8 +16,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
@@ -32,7 +32,7 @@ const (
 
 // Config configures a Service.
 type Config struct {
-	Blobs   hub.Blobs    // storage of bundles
+	Blobs   core.Blobs   // storage of bundles
 	HTTP    *http.Client // for remote servers; must reject private addresses
 	Dir     string       // for unpacked bundles; existing files are removed
 	Version string       // version of the hub, sent to servers
@@ -80,7 +80,7 @@ func (w Way) Host() string {
 }
 
 // WayOf returns how a version can be called. It fails with Invalid and the reason.
-func WayOf(m *manifest.Manifest, v *hub.Version) (Way, error) {
+func WayOf(m *manifest.Manifest, v *core.Version) (Way, error) {
 	var why error
 
 	for _, local := range []bool{true, false} {
@@ -100,7 +100,7 @@ func WayOf(m *manifest.Manifest, v *hub.Version) (Way, error) {
 	}
 
 	if why == nil {
-		why = hub.Errorf(hub.Invalid, "it has no bundle on this hub and no remote URL")
+		why = core.Errorf(core.Invalid, "it has no bundle on this hub and no remote URL")
 	}
 
 	return Way{}, why
@@ -119,7 +119,7 @@ func entries(m *manifest.Manifest) []string {
 
 func wayOf(m *manifest.Manifest, spec manifest.ServerSpec, local bool) (Way, error) {
 	if !local && spec.URL == "" && spec.Remote == nil {
-		return Way{}, hub.Errorf(hub.Invalid, "the playground does not run npm, PyPI or container packages")
+		return Way{}, core.Errorf(core.Invalid, "the playground does not run npm, PyPI or container packages")
 	}
 
 	l, missing, err := manifest.Launch(m, spec, map[string]string{"bundle": "/", "workspace": "/", "HOME": "/"})
@@ -128,12 +128,12 @@ func wayOf(m *manifest.Manifest, spec manifest.ServerSpec, local bool) (Way, err
 	}
 
 	if len(missing) > 0 {
-		return Way{}, hub.Errorf(hub.Invalid, "it needs %s, and you should not enter your own settings or secrets here", missing[0].Name)
+		return Way{}, core.Errorf(core.Invalid, "it needs %s, and you should not enter your own settings or secrets here", missing[0].Name)
 	}
 
 	if local {
 		if l.Transport != "" && l.Transport != "stdio" {
-			return Way{}, hub.Errorf(hub.Invalid, "the playground does not support servers that listen on a port")
+			return Way{}, core.Errorf(core.Invalid, "the playground does not support servers that listen on a port")
 		}
 
 		return Way{spec: spec}, nil
@@ -143,26 +143,26 @@ func wayOf(m *manifest.Manifest, spec manifest.ServerSpec, local bool) (Way, err
 }
 
 // Tool returns the declaration of a version's tool, or false.
-func Tool(v *hub.Version, name string) (hub.Capability, bool) {
+func Tool(v *core.Version, name string) (core.Capability, bool) {
 	for _, c := range v.Capabilities {
-		if c.Type == hub.Tool && c.Name == name {
+		if c.Type == core.Tool && c.Name == name {
 			return c, true
 		}
 	}
 
-	return hub.Capability{}, false
+	return core.Capability{}, false
 }
 
 // Call calls a tool of a version. It fails with Invalid if the tool does not exist, the version cannot be called or the
 // arguments are too long, with RateLimited if there are too many calls, and with Unavailable if the server does not
 // respond.
-func (s *Service) Call(ctx context.Context, m *manifest.Manifest, v *hub.Version, tool string, arguments json.RawMessage) (*Answer, error) {
+func (s *Service) Call(ctx context.Context, m *manifest.Manifest, v *core.Version, tool string, arguments json.RawMessage) (*Answer, error) {
 	if _, ok := Tool(v, tool); !ok {
-		return nil, hub.Errorf(hub.Invalid, "version %s has no tool %q", v.Version, tool)
+		return nil, core.Errorf(core.Invalid, "version %s has no tool %q", v.Version, tool)
 	}
 
 	if len(arguments) > MaxArguments {
-		return nil, hub.Errorf(hub.TooLarge, "the arguments have %d bytes; the maximum is %d", len(arguments), MaxArguments)
+		return nil, core.Errorf(core.TooLarge, "the arguments have %d bytes; the maximum is %d", len(arguments), MaxArguments)
 	}
 
 	way, err := WayOf(m, v)
@@ -197,7 +197,7 @@ func (s *Service) enter(ctx context.Context) (leave func(), err error) {
 	case s.turns <- struct{}{}:
 		return func() { <-s.turns }, nil
 	case <-late.C:
-		return nil, hub.Errorf(hub.RateLimited, "the playground is busy").WithHint("try again in a minute")
+		return nil, core.Errorf(core.RateLimited, "the playground is busy").WithHint("try again in a minute")
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
@@ -209,7 +209,7 @@ func (s *Service) ask(ctx context.Context, server *gateway.Server, tool string, 
 
 	conn, err := gateway.Open(ctx, server, said, "mcphub/"+s.Version, s.HTTP)
 	if err != nil && server.Sandbox != nil {
-		return nil, hub.Errorf(hub.Unavailable, "this hub could not start the server").WithCause(err)
+		return nil, core.Errorf(core.Unavailable, "this hub could not start the server").WithCause(err)
 	}
 
 	if err != nil {
@@ -246,13 +246,13 @@ func (s *Service) ask(ctx context.Context, server *gateway.Server, tool string, 
 
 // noAnswer returns the error for a missing response, with the server's last output.
 func noAnswer(ctx context.Context, out *bounded, err error, said *tail) error {
-	e := hub.Errorf(hub.Unavailable, "the server did not respond: %v", err)
+	e := core.Errorf(core.Unavailable, "the server did not respond: %v", err)
 
 	switch {
 	case out.over():
-		e = hub.Errorf(hub.Unavailable, "the response is larger than %d MiB", maxAnswer>>20)
+		e = core.Errorf(core.Unavailable, "the response is larger than %d MiB", maxAnswer>>20)
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		e = hub.Errorf(hub.Unavailable, "the server did not respond within %s", CallTime)
+		e = core.Errorf(core.Unavailable, "the server did not respond within %s", CallTime)
 	case ctx.Err() != nil:
 		return ctx.Err()
 	}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/bundle"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/playground"
 	"github.com/mcphub/mcphub/internal/sandbox"
@@ -53,7 +53,7 @@ done
 var tools = []string{"echo", "look", "fail", "flood", "die"}
 
 // published is a version whose bundle contains a shell script as server.
-func published(t *testing.T, blobs hub.Blobs, script string) (*manifest.Manifest, *hub.Version) {
+func published(t *testing.T, blobs core.Blobs, script string) (*manifest.Manifest, *core.Version) {
 	t.Helper()
 
 	text := `{"name":"@acme/shell","version":"1.0.0","description":"x","servers":{"default":{"command":"sh","args":["${bundle}/server.sh"]}}}`
@@ -86,15 +86,15 @@ func published(t *testing.T, blobs hub.Blobs, script string) (*manifest.Manifest
 		t.Fatal(err)
 	}
 
-	v := &hub.Version{Version: "1.0.0", Bundle: &packed}
+	v := &core.Version{Version: "1.0.0", Bundle: &packed}
 	for _, name := range tools {
-		v.Capabilities = append(v.Capabilities, hub.Capability{Type: hub.Tool, Name: name})
+		v.Capabilities = append(v.Capabilities, core.Capability{Type: core.Tool, Name: name})
 	}
 
 	return m, v
 }
 
-func service(t *testing.T) (*playground.Service, hub.Blobs) {
+func service(t *testing.T) (*playground.Service, core.Blobs) {
 	t.Helper()
 
 	blobs, err := blobstore.Open(t.Context(), "file://"+t.TempDir())
@@ -164,7 +164,7 @@ func TestNoAnswer(t *testing.T) {
 		}
 	}
 
-	if _, err := s.Call(within(t), m, v, "echo", make([]byte, playground.MaxArguments+1)); hub.KindOf(err) != hub.TooLarge {
+	if _, err := s.Call(within(t), m, v, "echo", make([]byte, playground.MaxArguments+1)); core.KindOf(err) != core.TooLarge {
 		t.Errorf("%v, want that the arguments are too long", err)
 	}
 
@@ -198,7 +198,7 @@ func TestRemote(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	v := &hub.Version{Version: "1.0.0", Capabilities: []hub.Capability{{Type: hub.Tool, Name: "weather"}}}
+	v := &core.Version{Version: "1.0.0", Capabilities: []core.Capability{{Type: core.Tool, Name: "weather"}}}
 	if way, err := playground.WayOf(m, v); err != nil || way.Remote != h.URL {
 		t.Errorf("%+v, %v", way, err)
 	}
@@ -220,7 +220,7 @@ func TestWays(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		_, err = playground.WayOf(m, &hub.Version{Version: "1.0.0"})
+		_, err = playground.WayOf(m, &core.Version{Version: "1.0.0"})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", entry, err, want)
 		}

@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/bundle"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/sandbox"
 )
@@ -26,7 +26,7 @@ const home = "/home/visitor"
 var granted = sandbox.Limits{Memory: 512 << 20, Scratch: 32 << 20, Pids: 64, CPUs: 1, FileSize: 32 << 20}
 
 // prepare unpacks a bundle or returns the remote server; clean removes the files.
-func (s *Service) prepare(ctx context.Context, way Way, m *manifest.Manifest, v *hub.Version) (_ *gateway.Server, clean func(), err error) {
+func (s *Service) prepare(ctx context.Context, way Way, m *manifest.Manifest, v *core.Version) (_ *gateway.Server, clean func(), err error) {
 	if way.Remote != "" {
 		l, _, err := manifest.Launch(m, way.spec, nil)
 		if err != nil {
@@ -53,13 +53,13 @@ func (s *Service) prepare(ctx context.Context, way Way, m *manifest.Manifest, v 
 }
 
 // unpacked extracts the bundle to a directory and returns how its server starts.
-func (s *Service) unpacked(ctx context.Context, way Way, m *manifest.Manifest, v *hub.Version, dir string) (*gateway.Server, error) {
+func (s *Service) unpacked(ctx context.Context, way Way, m *manifest.Manifest, v *core.Version, dir string) (*gateway.Server, error) {
 	if err := s.unpack(ctx, v, dir); err != nil {
 		return nil, err
 	}
 
 	if _, err := os.Stat(filepath.Join(dir, manifest.PackagesFile)); err == nil {
-		return nil, hub.Errorf(hub.Invalid, "this server needs packages from npm or PyPI, which the hub does not install").WithHint("mcpm install %s", m.Name)
+		return nil, core.Errorf(core.Invalid, "this server needs packages from npm or PyPI, which the hub does not install").WithHint("mcpm install %s", m.Name)
 	}
 
 	l, _, err := manifest.Launch(m, way.spec, map[string]string{"bundle": dir, "workspace": home, "HOME": home})
@@ -90,7 +90,7 @@ func environment(set map[string]string) []string {
 }
 
 // unpack extracts the bundle of a version to a directory, and verifies its digest.
-func (s *Service) unpack(ctx context.Context, v *hub.Version, dir string) error {
+func (s *Service) unpack(ctx context.Context, v *core.Version, dir string) error {
 	r, err := s.Blobs.Open(ctx, v.Bundle.Digest, 0, -1)
 	if err != nil {
 		return err
@@ -109,7 +109,7 @@ func (s *Service) unpack(ctx context.Context, v *hub.Version, dir string) error 
 	}
 
 	if got := "sha256:" + hex.EncodeToString(sum.Sum(nil)); got != v.Bundle.Digest {
-		return hub.Errorf(hub.Unavailable, "the bundle of version %s has the digest %s, but was published as %s", v.Version, got, v.Bundle.Digest)
+		return core.Errorf(core.Unavailable, "the bundle of version %s has the digest %s, but was published as %s", v.Version, got, v.Bundle.Digest)
 	}
 
 	return nil

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/bundle"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/report"
 )
@@ -59,7 +59,7 @@ func (k *Packer) Build(ctx context.Context, m *manifest.Manifest) (string, error
 		return "", nil
 	}
 
-	return "go build for " + hub.List(built), nil
+	return "go build for " + core.List(built), nil
 }
 
 // stale reports whether a script that the server starts has to be compiled.
@@ -107,7 +107,7 @@ func (k *Packer) run(ctx context.Context, label string, env []string, program st
 
 	file, err := k.LookPath(program)
 	if err != nil {
-		return hub.Errorf(hub.NotFound, "the build needs %s, which is not installed", program).WithHint(hint)
+		return core.Errorf(core.NotFound, "the build needs %s, which is not installed", program).WithHint(hint)
 	}
 
 	defer k.Report.Progress(label, 0).Done()
@@ -124,11 +124,11 @@ func (k *Packer) run(ctx context.Context, label string, env []string, program st
 		return ctx.Err()
 	}
 
-	e := hub.Errorf(hub.Invalid, "%s failed: %v", label, err).WithHint(hint)
+	e := core.Errorf(core.Invalid, "%s failed: %v", label, err).WithHint(hint)
 	lines := strings.FieldsFunc(string(out), func(r rune) bool { return r == '\n' })
 
 	for _, line := range lines[max(0, len(lines)-buildLines):] {
-		e.Issues = append(e.Issues, hub.Issue{Message: report.Clean(line[:min(len(line), 300)])})
+		e.Issues = append(e.Issues, core.Issue{Message: report.Clean(line[:min(len(line), 300)])})
 	}
 
 	return e

@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/bundle"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/missing"
@@ -99,7 +99,7 @@ func (k *Packer) dependencies(m *manifest.Manifest, files []bundle.File, lacks b
 func (k *Packer) readImports(files []bundle.File) (*missing.Files, error) {
 	root, err := os.OpenRoot(k.Dir)
 	if err != nil {
-		return nil, hub.Errorf(hub.NotFound, "cannot open the directory %s", k.Dir).WithCause(err)
+		return nil, core.Errorf(core.NotFound, "cannot open the directory %s", k.Dir).WithCause(err)
 	}
 	defer root.Close()
 
@@ -112,7 +112,7 @@ func (k *Packer) readImports(files []bundle.File) (*missing.Files, error) {
 		}
 
 		if err != nil {
-			return nil, hub.Errorf(hub.Invalid, "cannot read %s", f.Path).WithCause(err)
+			return nil, core.Errorf(core.Invalid, "cannot read %s", f.Path).WithCause(err)
 		}
 	}
 
@@ -142,7 +142,7 @@ type Installed struct {
 }
 
 // Install puts a server into the store as mcpm install would. archive is its bundle, or nil.
-func (k *Packer) Install(ctx context.Context, m *manifest.Manifest, archive io.ReaderAt, b hub.Bundle) (*Installed, error) {
+func (k *Packer) Install(ctx context.Context, m *manifest.Manifest, archive io.ReaderAt, b core.Bundle) (*Installed, error) {
 	h, err := k.Home()
 	if err != nil {
 		return nil, err
@@ -179,7 +179,7 @@ func (k *Packer) Install(ctx context.Context, m *manifest.Manifest, archive io.R
 // Try packs and installs the project for this platform only.
 func (k *Packer) Try(ctx context.Context, m *manifest.Manifest) (*Installed, error) {
 	if !m.NeedsBundle() {
-		return k.Install(ctx, m, nil, hub.Bundle{})
+		return k.Install(ctx, m, nil, core.Bundle{})
 	}
 
 	here, others := Here(m), started(m)

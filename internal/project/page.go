@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/bundle"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
@@ -77,7 +77,7 @@ func icons(m *manifest.Manifest) (files []string) {
 func CheckIcons(m *manifest.Manifest, files []bundle.File) error {
 	for _, icon := range icons(m) {
 		if !slices.ContainsFunc(files, func(f bundle.File) bool { return f.Path == icon }) {
-			return hub.Errorf(hub.Invalid, "the icon %s would not be published", icon).WithHint("add the file, or correct \"icons\" in mcp.json")
+			return core.Errorf(core.Invalid, "the icon %s would not be published", icon).WithHint("add the file, or correct \"icons\" in mcp.json")
 		}
 	}
 
@@ -128,8 +128,8 @@ func ReadmeProblem(dir string) string {
 		return fmt.Sprintf("%s %v, so its page will show wrong characters; save it as UTF-8", name, err)
 	}
 
-	if len(text) > hub.MaxReadme {
-		return fmt.Sprintf("%s has %d KiB; its page will only show the first %d KiB", name, len(text)>>10, hub.MaxReadme>>10)
+	if len(text) > core.MaxReadme {
+		return fmt.Sprintf("%s has %d KiB; its page will only show the first %d KiB", name, len(text)>>10, core.MaxReadme>>10)
 	}
 
 	return ""

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
@@ -15,7 +15,7 @@ const maxAttempts = 8
 
 // advance moves a submitted version through its stages to published, in review, or rejected, in one transaction, and completes the
 // job, whose lease the caller holds. It logs failures and returns the job to the queue.
-func (s *Service) advance(ctx context.Context, job *hub.Job, v *hub.Version) {
+func (s *Service) advance(ctx context.Context, job *core.Job, v *core.Version) {
 	ctx, cancel := context.WithTimeout(ctx, s.lease()-10*time.Second)
 	defer cancel()
 
@@ -34,7 +34,7 @@ func (s *Service) advance(ctx context.Context, job *hub.Job, v *hub.Version) {
 	origin, hold, err := s.Submission(ctx, v)
 	if err == nil && verdict == nil && work.Flag != "" {
 		hold = hold.withFlag(v, v.Publisher, work.Flag)
-		err = s.storeHold(ctx, v.ID, *hold, hub.Event{})
+		err = s.storeHold(ctx, v.ID, *hold, core.Event{})
 	}
 
 	if err != nil {
@@ -42,11 +42,11 @@ func (s *Service) advance(ctx context.Context, job *hub.Job, v *hub.Version) {
 		return
 	}
 
-	t := hub.Transition{VersionID: v.ID, From: v.State, Steps: steps, DoneJob: job.ID,
-		Event: hub.Event{At: s.now(), Actor: "system", ActorName: "system", Subject: v.ID, Name: label(v.Name, v.Version)}}
+	t := core.Transition{VersionID: v.ID, From: v.State, Steps: steps, DoneJob: job.ID,
+		Event: core.Event{At: s.now(), Actor: "system", ActorName: "system", Subject: v.ID, Name: label(v.Name, v.Version)}}
 	if verdict != nil {
 		t.Message = short(verdict.Message)
-		t.Steps = append(t.Steps, hub.Step{To: hub.Rejected, Reason: t.Message})
+		t.Steps = append(t.Steps, core.Step{To: core.Rejected, Reason: t.Message})
 	} else {
 		t.Steps = append(t.Steps, hold.lastStep())
 		if t.Server, err = s.facts(ctx, work); err != nil {
@@ -71,11 +71,11 @@ func (s *Service) advance(ctx context.Context, job *hub.Job, v *hub.Version) {
 
 // runStages runs the checks in order. It returns the states that the version passed through, the verdict if a check
 // rejects it, and an error if a check could not run.
-func (s *Service) runStages(ctx context.Context, w *Work) (steps []hub.Step, verdict *hub.Error, err error) {
+func (s *Service) runStages(ctx context.Context, w *Work) (steps []core.Step, verdict *core.Error, err error) {
 	at := w.Version.State
 	for _, stage := range s.stages {
 		if stage.State != at {
-			steps = append(steps, hub.Step{To: stage.State, Reason: stage.Name})
+			steps = append(steps, core.Step{To: stage.State, Reason: stage.Name})
 			at = stage.State
 		} else if len(steps) > 0 {
 			steps[len(steps)-1].Reason += ", " + stage.Name
@@ -86,7 +86,7 @@ func (s *Service) runStages(ctx context.Context, w *Work) (steps []hub.Step, ver
 			continue
 		}
 
-		if k := hub.KindOf(err); k == "" || k == hub.Unavailable {
+		if k := core.KindOf(err); k == "" || k == core.Unavailable {
 			return nil, nil, fmt.Errorf("stage %s of %s: %w", stage.Name, label(w.Version.Name, w.Version.Version), err)
 		}
 
@@ -97,7 +97,7 @@ func (s *Service) runStages(ctx context.Context, w *Work) (steps []hub.Step, ver
 }
 
 // facts returns the facts that the server gets if the version becomes the latest.
-func (s *Service) facts(ctx context.Context, w *Work) (*hub.Server, error) {
+func (s *Service) facts(ctx context.Context, w *Work) (*core.Server, error) {
 	old, err := s.store.Server(ctx, w.Version.ServerID)
 	if err != nil {
 		return nil, err
@@ -105,14 +105,14 @@ func (s *Service) facts(ctx context.Context, w *Work) (*hub.Server, error) {
 
 	srv := manifest.ServerFacts(w.Manifest)
 	srv.ID, srv.Name, srv.Installs, srv.CreatedAt = old.ID, old.Name, old.Installs, old.CreatedAt
-	srv.Score = hub.Score(&srv, w.Version.Facts, w.archive != nil && len(w.archive.Readme) > 0)
+	srv.Score = core.Score(&srv, w.Version.Facts, w.archive != nil && len(w.archive.Readme) > 0)
 
 	return &srv, nil
 }
 
 // giveBack returns a failed job to the queue with backoff, or parks it. If that fails, the worker releases all its
 // leases when the store is available again.
-func (s *Service) giveBack(ctx context.Context, job *hub.Job, cause error) {
+func (s *Service) giveBack(ctx context.Context, job *core.Job, cause error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer cancel()
 
@@ -125,7 +125,7 @@ func (s *Service) giveBack(ctx context.Context, job *hub.Job, cause error) {
 
 	s.log.ErrorContext(ctx, "job failed", "job", job.ID, "kind", job.Kind, "attempt", job.Attempts, "error", cause, "give_back", err)
 
-	if err != nil && hub.KindOf(err) != hub.Conflict {
+	if err != nil && core.KindOf(err) != core.Conflict {
 		s.holdsLost.Store(true)
 	}
 }

@@ -4,33 +4,33 @@ import (
 	"context"
 	"io"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // stored returns an Unavailable error unless the complete bundle of a version is in the hub's storage. If it is
 // missing, the storage lost files or does not belong to this database.
-func (s *Service) stored(ctx context.Context, v *hub.Version) error {
+func (s *Service) stored(ctx context.Context, v *core.Version) error {
 	size, err := s.blobs.Size(ctx, v.Bundle.Digest)
 	switch {
-	case hub.KindOf(err) == hub.NotFound:
+	case core.KindOf(err) == core.NotFound:
 		return lost(v, "is missing from", err)
 	case err != nil:
 		return err
 	case size != v.Bundle.Size:
-		return lost(v, "is damaged in", hub.Errorf(hub.Integrity, "blob %s has %d bytes, not %d", v.Bundle.Digest, size, v.Bundle.Size))
+		return lost(v, "is damaged in", core.Errorf(core.Integrity, "blob %s has %d bytes, not %d", v.Bundle.Digest, size, v.Bundle.Size))
 	}
 
 	return nil
 }
 
-func lost(v *hub.Version, what string, cause error) error {
-	return hub.Errorf(hub.Unavailable, "the bundle of %s %s this hub's storage", label(v.Name, v.Version), what).
+func lost(v *core.Version, what string, cause error) error {
+	return core.Errorf(core.Unavailable, "the bundle of %s %s this hub's storage", label(v.Name, v.Version), what).
 		WithHint("try again later; if the problem persists, contact the operator of this hub").WithCause(cause)
 }
 
 // openBundle opens the bundle of a version. It returns an Unavailable error for missing bundles, so that a check that
 // cannot run does not count as failed.
-func (s *Service) openBundle(ctx context.Context, v *hub.Version) (io.ReadCloser, error) {
+func (s *Service) openBundle(ctx context.Context, v *core.Version) (io.ReadCloser, error) {
 	if err := s.stored(ctx, v); err != nil {
 		return nil, err
 	}
@@ -41,7 +41,7 @@ func (s *Service) openBundle(ctx context.Context, v *hub.Version) (io.ReadCloser
 // BundleCheck is the result of CheckBundles.
 type BundleCheck struct {
 	Looked  int
-	Missing []hub.BundleUse
+	Missing []core.BundleUse
 }
 
 // CheckBundles checks that the storage has the bundles of the latest published versions, at most limit (0 for all).
@@ -55,7 +55,7 @@ func (s *Service) CheckBundles(ctx context.Context, limit int) (BundleCheck, err
 	check := BundleCheck{Looked: len(uses)}
 	for _, u := range uses {
 		size, err := s.blobs.Size(ctx, u.Digest)
-		if err != nil && hub.KindOf(err) != hub.NotFound {
+		if err != nil && core.KindOf(err) != core.NotFound {
 			return check, err
 		}
 

@@ -3,7 +3,7 @@ package registry_test
 import (
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // TestMissingBundle: a hub without the bundles in its records reports them.
@@ -11,11 +11,11 @@ func TestMissingBundle(t *testing.T) {
 	f := newFixture(t)
 	v := f.submitBundle("1.0.0")
 	stop := f.run(f.Service)
-	f.await("it is published", func() bool { return f.state(v.ID) == hub.Published })
+	f.await("it is published", func() bool { return f.state(v.ID) == core.Published })
 	stop()
 	must(t, f.blobs.Remove(t.Context(), v.Bundle.Digest))
 	_, _, err := f.Bundle(t.Context(), "@acme/weather", "1.0.0")
-	refused(t, "the bundle", err, hub.Unavailable, "the bundle of @acme/weather 1.0.0 is missing from this hub's storage")
+	refused(t, "the bundle", err, core.Unavailable, "the bundle of @acme/weather 1.0.0 is missing from this hub's storage")
 	check, err := f.CheckBundles(t.Context(), 0)
 	must(t, err)
 

@@ -5,18 +5,18 @@ import (
 	"maps"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // removedMembers has the people whom an owner removed, so that a group of an identity provider does not add them again. The value
 // is the provider that had added them, if any.
-func (s *Service) removedMembers() hub.Table[string] {
-	return hub.Table[string]{Store: s.store, Kind: "removed member"}
+func (s *Service) removedMembers() core.Table[string] {
+	return core.Table[string]{Store: s.store, Kind: "removed member"}
 }
 
 func (s *Service) forgetRemoval(ctx context.Context, orgID, accountID string) error {
-	_, err := s.removedMembers().Take(ctx, orgID+" "+accountID, hub.Event{})
-	if hub.KindOf(err) == hub.NotFound {
+	_, err := s.removedMembers().Take(ctx, orgID+" "+accountID, core.Event{})
+	if core.KindOf(err) == core.NotFound {
 		return nil
 	}
 
@@ -24,10 +24,10 @@ func (s *Service) forgetRemoval(ctx context.Context, orgID, accountID string) er
 }
 
 // afterRemoval closes the ways back into an organization: groups of providers, open invitations, and a shared registry URL.
-func (s *Service) afterRemoval(ctx context.Context, actor hub.Actor, m hub.Member) error {
+func (s *Service) afterRemoval(ctx context.Context, actor core.Actor, m core.Member) error {
 	if actor.AccountID != m.AccountID {
-		err := s.removedMembers().Save(ctx, &hub.Row[string]{Key: m.GroupID + " " + m.AccountID, Owner: m.AccountID, Value: m.Source}, hub.Event{})
-		if err != nil && hub.KindOf(err) != hub.Exists {
+		err := s.removedMembers().Save(ctx, &core.Row[string]{Key: m.GroupID + " " + m.AccountID, Owner: m.AccountID, Value: m.Source}, core.Event{})
+		if err != nil && core.KindOf(err) != core.Exists {
 			return err
 		}
 	}
@@ -35,7 +35,7 @@ func (s *Service) afterRemoval(ctx context.Context, actor hub.Actor, m hub.Membe
 	return s.afterLeaving(ctx, actor, m)
 }
 
-func (s *Service) afterLeaving(ctx context.Context, actor hub.Actor, m hub.Member) error {
+func (s *Service) afterLeaving(ctx context.Context, actor core.Actor, m core.Member) error {
 	acc, err := s.store.Account(ctx, m.AccountID)
 	if err != nil {
 		return err
@@ -51,8 +51,8 @@ func (s *Service) afterLeaving(ctx context.Context, actor hub.Actor, m hub.Membe
 			continue
 		}
 
-		for _, table := range []hub.Table[Offer]{s.sentOffers(), s.receivedOffers()} {
-			if _, err := table.Take(ctx, row.Key, hub.Event{}); err != nil && hub.KindOf(err) != hub.NotFound {
+		for _, table := range []core.Table[Offer]{s.sentOffers(), s.receivedOffers()} {
+			if _, err := table.Take(ctx, row.Key, core.Event{}); err != nil && core.KindOf(err) != core.NotFound {
 				return err
 			}
 		}
@@ -63,7 +63,7 @@ func (s *Service) afterLeaving(ctx context.Context, actor hub.Actor, m hub.Membe
 		return err
 	}
 
-	s.Notify(ctx, hub.MayManage, m.Organization, hub.Notice{Subject: "The registry URL of " + m.Organization + " has changed", Text: acc.Name +
+	s.Notify(ctx, core.MayManage, m.Organization, core.Notice{Subject: "The registry URL of " + m.Organization + " has changed", Text: acc.Name +
 		" is no longer a member, and knew the URL that all members shared. Each member now has their own:\n\n" + s.baseURL + "/orgs/" + m.Organization + "/settings"})
 
 	return s.registrySecrets().Delete(ctx, shared, s.event(actor, "registry-url.renewed", m.GroupID, m.Organization))
@@ -71,7 +71,7 @@ func (s *Service) afterLeaving(ctx context.Context, actor hub.Actor, m hub.Membe
 
 // withoutRemoved takes the organizations that removed a person out of the groups that a provider wants. A removal is forgotten
 // when the person has left the provider's group, so that joining it again counts.
-func (s *Service) withoutRemoved(ctx context.Context, acc *hub.Account, source string, groups map[string]hub.Member) error {
+func (s *Service) withoutRemoved(ctx context.Context, acc *core.Account, source string, groups map[string]core.Member) error {
 	rows, err := s.removedMembers().List(ctx, acc.ID)
 	if err != nil {
 		return err
@@ -83,7 +83,7 @@ func (s *Service) withoutRemoved(ctx context.Context, acc *hub.Account, source s
 		if m, wanted := groups[orgID]; wanted {
 			s.log.InfoContext(ctx, "a group of the identity provider was not applied, because an owner removed the member", "account", acc.Name,
 				"organization", m.Organization, "fix", "invite them again, or take them out of the group")
-			maps.DeleteFunc(groups, func(_ string, m hub.Member) bool { return m.OrganizationID() == orgID })
+			maps.DeleteFunc(groups, func(_ string, m core.Member) bool { return m.OrganizationID() == orgID })
 		} else if row.Value == source || row.Value == "" {
 			if err := s.forgetRemoval(ctx, orgID, acc.ID); err != nil {
 				return err

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
@@ -71,8 +71,8 @@ func CategoryLabel(word string) string {
 // listing is the directory's data about a server.
 type listing struct {
 	id          string
-	name        hub.Name
-	restriction hub.Visibility
+	name        core.Name
+	restriction core.Visibility
 	score       int
 	installs    int64
 	created     time.Time
@@ -142,11 +142,11 @@ func (d *Directory) refresh(ctx context.Context) error {
 		return nil
 	}
 
-	q := hub.ServerQuery{Sort: hub.SortUpdated, Limit: 100}
+	q := core.ServerQuery{Sort: core.SortUpdated, Limit: 100}
 
 	newest := d.newer
 	for {
-		rows, err := d.s.store.List(hub.SeeingAll(ctx), q)
+		rows, err := d.s.store.List(core.SeeingAll(ctx), q)
 		if err != nil {
 			return err
 		}
@@ -169,12 +169,12 @@ func (d *Directory) refresh(ctx context.Context) error {
 		}
 
 		last := rows[len(rows)-1]
-		q.After = &hub.ServerAfter{Name: last.Name, Time: last.UpdatedAt}
+		q.After = &core.ServerAfter{Name: last.Name, Time: last.UpdatedAt}
 	}
 
 	d.sort()
 
-	public, err := d.outline(hub.SeeingPublic(ctx))
+	public, err := d.outline(core.SeeingPublic(ctx))
 	if err != nil {
 		return err
 	}
@@ -185,7 +185,7 @@ func (d *Directory) refresh(ctx context.Context) error {
 	return nil
 }
 
-func (d *Directory) put(srv *hub.Server) {
+func (d *Directory) put(srv *core.Server) {
 	l := &listing{id: srv.ID, name: srv.Name, restriction: srv.Restriction, score: srv.Described(), installs: srv.Installs, created: srv.CreatedAt, updated: srv.UpdatedAt, own: !srv.Mirrored()}
 	for _, word := range slices.Concat(srv.Categories, srv.Keywords) {
 		if i, ok := d.categories[fold(word)]; ok && !slices.Contains(l.categories, i) {
@@ -211,7 +211,7 @@ func (d *Directory) sort() {
 	d.restricted = slices.ContainsFunc(d.best, func(l *listing) bool { return l.restriction != "" })
 }
 
-func (l *listing) seenBy(v hub.Viewer) bool { return v.Sees(l.name, l.restriction) }
+func (l *listing) seenBy(v core.Viewer) bool { return v.Sees(l.name, l.restriction) }
 
 // outline returns what the viewer of a request sees.
 func (d *Directory) outline(ctx context.Context) (o outline, err error) {
@@ -219,7 +219,7 @@ func (d *Directory) outline(ctx context.Context) (o outline, err error) {
 		return o, err
 	}
 
-	viewer, now := hub.ViewerOf(ctx), d.s.now()
+	viewer, now := core.ViewerOf(ctx), d.s.now()
 
 	for _, l := range d.newest {
 		if !l.seenBy(viewer) {
@@ -261,7 +261,7 @@ func (d *Directory) current(ctx context.Context) (outline, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
-	if err := d.refresh(ctx); err != nil || !d.restricted || hub.ViewerOf(ctx).Public() {
+	if err := d.refresh(ctx); err != nil || !d.restricted || core.ViewerOf(ctx).Public() {
 		return d.public, err
 	}
 
@@ -279,7 +279,7 @@ func (d *Directory) Overview(ctx context.Context) (Overview, error) {
 func (d *Directory) InCategory(ctx context.Context, slug string, limit int) (Category, []string, error) {
 	i := slices.IndexFunc(categories, func(u Category) bool { return u.Slug == slug })
 	if i < 0 {
-		return Category{}, nil, hub.Errorf(hub.NotFound, "unknown category %q", slug).WithHint("see /categories for all categories")
+		return Category{}, nil, core.Errorf(core.NotFound, "unknown category %q", slug).WithHint("see /categories for all categories")
 	}
 
 	o, err := d.current(ctx)
@@ -295,7 +295,7 @@ func (d *Directory) InCategory(ctx context.Context, slug string, limit int) (Cat
 
 // Named is the name of a server and the time of its last change.
 type Named struct {
-	Name    hub.Name
+	Name    core.Name
 	Updated time.Time
 }
 
@@ -310,7 +310,7 @@ func (d *Directory) Names(ctx context.Context) ([]Named, error) {
 
 	out := make([]Named, 0, len(d.byID))
 	for _, l := range d.byID {
-		if l.seenBy(hub.ViewerOf(ctx)) {
+		if l.seenBy(core.ViewerOf(ctx)) {
 			out = append(out, Named{l.name, l.updated})
 		}
 	}
@@ -325,7 +325,7 @@ const readAtOnce = 500
 
 // Dependents returns the sorted names of the servers whose latest version depends on name. It also reports whether it
 // has checked all servers, which takes several calls on large hubs.
-func (d *Directory) Dependents(ctx context.Context, name hub.Name) (names []hub.Name, complete bool, err error) {
+func (d *Directory) Dependents(ctx context.Context, name core.Name) (names []core.Name, complete bool, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
@@ -340,7 +340,7 @@ func (d *Directory) Dependents(ctx context.Context, name hub.Name) (names []hub.
 		}
 
 		v, err := d.s.store.Version(ctx, id, "latest", false)
-		if err != nil && hub.KindOf(err) != hub.NotFound {
+		if err != nil && core.KindOf(err) != core.NotFound {
 			return nil, false, err
 		}
 
@@ -355,14 +355,14 @@ func (d *Directory) Dependents(ctx context.Context, name hub.Name) (names []hub.
 			continue // stored before validation became stricter; its page still lists it
 		}
 
-		deps, _ := hub.ParseSpecs(m.Dependencies) // probably stored before validation became stricter
+		deps, _ := core.ParseSpecs(m.Dependencies) // probably stored before validation became stricter
 		for _, on := range deps {
 			d.byID[id].dependsOn = append(d.byID[id].dependsOn, on.Name.Claim())
 		}
 	}
 
 	for _, l := range d.byID {
-		if slices.Contains(l.dependsOn, name.Claim()) && l.seenBy(hub.ViewerOf(ctx)) {
+		if slices.Contains(l.dependsOn, name.Claim()) && l.seenBy(core.ViewerOf(ctx)) {
 			names = append(names, l.name)
 		}
 	}
@@ -376,7 +376,7 @@ func (d *Directory) Dependents(ctx context.Context, name hub.Name) (names []hub.
 type Withdrawal struct {
 	Name    string // "@acme/db"
 	Version string
-	State   hub.State
+	State   core.State
 	Reason  string
 	At      time.Time
 }
@@ -406,8 +406,8 @@ func (d *Directory) Withdrawals(ctx context.Context, limit int) ([]Withdrawal, e
 		for _, ev := range events {
 			d.event = ev.Seq
 
-			state := hub.State(strings.TrimPrefix(ev.Action, "version."))
-			if ev.Action != hub.ActionOf(state) || (state != hub.Quarantined && state != hub.Yanked && state != hub.Unpublished) {
+			state := core.State(strings.TrimPrefix(ev.Action, "version."))
+			if ev.Action != core.ActionOf(state) || (state != core.Quarantined && state != core.Yanked && state != core.Unpublished) {
 				continue
 			}
 
@@ -428,7 +428,7 @@ func (d *Directory) Withdrawals(ctx context.Context, limit int) ([]Withdrawal, e
 		_, err := d.s.store.Server(ctx, strings.TrimPrefix(w.Name, "@"))
 		if err == nil {
 			out = append(out, w)
-		} else if hub.KindOf(err) != hub.NotFound { // not for this viewer
+		} else if core.KindOf(err) != core.NotFound { // not for this viewer
 			return nil, err
 		}
 	}

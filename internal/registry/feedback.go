@@ -7,7 +7,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 )
 
@@ -21,20 +21,20 @@ const (
 )
 
 // ReportRate limits the reports from one address, which need no account.
-var ReportRate = hub.Rate{Limit: 20, Window: time.Hour}
+var ReportRate = core.Rate{Limit: 20, Window: time.Hour}
 
 var reportPlatform = lazyregexp.New(`^([a-z0-9]{1,20}/[a-z0-9]{1,20})?$`)
 
 // Report tells the publisher of a server about a problem. Without a version, it is about the latest one. It fails with
 // Invalid for servers from other registries, whose publishers would not read it.
-func (s *Service) Report(ctx context.Context, ref string, r hub.Report) error {
+func (s *Service) Report(ctx context.Context, ref string, r core.Report) error {
 	srv, err := s.Server(ctx, ref)
 	if err != nil {
 		return err
 	}
 
 	if srv.Mirrored() {
-		return hub.Errorf(hub.Invalid, "%s was not published on this hub, so its authors get no reports here", srv.Name).
+		return core.Errorf(core.Invalid, "%s was not published on this hub, so its authors get no reports here", srv.Name).
 			WithHint("contact them %s", cmp.Or(at(srv.Repository), at(srv.Homepage), "where it was published"))
 	}
 
@@ -46,23 +46,23 @@ func (s *Service) Report(ctx context.Context, ref string, r hub.Report) error {
 	r.Message = strings.TrimSpace(strings.ReplaceAll(r.Message, "\r\n", "\n"))
 
 	switch {
-	case r.Kind == hub.ReportFailure:
+	case r.Kind == core.ReportFailure:
 		r.Message = ""
 	case r.Message == "":
-		return hub.Errorf(hub.Invalid, "the message is empty").WithHint("say what you did, and what happened")
+		return core.Errorf(core.Invalid, "the message is empty").WithHint("say what you did, and what happened")
 	default:
-		r.Kind = hub.ReportProblem
+		r.Kind = core.ReportProblem
 	}
 
 	if !reportPlatform.MatchString(r.Platform) || !utf8.ValidString(r.Message) {
-		return hub.Errorf(hub.Invalid, "the platform %.50q or the encoding of the message is invalid", r.Platform).WithHint("use UTF-8, and a platform such as linux/amd64")
+		return core.Errorf(core.Invalid, "the platform %.50q or the encoding of the message is invalid", r.Platform).WithHint("use UTF-8, and a platform such as linux/amd64")
 	}
 
 	if err := plainText("message", r.Message, MaxReport); err != nil {
 		return err
 	}
 
-	r.ID, r.ServerID, r.Version, r.At = hub.NewID(), srv.ID, v.Version, s.now()
+	r.ID, r.ServerID, r.Version, r.At = core.NewID(), srv.ID, v.Version, s.now()
 
 	return s.store.AddReport(ctx, r, keptReports)
 }
@@ -78,11 +78,11 @@ func at(address string) string {
 // Feedback is what the publisher of a server learns from its users.
 type Feedback struct {
 	Downloads int64 // in the last FeedbackDays
-	Reports   []hub.Report
+	Reports   []core.Report
 }
 
 // Count returns the number of reports of a kind.
-func (f Feedback) Count(kind hub.ReportKind) (n int) {
+func (f Feedback) Count(kind core.ReportKind) (n int) {
 	for _, r := range f.Reports {
 		if r.Kind == kind {
 			n++
@@ -94,8 +94,8 @@ func (f Feedback) Count(kind hub.ReportKind) (n int) {
 
 // Feedback returns the downloads of a server and the reports about it. It fails with Forbidden unless the actor may
 // publish it, since reports can contain private data.
-func (s *Service) Feedback(ctx context.Context, actor hub.Actor, srv *hub.Server) (f Feedback, err error) {
-	if err := permitted(actor, hub.MayPublish, string(srv.Name)); err != nil {
+func (s *Service) Feedback(ctx context.Context, actor core.Actor, srv *core.Server) (f Feedback, err error) {
+	if err := permitted(actor, core.MayPublish, string(srv.Name)); err != nil {
 		return f, err
 	}
 
@@ -120,11 +120,11 @@ func (s *Service) Downloads(ctx context.Context, serverID string, days int) (sum
 
 // Notice says that older reports may have been deleted, or is "".
 func (f Feedback) Notice() string {
-	kinds := map[hub.ReportKind]int{}
+	kinds := map[core.ReportKind]int{}
 
 	for _, r := range f.Reports {
 		if kinds[r.Kind]++; kinds[r.Kind] == keptReports {
-			return "The hub keeps only the latest " + hub.Plural(keptReports, "report") + " of each kind; older ones are deleted."
+			return "The hub keeps only the latest " + core.Plural(keptReports, "report") + " of each kind; older ones are deleted."
 		}
 	}
 

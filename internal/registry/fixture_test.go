@@ -16,7 +16,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/backend/sqlstore"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
@@ -50,12 +50,12 @@ type watchedStore struct {
 	claimed  func()      // runs before the result of such a claim arrives
 }
 
-func (s *watchedStore) ClaimJob(ctx context.Context, worker string, kinds []string, now, till time.Time) (*hub.Job, error) {
+func (s *watchedStore) ClaimJob(ctx context.Context, worker string, kinds []string, now, till time.Time) (*core.Job, error) {
 	defer s.claims.Add(1)
 
 	job, err := s.Store.ClaimJob(ctx, worker, kinds, now, till)
 	if err == nil && s.loses.CompareAndSwap(true, false) {
-		return nil, hub.Errorf(hub.Unavailable, "the connection broke after the commit")
+		return nil, core.Errorf(core.Unavailable, "the connection broke after the commit")
 	}
 
 	if err == nil && s.claimed != nil {
@@ -74,7 +74,7 @@ func (s *watchedStore) AddInstalls(ctx context.Context, counts map[string]int64)
 	return s.Store.AddInstalls(ctx, counts)
 }
 
-func (s *watchedStore) Submit(ctx context.Context, sub hub.Submission) error {
+func (s *watchedStore) Submit(ctx context.Context, sub core.Submission) error {
 	if s.gate != nil {
 		s.gate()
 	}
@@ -84,7 +84,7 @@ func (s *watchedStore) Submit(ctx context.Context, sub hub.Submission) error {
 
 // brokenBlobs is a blob store that can fail.
 type brokenBlobs struct {
-	hub.Blobs
+	core.Blobs
 	mu   sync.Mutex
 	fail func() error
 	open int
@@ -191,22 +191,22 @@ func must(t *testing.T, err error) {
 }
 
 // refused fails unless err has the kind and the exact message.
-func refused(t *testing.T, rule string, err error, kind hub.Kind, message string) {
+func refused(t *testing.T, rule string, err error, kind core.Kind, message string) {
 	t.Helper()
 
 	switch {
 	case err == nil:
 		t.Errorf("%s: allowed", rule)
-	case hub.KindOf(err) != kind || err.Error() != message:
-		t.Errorf("%s: %s %q, want %s %q", rule, hub.KindOf(err), err, kind, message)
+	case core.KindOf(err) != kind || err.Error() != message:
+		t.Errorf("%s: %s %q, want %s %q", rule, core.KindOf(err), err, kind, message)
 	}
 }
 
 var (
-	acme   = hub.Actor{AccountID: "acme-id", Name: "acme", Role: hub.RoleUser, Scopes: []hub.Scope{hub.ScopePublish}, Namespaces: []string{"acme", "io.github.acme"}, RequestID: "req-acme"}
-	other  = hub.Actor{AccountID: "other-id", Name: "other", Role: hub.RoleUser, Scopes: []hub.Scope{hub.ScopePublish}, Namespaces: []string{"other"}}
-	reader = hub.Actor{AccountID: "acme-id", Name: "acme", Role: hub.RoleUser, Scopes: []hub.Scope{hub.ScopeRead}, Namespaces: []string{"acme"}}
-	admin  = hub.System("test")
+	acme   = core.Actor{AccountID: "acme-id", Name: "acme", Role: core.RoleUser, Scopes: []core.Scope{core.ScopePublish}, Namespaces: []string{"acme", "io.github.acme"}, RequestID: "req-acme"}
+	other  = core.Actor{AccountID: "other-id", Name: "other", Role: core.RoleUser, Scopes: []core.Scope{core.ScopePublish}, Namespaces: []string{"other"}}
+	reader = core.Actor{AccountID: "acme-id", Name: "acme", Role: core.RoleUser, Scopes: []core.Scope{core.ScopeRead}, Namespaces: []string{"acme"}}
+	admin  = core.System("test")
 )
 
 // remoteJSON returns an mcp.json that needs no bundle.
@@ -215,20 +215,20 @@ func remoteJSON(name, version string) []byte {
 		"servers": {"notes": {"url": "https://notes.example.com/mcp", "transport": "streamable-http", "capabilities": {"tools": ["write_note"]}}}}`, name, version)
 }
 
-func (f *fixture) publish(name, version string) *hub.Version {
+func (f *fixture) publish(name, version string) *core.Version {
 	f.t.Helper()
-	v, err := f.Publish(f.t.Context(), acme, registry.Publish{Format: hub.FormatMCP, Manifest: remoteJSON(name, version)})
+	v, err := f.Publish(f.t.Context(), acme, registry.Publish{Format: core.FormatMCP, Manifest: remoteJSON(name, version)})
 	must(f.t, err)
 
 	return v
 }
 
 // submitBundle publishes a version with a bundle, which a job checks.
-func (f *fixture) submitBundle(version string) *hub.Version {
+func (f *fixture) submitBundle(version string) *core.Version {
 	f.t.Helper()
 
 	manifest := fmt.Appendf(nil, `{"name": "@acme/weather", "version": %q, "description": "Tells the weather of a city.", "license": "MIT", "servers": {"weather": {"command": "bin/weather"}}}`, version)
-	v, err := f.Publish(f.t.Context(), acme, registry.Publish{Format: hub.FormatMCP, Manifest: manifest,
+	v, err := f.Publish(f.t.Context(), acme, registry.Publish{Format: core.FormatMCP, Manifest: manifest,
 		Bundle: bytes.NewReader(targz(f.t, map[string]string{"mcp.json": string(manifest), "bin/weather": "#!/bin/sh\n", "README.md": "# Weather"}))})
 	must(f.t, err)
 
@@ -255,7 +255,7 @@ func targz(t *testing.T, files map[string]string) []byte {
 	return b.Bytes()
 }
 
-func (f *fixture) state(id string) hub.State {
+func (f *fixture) state(id string) core.State {
 	f.t.Helper()
 	v, err := f.store.VersionByID(f.t.Context(), id)
 	must(f.t, err)

@@ -6,11 +6,11 @@ import (
 	"io"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // withFlag returns a hold that also waits for what a stage asked for. h may be nil.
-func (h *Hold) withFlag(v *hub.Version, by, flag string) *Hold {
+func (h *Hold) withFlag(v *core.Version, by, flag string) *Hold {
 	if flag == "" {
 		return h
 	}
@@ -26,10 +26,10 @@ func (h *Hold) withFlag(v *hub.Version, by, flag string) *Hold {
 }
 
 // storeHold creates or replaces the hold of a version.
-func (s *Service) storeHold(ctx context.Context, id string, h Hold, ev hub.Event) error {
+func (s *Service) storeHold(ctx context.Context, id string, h Hold, ev core.Event) error {
 	row, err := s.holds().Get(ctx, id)
-	if hub.KindOf(err) == hub.NotFound {
-		row, err = &hub.Row[Hold]{Key: id}, nil
+	if core.KindOf(err) == core.NotFound {
+		row, err = &core.Row[Hold]{Key: id}, nil
 	}
 
 	if err != nil {
@@ -43,9 +43,9 @@ func (s *Service) storeHold(ctx context.Context, id string, h Hold, ev hub.Event
 
 // Flag keeps a version in review from being published. With an empty reason, it lifts that, and publishes the version unless
 // it waits for something else. It fails with Forbidden unless the actor is an administrator.
-func (s *Service) Flag(ctx context.Context, actor hub.Actor, id, reason string) error {
+func (s *Service) Flag(ctx context.Context, actor core.Actor, id, reason string) error {
 	if !actor.Admin() {
-		return hub.Errorf(hub.Forbidden, "only moderators can hold and release versions")
+		return core.Errorf(core.Forbidden, "only moderators can hold and release versions")
 	}
 
 	r, row, err := s.review(ctx, actor, id)
@@ -70,12 +70,12 @@ func (s *Service) Flag(ctx context.Context, actor hub.Actor, id, reason string) 
 	}
 
 	ev := s.event(actor, ActionHoldChanged, r.Version.ServerID, label(r.Version.Name, r.Version.Version))
-	ev.Before, ev.After = hub.JSON(r.Hold), hub.JSON(row.Value)
+	ev.Before, ev.After = core.JSON(r.Hold), core.JSON(row.Value)
 
 	return s.holds().Save(ctx, row, ev)
 }
 
 // OpenBundle opens the bundle of a version in any state, for the hub's own checks.
-func (s *Service) OpenBundle(ctx context.Context, v *hub.Version) (io.ReadCloser, error) {
+func (s *Service) OpenBundle(ctx context.Context, v *core.Version) (io.ReadCloser, error) {
 	return s.openBundle(ctx, v)
 }

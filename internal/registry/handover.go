@@ -5,11 +5,11 @@ import (
 	"context"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // anyAccount returns a person or organization by ID, email address, or current or former name, for administrators.
-func (s *Service) anyAccount(ctx context.Context, ref string) (*hub.Account, error) {
+func (s *Service) anyAccount(ctx context.Context, ref string) (*core.Account, error) {
 	ref, err := s.CurrentName(ctx, strings.TrimPrefix(ref, "@"))
 	if err != nil {
 		return nil, err
@@ -20,13 +20,13 @@ func (s *Service) anyAccount(ctx context.Context, ref string) (*hub.Account, err
 
 // HandOver gives a namespace with its servers to a person or organization, regardless of its owner. If it is the name of its owner, that
 // account gets another name, which HandOver returns. It fails with Forbidden unless the actor is an administrator.
-func (s *Service) HandOver(ctx context.Context, actor hub.Actor, scope, recipient string) (renamed string, err error) {
+func (s *Service) HandOver(ctx context.Context, actor core.Actor, scope, recipient string) (renamed string, err error) {
 	taken := s.ClaimNamespace(ctx, actor, scope, recipient)
-	if hub.KindOf(taken) != hub.Exists {
+	if core.KindOf(taken) != core.Exists {
 		return "", taken
 	}
 
-	if scope, err = hub.ParseScope(scope); err != nil {
+	if scope, err = core.ParseScope(scope); err != nil {
 		return "", err
 	}
 
@@ -45,7 +45,7 @@ func (s *Service) HandOver(ctx context.Context, actor hub.Actor, scope, recipien
 		if renamed, err = s.vacate(ctx, actor, own); err != nil {
 			return "", err
 		}
-	case err != nil && hub.KindOf(err) != hub.NotFound:
+	case err != nil && core.KindOf(err) != core.NotFound:
 		return "", err
 	}
 
@@ -53,19 +53,19 @@ func (s *Service) HandOver(ctx context.Context, actor hub.Actor, scope, recipien
 }
 
 // vacate gives an account a name that resembles no other, so that its namespace can pass to someone else.
-func (s *Service) vacate(ctx context.Context, actor hub.Actor, acc *hub.Account) (string, error) {
+func (s *Service) vacate(ctx context.Context, actor core.Actor, acc *core.Account) (string, error) {
 	name := "former-" + acc.ID[max(0, len(acc.ID)-12):]
 	return name, s.store.VacateName(ctx, acc.ID, name, s.change(actor, "account.renamed", acc.ID, name, "name", acc.Name, name))
 }
 
 // AddMember makes a person a member of an organization without an invitation, or sets their role. It fails with Forbidden unless
 // the actor is an administrator.
-func (s *Service) AddMember(ctx context.Context, actor hub.Actor, org, person string, role hub.MemberRole) error {
+func (s *Service) AddMember(ctx context.Context, actor core.Actor, org, person string, role core.MemberRole) error {
 	if err := cmp.Or(mustAdminister(actor), checkRole(role)); err != nil {
 		return err
 	}
 
-	o, err := s.Organization(ctx, actor, hub.MayManage, org)
+	o, err := s.Organization(ctx, actor, core.MayManage, org)
 	if err != nil {
 		return err
 	}
@@ -75,8 +75,8 @@ func (s *Service) AddMember(ctx context.Context, actor hub.Actor, org, person st
 		return err
 	}
 
-	if acc.Role == hub.RoleOrganization {
-		return hub.Errorf(hub.Invalid, "%s is an organization; only people can be members", acc.Name)
+	if acc.Role == core.RoleOrganization {
+		return core.Errorf(core.Invalid, "%s is an organization; only people can be members", acc.Name)
 	}
 
 	if err := s.forgetRemoval(ctx, o.ID, acc.ID); err != nil {
@@ -85,5 +85,5 @@ func (s *Service) AddMember(ctx context.Context, actor hub.Actor, org, person st
 
 	before, _ := o.member(acc.ID) // a new member has no role
 
-	return s.store.SetMember(ctx, hub.Member{GroupID: o.ID, AccountID: acc.ID, Role: role}, s.change(actor, "member.updated", o.ID, o.Name+": "+acc.Name, "role", before.Role, role))
+	return s.store.SetMember(ctx, core.Member{GroupID: o.ID, AccountID: acc.ID, Role: role}, s.change(actor, "member.updated", o.ID, o.Name+": "+acc.Name, "role", before.Role, role))
 }

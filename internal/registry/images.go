@@ -5,23 +5,23 @@ import (
 	"encoding/json"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
 // ImageUse is a container image that a version uses.
 type ImageUse struct {
-	Name        hub.Name
+	Name        core.Name
 	Version     string
-	Restriction hub.Visibility // of the server
-	State       hub.State
+	Restriction core.Visibility // of the server
+	State       core.State
 	Reference   string // as written by the publisher: "hub.example.com/acme/db:1.2.0"
 }
 
 // ImagesOf returns the images used by the visible versions of a namespace's servers. It excludes unpublished versions,
 // since their images may be deleted, and imported versions, which do not use images of this hub.
 func (s *Service) ImagesOf(ctx context.Context, namespace string) ([]ImageUse, error) {
-	ctx = hub.SeeingAll(ctx) // they decide what must be kept
+	ctx = core.SeeingAll(ctx) // they decide what must be kept
 
 	servers, err := s.everIn(ctx, namespace)
 	if err != nil {
@@ -39,7 +39,7 @@ func (s *Service) ImagesOf(ctx context.Context, namespace string) ([]ImageUse, e
 		for _, v := range versions {
 			for _, use := range ImagesOfVersion(v) {
 				if use.Restriction = srv.Restriction; Recalled(v) {
-					use.State = hub.Quarantined
+					use.State = core.Quarantined
 				}
 
 				uses = append(uses, use)
@@ -65,7 +65,7 @@ func (s *Service) heldImages(ctx context.Context, namespace string) (uses []Imag
 		}
 
 		v, err := s.store.VersionByID(ctx, row.Key)
-		if hub.KindOf(err) == hub.NotFound {
+		if core.KindOf(err) == core.NotFound {
 			continue
 		}
 
@@ -74,7 +74,7 @@ func (s *Service) heldImages(ctx context.Context, namespace string) (uses []Imag
 		}
 
 		for _, use := range ImagesOfVersion(v) {
-			use.Restriction = hub.Private
+			use.Restriction = core.Private
 			uses = append(uses, use)
 		}
 	}
@@ -84,7 +84,7 @@ func (s *Service) heldImages(ctx context.Context, namespace string) (uses []Imag
 
 // everIn returns the servers that were published to a namespace, including those that have moved: their versions still use its
 // images.
-func (s *Service) everIn(ctx context.Context, namespace string) (all []*hub.Server, err error) {
+func (s *Service) everIn(ctx context.Context, namespace string) (all []*core.Server, err error) {
 	moved, err := s.store.MovedFrom(ctx, namespace)
 	if err != nil {
 		return nil, err
@@ -99,19 +99,19 @@ func (s *Service) everIn(ctx context.Context, namespace string) (all []*hub.Serv
 		all = append(all, servers...)
 	}
 
-	for q := (hub.ServerQuery{Sort: hub.SortName, Limit: 100, Scope: namespace, Mirrored: new(false)}); ; {
+	for q := (core.ServerQuery{Sort: core.SortName, Limit: 100, Scope: namespace, Mirrored: new(false)}); ; {
 		page, err := s.store.List(ctx, q)
 		if all = append(all, page...); err != nil || len(page) < q.Limit {
 			return all, err
 		}
 
-		q.After = &hub.ServerAfter{Name: page[len(page)-1].Name}
+		q.After = &core.ServerAfter{Name: page[len(page)-1].Name}
 	}
 }
 
 // ImagesOfVersion returns the images that a version uses, or nil if it was unpublished.
-func ImagesOfVersion(v *hub.Version) []ImageUse {
-	if v.State == hub.Unpublished {
+func ImagesOfVersion(v *core.Version) []ImageUse {
+	if v.State == core.Unpublished {
 		return nil
 	}
 
@@ -138,6 +138,6 @@ func ImagesOfVersion(v *hub.Version) []ImageUse {
 
 // MayPushImages returns an error unless the actor may publish to a whole namespace. It fails with Unauthenticated, or with
 // Forbidden and the actor's namespaces.
-func (s *Service) MayPushImages(actor hub.Actor, namespace string) error {
-	return permitted(actor, hub.MayPublish, namespace)
+func (s *Service) MayPushImages(actor core.Actor, namespace string) error {
+	return permitted(actor, core.MayPublish, namespace)
 }

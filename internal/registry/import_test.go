@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
@@ -67,7 +67,7 @@ func TestImportAddsUp(t *testing.T) {
 	}
 
 	_, err = f.Import(t.Context(), acme, entries)
-	refused(t, "not an administrator", err, hub.Forbidden, "only administrators can import catalogs")
+	refused(t, "not an administrator", err, core.Forbidden, "only administrators can import catalogs")
 
 	v, err := f.Version(t.Context(), "io.github.far/weather", "latest")
 	must(t, err)
@@ -76,10 +76,10 @@ func TestImportAddsUp(t *testing.T) {
 		t.Errorf("version %+v", v)
 	}
 
-	_, err = f.Publish(t.Context(), admin, registry.Publish{Format: hub.FormatMCP, Manifest: remoteJSON("io.github.far/weather", "2.0.0")})
+	_, err = f.Publish(t.Context(), admin, registry.Publish{Format: core.FormatMCP, Manifest: remoteJSON("io.github.far/weather", "2.0.0")})
 	srv, serr := f.Server(t.Context(), "io.github.far/weather")
 	must(t, serr)
-	refused(t, "publishing over what is mirrored", err, hub.Exists, "io.github.far/weather is mirrored from "+srv.Origin+", so you can't publish it on this hub")
+	refused(t, "publishing over what is mirrored", err, core.Exists, "io.github.far/weather is mirrored from "+srv.Origin+", so you can't publish it on this hub")
 }
 
 // upstream is a mock registry with two entries per page.
@@ -178,7 +178,7 @@ func TestSync(t *testing.T) {
 	u.cutAfter = 1
 
 	got, _, err := u.sync(t, f)
-	if hub.KindOf(err) != hub.Unavailable || got != "1 pages: imported 2 updated 0 unchanged 0 refused 0" {
+	if core.KindOf(err) != core.Unavailable || got != "1 pages: imported 2 updated 0 unchanged 0 refused 0" {
 		t.Fatalf("cut off: %s, %v", got, err)
 	}
 
@@ -211,7 +211,7 @@ func TestSync(t *testing.T) {
 		t.Errorf("what changed: %s", got)
 	}
 
-	for ref, want := range map[string]hub.State{"aa": hub.Yanked, "bb": hub.Deprecated, "cc": hub.Published} {
+	for ref, want := range map[string]core.State{"aa": core.Yanked, "bb": core.Deprecated, "cc": core.Published} {
 		v, err := f.Version(t.Context(), "io.github.far/"+ref, "latest")
 		must(t, err)
 
@@ -232,7 +232,7 @@ func TestSync(t *testing.T) {
 	}
 
 	_, err = f.Sync(t.Context(), acme, &catalogs.Mirror{HTTP: u.Client(), Attempts: 1}, u.URL+"/", false)
-	refused(t, "not an administrator", err, hub.Forbidden, "only administrators can import catalogs")
+	refused(t, "not an administrator", err, core.Forbidden, "only administrators can import catalogs")
 }
 
 // TestSyncNeverTakesOver: other registries cannot change servers that were published on this hub.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // ImportReport counts the results of importing a catalog. Imported, Updated, Unchanged, Refused and Blocked add up to
@@ -37,7 +37,7 @@ type ImportEntry struct {
 
 // Import stores entries of other catalogs as mirrored servers. It skips invalid and blocked entries, and only fails if
 // the store does. Importing the same entries again changes nothing.
-func (s *Service) Import(ctx context.Context, actor hub.Actor, entries []catalogs.Entry) (*ImportReport, error) {
+func (s *Service) Import(ctx context.Context, actor core.Actor, entries []catalogs.Entry) (*ImportReport, error) {
 	lists, err := s.Lists(ctx, actor) // only for administrators
 	if err != nil {
 		return nil, err
@@ -59,7 +59,7 @@ func (s *Service) Import(ctx context.Context, actor hub.Actor, entries []catalog
 	return report, nil
 }
 
-func (s *Service) importOne(ctx context.Context, actor hub.Actor, e *catalogs.Entry, lists *Lists) (ImportEntry, error) {
+func (s *Service) importOne(ctx context.Context, actor core.Actor, e *catalogs.Entry, lists *Lists) (ImportEntry, error) {
 	row := ImportEntry{Source: e.Source, Name: e.Name, Status: "refused", Reason: e.Refused, Warnings: e.Warnings}
 	if row.Warnings == nil {
 		row.Warnings = []string{}
@@ -82,7 +82,7 @@ func (s *Service) importOne(ctx context.Context, actor hub.Actor, e *catalogs.En
 	}
 
 	now := s.now()
-	srv.ID, v.ID = hub.NewID(), hub.NewID()
+	srv.ID, v.ID = core.NewID(), core.NewID()
 
 	srv.CreatedAt, v.CreatedAt = now, now
 	if v.PublishedAt.IsZero() {
@@ -94,22 +94,22 @@ func (s *Service) importOne(ctx context.Context, actor hub.Actor, e *catalogs.En
 	}
 
 	v.ServerID, v.Name, v.Mirrored = srv.ID, srv.Name, true
-	srv.Score = hub.Score(&srv, v.Facts, v.Readme != "")
-	ev := s.event(actor, hub.ActionOf(v.State), v.ID, label(srv.Name, v.Version))
+	srv.Score = core.Score(&srv, v.Facts, v.Readme != "")
+	ev := s.event(actor, core.ActionOf(v.State), v.ID, label(srv.Name, v.Version))
 	ev.Reason = importedFrom(srv.Origin)
 
 	result, err := s.store.Import(ctx, &srv, &v, ev)
-	switch hub.KindOf(err) {
+	switch core.KindOf(err) {
 	case "":
 		if err != nil {
 			return row, fmt.Errorf("import %s: %w", e.Source, err)
 		}
 
 		row.Status = string(result)
-		if result == hub.Kept {
-			row.Status, row.Removed = string(hub.Unchanged), true
+		if result == core.Kept {
+			row.Status, row.Removed = string(core.Unchanged), true
 		}
-	case hub.Unavailable:
+	case core.Unavailable:
 		return row, err
 	default:
 		row.Reason = err.Error()
@@ -124,11 +124,11 @@ func (r *ImportReport) add(row ImportEntry) {
 	}
 
 	switch row.Status {
-	case string(hub.Imported):
+	case string(core.Imported):
 		r.Imported++
-	case string(hub.Updated):
+	case string(core.Updated):
 		r.Updated++
-	case string(hub.Unchanged):
+	case string(core.Unchanged):
 		r.Unchanged++
 	case Blocked:
 		r.Blocked++

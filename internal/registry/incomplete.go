@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/bundle"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/missing"
 )
@@ -17,9 +17,9 @@ const incompleteKey = "incomplete-versions"
 
 // incomplete has the results for versions that were published before hubs checked whether they can start.
 type incomplete struct {
-	After hub.Name   `json:"after"` // the last server that was checked
-	Done  bool       `json:"done"`
-	Found []hub.Name `json:"found"`
+	After core.Name   `json:"after"` // the last server that was checked
+	Done  bool        `json:"done"`
+	Found []core.Name `json:"found"`
 }
 
 // reportIncomplete logs servers whose latest version lacks files or packages that it needs to start. Newer versions are
@@ -33,16 +33,16 @@ func (s *Service) reportIncomplete(ctx context.Context) {
 		err = json.Unmarshal(data, &known)
 	}
 
-	if err != nil && hub.KindOf(err) != hub.NotFound {
+	if err != nil && core.KindOf(err) != core.NotFound {
 		s.log.WarnContext(ctx, "could not check published versions for missing files", "error", err)
 		return
 	}
 
-	var still []hub.Name
+	var still []core.Name
 
 	for _, name := range known.Found {
 		srv, err := s.store.Server(ctx, string(name))
-		if hub.KindOf(err) == hub.NotFound {
+		if core.KindOf(err) == core.NotFound {
 			continue
 		}
 
@@ -81,11 +81,11 @@ func (s *Service) reportIncomplete(ctx context.Context) {
 // findIncomplete continues after the last checked server.
 func (s *Service) findIncomplete(ctx context.Context, known *incomplete) error {
 	here := false
-	q := hub.ServerQuery{Sort: hub.SortName, Limit: 100, Mirrored: &here}
+	q := core.ServerQuery{Sort: core.SortName, Limit: 100, Mirrored: &here}
 
 	for {
 		if known.After != "" {
-			q.After = &hub.ServerAfter{Name: known.After}
+			q.After = &core.ServerAfter{Name: known.After}
 		}
 
 		page, err := s.store.List(ctx, q)
@@ -119,18 +119,18 @@ func (s *Service) findIncomplete(ctx context.Context, known *incomplete) error {
 
 // logIncomplete reports whether the latest version of a server lacks something, and logs what it lacks and how to
 // remove it. It returns an error if it cannot tell now. It ignores versions with a missing or damaged bundle.
-func (s *Service) logIncomplete(ctx context.Context, srv *hub.Server) (bool, error) {
+func (s *Service) logIncomplete(ctx context.Context, srv *core.Server) (bool, error) {
 	v, err := s.VersionOf(ctx, srv, "latest")
-	if err != nil && hub.KindOf(err) != hub.NotFound && hub.KindOf(err) != hub.Gone {
+	if err != nil && core.KindOf(err) != core.NotFound && core.KindOf(err) != core.Gone {
 		return false, err
 	}
 
-	if err != nil || v.Format != hub.FormatMCP || v.State != hub.Published {
+	if err != nil || v.Format != core.FormatMCP || v.State != core.Published {
 		return false, nil
 	}
 
 	why, err := s.lacks(ctx, v)
-	if k := hub.KindOf(err); err != nil && (k == "" || k == hub.Unavailable) {
+	if k := core.KindOf(err); err != nil && (k == "" || k == core.Unavailable) {
 		return false, err
 	}
 
@@ -145,7 +145,7 @@ func (s *Service) logIncomplete(ctx context.Context, srv *hub.Server) (bool, err
 }
 
 // lacks returns the result of missing.Check for a published version, or an error if it cannot be read.
-func (s *Service) lacks(ctx context.Context, v *hub.Version) (why, err error) {
+func (s *Service) lacks(ctx context.Context, v *core.Version) (why, err error) {
 	m, _, err := manifest.Parse(v.Manifest)
 	if err != nil {
 		return nil, err

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/google/uuid"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
@@ -22,8 +22,8 @@ func commandJSON(version, command string) string {
 func TestPublishRefusesWhatUsersCannotStart(t *testing.T) {
 	f := newFixture(t)
 	f.run(f.Service)
-	_, err := f.Publish(t.Context(), acme, registry.Publish{Format: hub.FormatMCP, Manifest: []byte(commandJSON("1.0.0", `{"command": "python", "args": ["-m", "color_mcp.server"]}`))})
-	refused(t, "a module without files", err, hub.Invalid, `servers.a starts the Python module "color_mcp.server", which would not be published`)
+	_, err := f.Publish(t.Context(), acme, registry.Publish{Format: core.FormatMCP, Manifest: []byte(commandJSON("1.0.0", `{"command": "python", "args": ["-m", "color_mcp.server"]}`))})
+	refused(t, "a module without files", err, core.Invalid, `servers.a starts the Python module "color_mcp.server", which would not be published`)
 
 	for version, files := range map[string]map[string]string{
 		"1.0.1": {"dist/index.js": `import {z} from "zod"`, "package.json": `{"dependencies":{"zod":"^3"}}`},
@@ -32,13 +32,13 @@ func TestPublishRefusesWhatUsersCannotStart(t *testing.T) {
 	} {
 		manifest := commandJSON(version, `{"command": "node", "args": ["${bundle}/dist/index.js"]}`)
 		files["mcp.json"] = manifest
-		v, err := f.Publish(t.Context(), acme, registry.Publish{Format: hub.FormatMCP, Manifest: []byte(manifest), Bundle: bytes.NewReader(targz(t, files))})
+		v, err := f.Publish(t.Context(), acme, registry.Publish{Format: core.FormatMCP, Manifest: []byte(manifest), Bundle: bytes.NewReader(targz(t, files))})
 		must(t, err)
 		f.await(version, func() bool { return !f.state(v.ID).Pending() })
 
-		want := hub.Rejected
+		want := core.Rejected
 		if version == "1.0.3" {
-			want = hub.Published
+			want = core.Published
 		}
 
 		if got := f.state(v.ID); got != want {
@@ -77,12 +77,12 @@ func TestIncompleteVersionsAreLogged(t *testing.T) {
 	must(t, err)
 
 	old := *first
-	old.State = hub.Submitted
+	old.State = core.Submitted
 	old.ID, old.Version = uuid.Must(uuid.NewV7()).String(), "1.1.0"
 	old.Manifest = []byte(commandJSON("1.1.0", `{"command": "python", "args": ["-m", "color_mcp.server"]}`))
 	old.ManifestDigest = digest.SHA256(old.Manifest)
-	must(t, f.store.Submit(t.Context(), hub.Submission{Server: srv, Version: &old, Steps: []hub.Step{{To: hub.Validating}, {To: hub.Scanning}, {To: hub.Published}},
-		Event: hub.Event{At: f.clock.now(), Action: hub.ActionVersionSubmitted, Subject: old.ID}}))
+	must(t, f.store.Submit(t.Context(), core.Submission{Server: srv, Version: &old, Steps: []core.Step{{To: core.Validating}, {To: core.Scanning}, {To: core.Published}},
+		Event: core.Event{At: f.clock.now(), Action: core.ActionVersionSubmitted, Subject: old.ID}}))
 
 	for range 2 {
 		log := &lines{}

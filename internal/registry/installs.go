@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // counter collects counts by server ID in memory, to avoid one write for each.
@@ -63,7 +63,7 @@ func (s *Service) Installed(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 
-	most, err := s.store.List(ctx, hub.ServerQuery{Sort: hub.SortInstalls, Limit: 1})
+	most, err := s.store.List(ctx, core.ServerQuery{Sort: core.SortInstalls, Limit: 1})
 	if err != nil {
 		return false, err
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // MaxMessage is the maximum length of the reason for a state change, in characters (official registry schema).
@@ -12,16 +12,16 @@ const MaxMessage = 500
 
 // Change is a requested state change of a published version.
 type Change struct {
-	To          hub.State // Published, Deprecated, Yanked, Quarantined, Unpublished
+	To          core.State // Published, Deprecated, Yanked, Quarantined, Unpublished
 	Message     string
 	Replacement string // name of the replacement server; Deprecated only
 }
 
 // ChangeState changes the state of a version that the actor owns. Versions can only be unpublished within
-// hub.UnpublishWindow after publishing and while no other server needs them; their numbers cannot be reused. Only
+// core.UnpublishWindow after publishing and while no other server needs them; their numbers cannot be reused. Only
 // administrators can quarantine versions or release them. It fails with Forbidden, NotFound, or Conflict if the change
 // is not allowed or changes nothing.
-func (s *Service) ChangeState(ctx context.Context, actor hub.Actor, ref, version string, c Change) (*hub.Version, error) {
+func (s *Service) ChangeState(ctx context.Context, actor core.Actor, ref, version string, c Change) (*core.Version, error) {
 	v, err := s.owned(ctx, actor, ref, version)
 	if err != nil {
 		return nil, err
@@ -35,7 +35,7 @@ func (s *Service) ChangeState(ctx context.Context, actor hub.Actor, ref, version
 		return nil, err
 	}
 
-	if c.To == hub.Unpublished {
+	if c.To == core.Unpublished {
 		if err := s.notNeeded(ctx, v); err != nil {
 			return nil, err
 		}
@@ -44,14 +44,14 @@ func (s *Service) ChangeState(ctx context.Context, actor hub.Actor, ref, version
 	if c.Replacement != "" {
 		srv, err := s.Server(ctx, c.Replacement)
 		if err != nil {
-			return nil, hub.Errorf(hub.Invalid, "the replacement %q is not on this hub", c.Replacement).WithCause(err)
+			return nil, core.Errorf(core.Invalid, "the replacement %q is not on this hub", c.Replacement).WithCause(err)
 		}
 
 		c.Replacement = srv.Name.String()
 	}
 
-	done, err := s.store.Transition(ctx, hub.Transition{
-		VersionID: v.ID, From: v.State, Steps: []hub.Step{{To: c.To, Reason: c.Message}},
+	done, err := s.store.Transition(ctx, core.Transition{
+		VersionID: v.ID, From: v.State, Steps: []core.Step{{To: c.To, Reason: c.Message}},
 		Message: c.Message, Replacement: c.Replacement, Event: s.event(actor, "", v.ID, label(v.Name, v.Version)),
 	})
 	if err != nil {
@@ -64,25 +64,25 @@ func (s *Service) ChangeState(ctx context.Context, actor hub.Actor, ref, version
 }
 
 // owned returns a visible version in any state that the actor may change.
-func (s *Service) owned(ctx context.Context, actor hub.Actor, ref, version string) (*hub.Version, error) {
+func (s *Service) owned(ctx context.Context, actor core.Actor, ref, version string) (*core.Version, error) {
 	srv, err := s.Server(ctx, ref)
 	if err != nil {
 		return nil, err
 	}
 
-	if err := s.Authorize(ctx, actor, hub.MayMaintain, string(srv.Name)); err != nil {
+	if err := s.Authorize(ctx, actor, core.MayMaintain, string(srv.Name)); err != nil {
 		return nil, err
 	}
 
 	v, err := s.store.Version(ctx, srv.ID, version, false)
-	if hub.KindOf(err) == hub.NotFound {
-		return nil, hub.Errorf(hub.NotFound, "%s has no version %q", srv.Name, version).WithHint("its latest version is %s", srv.Latest.Version)
+	if core.KindOf(err) == core.NotFound {
+		return nil, core.Errorf(core.NotFound, "%s has no version %q", srv.Name, version).WithHint("its latest version is %s", srv.Latest.Version)
 	}
 
 	return v, err
 }
 
-func (s *Service) mayChange(actor hub.Actor, v *hub.Version, c Change) error {
+func (s *Service) mayChange(actor core.Actor, v *core.Version, c Change) error {
 	what := label(v.Name, v.Version)
 
 	if err := checkMessage(c.Message); err != nil {
@@ -90,11 +90,11 @@ func (s *Service) mayChange(actor hub.Actor, v *hub.Version, c Change) error {
 	}
 
 	if c.To == v.State && c.Message == v.Message && c.Replacement == v.Replacement {
-		return hub.Errorf(hub.Conflict, "%s is already %s", what, v.State).WithHint("nothing to do")
+		return core.Errorf(core.Conflict, "%s is already %s", what, v.State).WithHint("nothing to do")
 	}
 
-	if (c.To == hub.Quarantined || v.State == hub.Quarantined) && !actor.Admin() {
-		return hub.Errorf(hub.Forbidden, "%s: only administrators can quarantine and release versions", what)
+	if (c.To == core.Quarantined || v.State == core.Quarantined) && !actor.Admin() {
+		return core.Errorf(core.Forbidden, "%s: only administrators can quarantine and release versions", what)
 	}
 
 	if err := keepsRecall(actor, v, c); err != nil {
@@ -102,12 +102,12 @@ func (s *Service) mayChange(actor hub.Actor, v *hub.Version, c Change) error {
 	}
 
 	if !v.State.CanBecome(c.To) {
-		return hub.Errorf(hub.Conflict, "%s is %s and can't be changed to %s", what, v.State, c.To)
+		return core.Errorf(core.Conflict, "%s is %s and can't be changed to %s", what, v.State, c.To)
 	}
 
-	if c.To == hub.Unpublished {
-		if age := s.now().Sub(v.PublishedAt); age > hub.UnpublishWindow {
-			return hub.Errorf(hub.Conflict, "%s was published %s ago; versions can only be unpublished within %s", what, age.Round(time.Minute), hub.UnpublishWindow).
+	if c.To == core.Unpublished {
+		if age := s.now().Sub(v.PublishedAt); age > core.UnpublishWindow {
+			return core.Errorf(core.Conflict, "%s was published %s ago; versions can only be unpublished within %s", what, age.Round(time.Minute), core.UnpublishWindow).
 				WithHint("yank it instead: new installs skip it, and existing lockfiles keep working")
 		}
 	}
@@ -117,7 +117,7 @@ func (s *Service) mayChange(actor hub.Actor, v *hub.Version, c Change) error {
 
 func checkMessage(message string) error {
 	if n := len([]rune(message)); n > MaxMessage {
-		return hub.Errorf(hub.Invalid, "the message has %d characters; the maximum is %d", n, MaxMessage)
+		return core.Errorf(core.Invalid, "the message has %d characters; the maximum is %d", n, MaxMessage)
 	}
 
 	return nil
@@ -125,13 +125,13 @@ func checkMessage(message string) error {
 
 // ChangeAll changes the official status of all versions of a server, one by one, and returns the changed ones. It fails
 // with Conflict if there are none.
-func (s *Service) ChangeAll(ctx context.Context, actor hub.Actor, ref string, c Change) ([]*hub.Version, error) {
+func (s *Service) ChangeAll(ctx context.Context, actor core.Actor, ref string, c Change) ([]*core.Version, error) {
 	srv, versions, err := s.Versions(ctx, ref)
 	if err != nil {
 		return nil, err
 	}
 
-	if err := s.Authorize(ctx, actor, hub.MayMaintain, string(srv.Name)); err != nil {
+	if err := s.Authorize(ctx, actor, core.MayMaintain, string(srv.Name)); err != nil {
 		return nil, err
 	}
 
@@ -139,25 +139,25 @@ func (s *Service) ChangeAll(ctx context.Context, actor hub.Actor, ref string, c 
 		return nil, err
 	}
 
-	var transitions []hub.Transition
+	var transitions []core.Transition
 
 	for _, v := range versions {
 		if (v.State == c.To && v.Message == c.Message) || s.mayChange(actor, v, c) != nil || s.notRemoved(ctx, actor, v, c.To) != nil {
 			continue
 		}
 
-		if Recalled(v) && c.To == hub.Yanked { // otherwise it could be downloaded again
+		if Recalled(v) && c.To == core.Yanked { // otherwise it could be downloaded again
 			continue
 		}
 
-		transitions = append(transitions, hub.Transition{
-			VersionID: v.ID, From: v.State, Steps: []hub.Step{{To: c.To, Reason: c.Message}}, Message: c.Message,
+		transitions = append(transitions, core.Transition{
+			VersionID: v.ID, From: v.State, Steps: []core.Step{{To: c.To, Reason: c.Message}}, Message: c.Message,
 			Event: s.event(actor, "", v.ID, label(v.Name, v.Version)),
 		})
 	}
 
 	if len(transitions) == 0 {
-		return nil, hub.Errorf(hub.Conflict, "no version of %s needs a change", srv.Name).WithHint("all versions are already %s", c.To)
+		return nil, core.Errorf(core.Conflict, "no version of %s needs a change", srv.Name).WithHint("all versions are already %s", c.To)
 	}
 
 	done, err := s.store.TransitionAll(ctx, transitions)
@@ -171,13 +171,13 @@ func (s *Service) ChangeAll(ctx context.Context, actor hub.Actor, ref string, c 
 }
 
 // Stages returns the stages that a version has passed. It fails with Forbidden unless the actor may publish to it.
-func (s *Service) Stages(ctx context.Context, actor hub.Actor, ref, version string) (*hub.Version, []hub.Event, error) {
-	name, err := hub.ParseMirrorName(ref)
+func (s *Service) Stages(ctx context.Context, actor core.Actor, ref, version string) (*core.Version, []core.Event, error) {
+	name, err := core.ParseMirrorName(ref)
 	if err != nil {
 		return nil, nil, err
 	}
 
-	if err := permitted(actor, hub.MayStage, string(name)); err != nil {
+	if err := permitted(actor, core.MayStage, string(name)); err != nil {
 		return nil, nil, err
 	}
 
@@ -191,7 +191,7 @@ func (s *Service) Stages(ctx context.Context, actor hub.Actor, ref, version stri
 		return nil, nil, err
 	}
 
-	events, err := s.store.EventsOf(ctx, v.ID, hub.NoLimit)
+	events, err := s.store.EventsOf(ctx, v.ID, core.NoLimit)
 
 	return v, events, err
 }

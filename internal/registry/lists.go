@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 )
 
@@ -40,7 +40,7 @@ type Lists struct {
 }
 
 // Excludes returns why a server is not taken, or "".
-func (l *Lists) Excludes(name hub.Name) string {
+func (l *Lists) Excludes(name core.Name) string {
 	lower := strings.ToLower(string(name))
 	matches := func(r Rule) bool {
 		ok, _ := path.Match(r.Pattern, lower) // patternRE allows no invalid pattern
@@ -59,15 +59,15 @@ func (l *Lists) Excludes(name hub.Name) string {
 }
 
 // Lists returns the allowlist and the blocklist.
-func (s *Service) Lists(ctx context.Context, actor hub.Actor) (*Lists, error) {
+func (s *Service) Lists(ctx context.Context, actor core.Actor) (*Lists, error) {
 	if !actor.Admin() {
-		return nil, hub.Errorf(hub.Forbidden, "only administrators can import catalogs")
+		return nil, core.Errorf(core.Forbidden, "only administrators can import catalogs")
 	}
 
 	lists := &Lists{}
 
 	data, err := s.store.Setting(ctx, listsKey)
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return lists, nil
 	}
 
@@ -89,20 +89,20 @@ type ListChange struct {
 
 // ListEffect names the imported servers that a change of the lists affects.
 type ListEffect struct {
-	Removed  []hub.Name
-	Restored []hub.Name // of the starter catalog, which is imported only once
-	Waiting  []hub.Name // no longer excluded; the next import or sync restores them if their source still offers them
+	Removed  []core.Name
+	Restored []core.Name // of the starter catalog, which is imported only once
+	Waiting  []core.Name // no longer excluded; the next import or sync restores them if their source still offers them
 }
 
 // ChangeLists changes a list, and yanks the imported servers that are excluded now.
-func (s *Service) ChangeLists(ctx context.Context, actor hub.Actor, c ListChange) (*ListEffect, error) {
+func (s *Service) ChangeLists(ctx context.Context, actor core.Actor, c ListChange) (*ListEffect, error) {
 	for {
 		lists, err := s.Lists(ctx, actor)
 		if err != nil {
 			return nil, err
 		}
 
-		revision, before := lists.Revision, hub.JSON(lists)
+		revision, before := lists.Revision, core.JSON(lists)
 		if err := lists.apply(c, s.now()); err != nil {
 			return nil, err
 		}
@@ -116,7 +116,7 @@ func (s *Service) ChangeLists(ctx context.Context, actor hub.Actor, c ListChange
 
 		if saved && !c.DryRun {
 			ev := s.event(actor, "lists.updated", "", strings.Join(c.Patterns, ", "))
-			ev.Before, ev.After, ev.Reason = before, hub.JSON(lists), c.Reason
+			ev.Before, ev.After, ev.Reason = before, core.JSON(lists), c.Reason
 			s.Record(ctx, ev)
 		}
 
@@ -148,7 +148,7 @@ func (s *Service) saveLists(ctx context.Context, lists *Lists, revision int) (bo
 
 func (l *Lists) apply(c ListChange, now time.Time) error {
 	if len(c.Reason) > maxReason {
-		return hub.Errorf(hub.Invalid, "the reason has %d bytes; at most %d are allowed", len(c.Reason), maxReason)
+		return core.Errorf(core.Invalid, "the reason has %d bytes; at most %d are allowed", len(c.Reason), maxReason)
 	}
 
 	rules, list := &l.Block, "blocklist"
@@ -159,12 +159,12 @@ func (l *Lists) apply(c ListChange, now time.Time) error {
 	for _, given := range c.Patterns {
 		pattern := strings.ToLower(strings.TrimPrefix(given, "@"))
 		if !patternRE.MatchString(pattern) {
-			return hub.Errorf(hub.Invalid, "invalid pattern %q", given).WithHint("use NAMESPACE/NAME with * for any text, such as 'io.github.acme/*' or '*/shell-*'")
+			return core.Errorf(core.Invalid, "invalid pattern %q", given).WithHint("use NAMESPACE/NAME with * for any text, such as 'io.github.acme/*' or '*/shell-*'")
 		}
 
 		switch i := slices.IndexFunc(*rules, func(r Rule) bool { return r.Pattern == pattern }); {
 		case c.Remove && i < 0:
-			return hub.Errorf(hub.NotFound, "%s is not on the %s", given, list).WithHint("mcphub admin %s list", list)
+			return core.Errorf(core.NotFound, "%s is not on the %s", given, list).WithHint("mcphub admin %s list", list)
 		case c.Remove:
 			*rules = slices.Delete(*rules, i, i+1)
 		case i < 0:
@@ -175,7 +175,7 @@ func (l *Lists) apply(c ListChange, now time.Time) error {
 	}
 
 	if n := len(l.Allow) + len(l.Block); n > maxPatterns {
-		return hub.Errorf(hub.TooLarge, "the lists would have %d patterns; at most %d are allowed", n, maxPatterns).WithHint("combine patterns with *")
+		return core.Errorf(core.TooLarge, "the lists would have %d patterns; at most %d are allowed", n, maxPatterns).WithHint("combine patterns with *")
 	}
 
 	l.Revision++
@@ -185,19 +185,19 @@ func (l *Lists) apply(c ListChange, now time.Time) error {
 
 // enforce applies the lists to the servers that were imported before. It changes them like an import does, so that a
 // later import can restore them, and so that removals of single versions by an administrator stay in effect.
-func (s *Service) enforce(ctx context.Context, actor hub.Actor, lists *Lists, dryRun bool) (*ListEffect, error) {
+func (s *Service) enforce(ctx context.Context, actor core.Actor, lists *Lists, dryRun bool) (*ListEffect, error) {
 	defer s.Changed()
 
 	effect := &ListEffect{}
 
-	return effect, s.eachMirrored(ctx, func(srv *hub.Server) error {
+	return effect, s.eachMirrored(ctx, func(srv *core.Server) error {
 		versions, err := s.store.Versions(ctx, srv.ID)
 		if err != nil {
 			return err
 		}
 
-		why, to := lists.Excludes(srv.Name), hub.Yanked
-		versions = slices.DeleteFunc(versions, func(v *hub.Version) bool { return why != "" && !v.State.Resolvable() || why == "" && !excluded(v) })
+		why, to := lists.Excludes(srv.Name), core.Yanked
+		versions = slices.DeleteFunc(versions, func(v *core.Version) bool { return why != "" && !v.State.Resolvable() || why == "" && !excluded(v) })
 
 		switch {
 		case len(versions) == 0:
@@ -205,7 +205,7 @@ func (s *Service) enforce(ctx context.Context, actor hub.Actor, lists *Lists, dr
 		case why != "":
 			effect.Removed = append(effect.Removed, srv.Name)
 		case srv.Origin == catalogs.OriginStarter:
-			effect.Restored, to = append(effect.Restored, srv.Name), hub.Published
+			effect.Restored, to = append(effect.Restored, srv.Name), core.Published
 		default:
 			effect.Waiting = append(effect.Waiting, srv.Name)
 			return nil
@@ -217,7 +217,7 @@ func (s *Service) enforce(ctx context.Context, actor hub.Actor, lists *Lists, dr
 
 		for _, v := range versions {
 			v.State, v.Message, v.Replacement = to, why, ""
-			ev := s.event(actor, hub.ActionOf(to), v.ID, label(v.Name, v.Version))
+			ev := s.event(actor, core.ActionOf(to), v.ID, label(v.Name, v.Version))
 
 			ev.Reason = why
 			if _, err := s.store.Import(ctx, srv, v, ev); err != nil {
@@ -230,6 +230,6 @@ func (s *Service) enforce(ctx context.Context, actor hub.Actor, lists *Lists, dr
 }
 
 // excluded reports whether a version was yanked because of the lists.
-func excluded(v *hub.Version) bool {
-	return v.State == hub.Yanked && (strings.HasPrefix(v.Message, onBlocklist) || v.Message == offAllowlist)
+func excluded(v *core.Version) bool {
+	return v.State == core.Yanked && (strings.HasPrefix(v.Message, onBlocklist) || v.Message == offAllowlist)
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
@@ -53,7 +53,7 @@ func TestListsLast(t *testing.T) {
 	want("blocked", "db 1.0.0, web 1.0.0")
 
 	_, err := f.Allow(t.Context(), admin, "io.github.far/shell-a")
-	refused(t, "allow a blocked server", err, hub.Conflict, "io.github.far/shell-a is on the blocklist of this hub: no shells")
+	refused(t, "allow a blocked server", err, core.Conflict, "io.github.far/shell-a is on the blocklist of this hub: no shells")
 
 	f.changeLists(registry.ListChange{Allowlist: true, Patterns: []string{"io.github.far/db", "io.github.far/s*"}})
 	want("both lists", "db 1.0.0")
@@ -65,7 +65,7 @@ func TestListsLast(t *testing.T) {
 
 	want("only the allowlist", "db 1.0.0, shell-a 1.0.0, Shell-b 1.0.0")
 
-	if v, err := f.Version(t.Context(), "@acme/shell-own", "1.0.0"); err != nil || v.State != hub.Published {
+	if v, err := f.Version(t.Context(), "@acme/shell-own", "1.0.0"); err != nil || v.State != core.Published {
 		t.Errorf("published here: %+v, %v", v, err)
 	}
 }
@@ -83,7 +83,7 @@ func TestListsAndStarter(t *testing.T) {
 	f.changeLists(registry.ListChange{Patterns: []string{"*/*"}})
 	f.changeLists(registry.ListChange{Patterns: []string{"*/*"}, Remove: true})
 
-	for i, want := range []hub.State{hub.Published, hub.Yanked} {
+	for i, want := range []core.State{core.Published, core.Yanked} {
 		if v, err := f.Version(t.Context(), string(starter[i].Server.Name), "latest"); err != nil || v.State != want {
 			t.Errorf("%d: %+v, %v", i, v, err)
 		}
@@ -95,11 +95,11 @@ func TestListsRefuse(t *testing.T) {
 
 	for _, pattern := range []string{"", "*", "acme", "a/b/c", "acme/[a", "acme/a b"} {
 		_, err := f.ChangeLists(t.Context(), admin, registry.ListChange{Patterns: []string{pattern}})
-		refused(t, pattern, err, hub.Invalid, fmt.Sprintf("invalid pattern %q", pattern))
+		refused(t, pattern, err, core.Invalid, fmt.Sprintf("invalid pattern %q", pattern))
 	}
 
 	_, err := f.ChangeLists(t.Context(), admin, registry.ListChange{Patterns: []string{"acme/*"}, Remove: true})
-	refused(t, "unknown pattern", err, hub.NotFound, "acme/* is not on the blocklist")
+	refused(t, "unknown pattern", err, core.NotFound, "acme/* is not on the blocklist")
 	_, err = f.ChangeLists(t.Context(), acme, registry.ListChange{Patterns: []string{"acme/*"}})
-	refused(t, "a publisher", err, hub.Forbidden, "only administrators can import catalogs")
+	refused(t, "a publisher", err, core.Forbidden, "only administrators can import catalogs")
 }

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/scan/lookalike"
 )
 
@@ -21,12 +21,12 @@ const (
 // popularNames caches the names of popular servers.
 type popularNames struct {
 	mu    sync.Mutex
-	names []hub.Name
+	names []core.Name
 	read  time.Time
 }
 
 // mostInstalled returns the names of popular public servers.
-func (s *Service) mostInstalled(ctx context.Context) ([]hub.Name, error) {
+func (s *Service) mostInstalled(ctx context.Context) ([]core.Name, error) {
 	p := &s.popular
 
 	p.mu.Lock()
@@ -36,17 +36,17 @@ func (s *Service) mostInstalled(ctx context.Context) ([]hub.Name, error) {
 		return p.names, nil
 	}
 
-	var names []hub.Name
+	var names []core.Name
 
-	for q := (hub.ServerQuery{Sort: hub.SortInstalls, Limit: 100}); len(names) < maxPopular; {
-		page, err := s.store.List(hub.SeeingPublic(ctx), q)
+	for q := (core.ServerQuery{Sort: core.SortInstalls, Limit: 100}); len(names) < maxPopular; {
+		page, err := s.store.List(core.SeeingPublic(ctx), q)
 		if err != nil {
 			return nil, err
 		}
 
-		page = slices.DeleteFunc(page, func(srv *hub.Server) bool { return srv.Installs < popularInstalls })
+		page = slices.DeleteFunc(page, func(srv *core.Server) bool { return srv.Installs < popularInstalls })
 		for _, srv := range page {
-			names, q.After = append(names, srv.Name), &hub.ServerAfter{Name: srv.Name, Number: srv.Installs}
+			names, q.After = append(names, srv.Name), &core.ServerAfter{Name: srv.Name, Number: srv.Installs}
 		}
 
 		if len(page) < q.Limit {
@@ -61,7 +61,7 @@ func (s *Service) mostInstalled(ctx context.Context) ([]hub.Name, error) {
 
 // resembled returns what the name of a new server could be mistaken for, or "": a popular server or one of the starter catalog
 // that has another owner, or "NAMESPACE/*" for a known maker.
-func (s *Service) resembled(ctx context.Context, name hub.Name) (hub.Name, error) {
+func (s *Service) resembled(ctx context.Context, name core.Name) (core.Name, error) {
 	n, err := s.namespaceOf(ctx, name)
 	if err != nil {
 		return "", err
@@ -75,28 +75,28 @@ func (s *Service) resembled(ctx context.Context, name hub.Name) (hub.Name, error
 	if m, err := s.imitated(ctx, makers, n); err != nil {
 		return "", err
 	} else if m != nil {
-		return hub.Name(m.scope + "/*"), nil
+		return core.Name(m.scope + "/*"), nil
 	}
 
 	return s.resembledServer(ctx, name, n.AccountID)
 }
 
 // namespaceOf returns the namespace of a server, which has no AccountID if it has no owner.
-func (s *Service) namespaceOf(ctx context.Context, name hub.Name) (hub.Namespace, error) {
+func (s *Service) namespaceOf(ctx context.Context, name core.Name) (core.Namespace, error) {
 	n, err := s.store.Namespace(ctx, strings.ToLower(name.Scope()))
-	if hub.KindOf(err) == hub.NotFound {
-		return hub.Namespace{Scope: strings.ToLower(name.Scope())}, nil
+	if core.KindOf(err) == core.NotFound {
+		return core.Namespace{Scope: strings.ToLower(name.Scope())}, nil
 	}
 
 	if err != nil {
-		return hub.Namespace{}, err
+		return core.Namespace{}, err
 	}
 
 	return *n, nil
 }
 
 // resembledServer is resembled for servers only.
-func (s *Service) resembledServer(ctx context.Context, name hub.Name, ownerID string) (hub.Name, error) {
+func (s *Service) resembledServer(ctx context.Context, name core.Name, ownerID string) (core.Name, error) {
 	popular, err := s.mostInstalled(ctx)
 	if err != nil {
 		return "", err
@@ -110,7 +110,7 @@ func (s *Service) resembledServer(ctx context.Context, name hub.Name, ownerID st
 	all := slices.Concat(popular, starter)
 
 	// A word that a popular server uses is no typo of another one.
-	known := slices.ContainsFunc(all, func(p hub.Name) bool { return lookalike.Bare(p.Base()) == lookalike.Bare(name.Base()) })
+	known := slices.ContainsFunc(all, func(p core.Name) bool { return lookalike.Bare(p.Base()) == lookalike.Bare(name.Base()) })
 
 	for i, other := range all {
 		// In the starter catalog, the same brand is a question of the namespace, which an administrator can approve as a whole.
@@ -133,7 +133,7 @@ func (s *Service) resembledServer(ctx context.Context, name hub.Name, ownerID st
 }
 
 // checkMove refuses to give a server a name for which a new one would wait for an administrator.
-func (s *Service) checkMove(ctx context.Context, actor hub.Actor, from, to hub.Name) error {
+func (s *Service) checkMove(ctx context.Context, actor core.Actor, from, to core.Name) error {
 	if actor.Admin() {
 		return nil
 	}
@@ -150,13 +150,13 @@ func (s *Service) checkMove(ctx context.Context, actor hub.Actor, from, to hub.N
 	return tooClose(to, other)
 }
 
-func tooClose(name, other hub.Name) error {
-	return hub.Errorf(hub.Invalid, "the name %s can be mistaken for %s", name, other).WithHint("choose another name, or ask an administrator to make the change")
+func tooClose(name, other core.Name) error {
+	return core.Errorf(core.Invalid, "the name %s can be mistaken for %s", name, other).WithHint("choose another name, or ask an administrator to make the change")
 }
 
 // checkRename refuses a name for an account if it, or one of the account's servers, would pass for someone else's. Servers that
 // are published already get no review, so a resemblance is enough.
-func (s *Service) checkRename(ctx context.Context, actor hub.Actor, acc *hub.Account, name string) error {
+func (s *Service) checkRename(ctx context.Context, actor core.Actor, acc *core.Account, name string) error {
 	if err := s.CheckName(ctx, actor, name); err != nil || actor.Admin() {
 		return err
 	}
@@ -166,21 +166,21 @@ func (s *Service) checkRename(ctx context.Context, actor hub.Actor, acc *hub.Acc
 		return err
 	}
 
-	servers, err := s.everIn(hub.SeeingAll(ctx), acc.Name)
+	servers, err := s.everIn(core.SeeingAll(ctx), acc.Name)
 	if err != nil {
 		return err
 	}
 
-	m, _ := passesFor(makers, hub.Namespace{Scope: name}, managedBy(actor))
+	m, _ := passesFor(makers, core.Namespace{Scope: name}, managedBy(actor))
 
 	for _, srv := range servers {
-		to := hub.Name(name + "/" + srv.Name.Base())
+		to := core.Name(name + "/" + srv.Name.Base())
 		if srv.Name.Scope() != acc.Name {
 			continue
 		}
 
 		if m != nil {
-			return tooClose(to, hub.Name(m.scope+"/*"))
+			return tooClose(to, core.Name(m.scope+"/*"))
 		}
 
 		if other, err := s.resembledServer(ctx, to, acc.ID); err != nil {

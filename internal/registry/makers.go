@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/scan/lookalike"
 )
 
@@ -133,7 +133,7 @@ func (s *Service) makers(ctx context.Context) ([]*maker, error) {
 
 // passesFor returns the maker that a namespace resembles most, and how much. It returns nil if isMaker is true for a maker whose
 // name the namespace claims. Owning a lookalike of a famous maker does not count for that.
-func passesFor(makers []*maker, n hub.Namespace, isMaker func(*maker) bool) (found *maker, most likeness) {
+func passesFor(makers []*maker, n core.Namespace, isMaker func(*maker) bool) (found *maker, most likeness) {
 	if n.Scope == anonymousNamespace {
 		return nil, unlike
 	}
@@ -163,13 +163,13 @@ func passesFor(makers []*maker, n hub.Namespace, isMaker func(*maker) bool) (fou
 	return found, most
 }
 
-func managedBy(actor hub.Actor) func(*maker) bool {
-	return func(m *maker) bool { return m.owner != "" && actor.RolesAllow(hub.MayManage, m.scope) }
+func managedBy(actor core.Actor) func(*maker) bool {
+	return func(m *maker) bool { return m.owner != "" && actor.RolesAllow(core.MayManage, m.scope) }
 }
 
 // CheckName fails with Invalid if the name of a new or renamed account would pass for a known maker, unless the actor is that
 // maker or an administrator.
-func (s *Service) CheckName(ctx context.Context, actor hub.Actor, name string) error {
+func (s *Service) CheckName(ctx context.Context, actor core.Actor, name string) error {
 	if actor.Admin() {
 		return nil
 	}
@@ -179,8 +179,8 @@ func (s *Service) CheckName(ctx context.Context, actor hub.Actor, name string) e
 		return err
 	}
 
-	if m, like := passesFor(makers, hub.Namespace{Scope: name}, managedBy(actor)); like == claims {
-		return hub.Errorf(hub.Invalid, "the name %q is reserved for the maker of %s", name, m.scope).
+	if m, like := passesFor(makers, core.Namespace{Scope: name}, managedBy(actor)); like == claims {
+		return core.Errorf(core.Invalid, "the name %q is reserved for the maker of %s", name, m.scope).
 			WithHint("choose another name; if that is you, verify the namespace at %s/account/namespaces first, or ask an administrator", s.baseURL)
 	}
 
@@ -188,14 +188,14 @@ func (s *Service) CheckName(ctx context.Context, actor hub.Actor, name string) e
 }
 
 // approvedNames has the owner for whom a namespace that resembles a maker's was approved.
-func (s *Service) approvedNames() hub.Table[string] {
-	return hub.Table[string]{Store: s.store, Kind: "approved name"}
+func (s *Service) approvedNames() core.Table[string] {
+	return core.Table[string]{Store: s.store, Kind: "approved name"}
 }
 
 // nameTaken approves the name that an actor just gave an account, if the actor is an administrator or the maker that it resembles.
-func (s *Service) nameTaken(ctx context.Context, actor hub.Actor, name, ownerID string) error {
+func (s *Service) nameTaken(ctx context.Context, actor core.Actor, name, ownerID string) error {
 	makers, err := s.makers(ctx)
-	if m, _ := passesFor(makers, hub.Namespace{Scope: name}, managedBy(actor)); err != nil || m != nil && !actor.Admin() {
+	if m, _ := passesFor(makers, core.Namespace{Scope: name}, managedBy(actor)); err != nil || m != nil && !actor.Admin() {
 		return err
 	}
 
@@ -203,15 +203,15 @@ func (s *Service) nameTaken(ctx context.Context, actor hub.Actor, name, ownerID 
 }
 
 // approveName lets an owner publish to a namespace that resembles a maker's. For other namespaces, it does nothing.
-func (s *Service) approveName(ctx context.Context, actor hub.Actor, scope, ownerID string) error {
+func (s *Service) approveName(ctx context.Context, actor core.Actor, scope, ownerID string) error {
 	makers, err := s.makers(ctx)
-	if m, _ := passesFor(makers, hub.Namespace{Scope: scope}, func(*maker) bool { return false }); err != nil || m == nil {
+	if m, _ := passesFor(makers, core.Namespace{Scope: scope}, func(*maker) bool { return false }); err != nil || m == nil {
 		return err
 	}
 
 	row, err := s.approvedNames().Get(ctx, scope)
-	if hub.KindOf(err) == hub.NotFound {
-		row, err = &hub.Row[string]{Key: scope}, nil
+	if core.KindOf(err) == core.NotFound {
+		row, err = &core.Row[string]{Key: scope}, nil
 	}
 
 	if err != nil || row.Value == ownerID {
@@ -224,14 +224,14 @@ func (s *Service) approveName(ctx context.Context, actor hub.Actor, scope, owner
 }
 
 // imitated returns the maker that a namespace passes for without approval, or nil.
-func (s *Service) imitated(ctx context.Context, makers []*maker, n hub.Namespace) (*maker, error) {
+func (s *Service) imitated(ctx context.Context, makers []*maker, n core.Namespace) (*maker, error) {
 	m, _ := passesFor(makers, n, func(m *maker) bool { return m.owner != "" && m.owner == n.AccountID })
 	if m == nil {
 		return nil, nil
 	}
 
 	row, err := s.approvedNames().Get(ctx, n.Scope)
-	if hub.KindOf(err) == hub.NotFound || err == nil && row.Value != n.AccountID {
+	if core.KindOf(err) == core.NotFound || err == nil && row.Value != n.AccountID {
 		return m, nil
 	}
 

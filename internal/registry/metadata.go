@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
@@ -18,13 +18,13 @@ type Facts struct {
 }
 
 // SetFacts changes facts of a server. The next version that becomes the latest replaces them.
-func (s *Service) SetFacts(ctx context.Context, actor hub.Actor, ref string, f Facts) (*hub.Server, error) {
+func (s *Service) SetFacts(ctx context.Context, actor core.Actor, ref string, f Facts) (*core.Server, error) {
 	srv, err := s.Server(ctx, ref)
 	if err != nil {
 		return nil, err
 	}
 
-	if err := s.Authorize(ctx, actor, hub.MayMaintain, string(srv.Name)); err != nil {
+	if err := s.Authorize(ctx, actor, core.MayMaintain, string(srv.Name)); err != nil {
 		return nil, err
 	}
 
@@ -48,7 +48,7 @@ func (s *Service) SetFacts(ctx context.Context, actor hub.Actor, ref string, f F
 		}
 
 		if field.url && *field.in != "" && !strings.HasPrefix(*field.in, "https://") {
-			return nil, hub.Errorf(hub.Invalid, "%s %q is not an https URL", field.name, *field.in)
+			return nil, core.Errorf(core.Invalid, "%s %q is not an https URL", field.name, *field.in)
 		}
 
 		*field.to = *field.in
@@ -57,7 +57,7 @@ func (s *Service) SetFacts(ctx context.Context, actor hub.Actor, ref string, f F
 	srv.License = manifest.License(srv.License)
 
 	if strings.TrimSpace(srv.Description) == "" {
-		return nil, hub.Errorf(hub.Invalid, "the description is empty").WithHint("describe in one sentence what the server does")
+		return nil, core.Errorf(core.Invalid, "the description is empty").WithHint("describe in one sentence what the server does")
 	}
 
 	for _, word := range slices.Concat(f.Keywords, f.Categories) {
@@ -74,8 +74,8 @@ func (s *Service) SetFacts(ctx context.Context, actor hub.Actor, ref string, f F
 		srv.Categories = f.Categories
 	}
 
-	srv.Score = hub.Score(srv, srv.Latest, false)
-	ev := s.event(actor, hub.ActionServerUpdated, srv.ID, srv.Name.String())
+	srv.Score = core.Score(srv, srv.Latest, false)
+	ev := s.event(actor, core.ActionServerUpdated, srv.ID, srv.Name.String())
 	ev.Before = before
 
 	ev.After, _ = json.Marshal(display(srv))
@@ -92,36 +92,36 @@ func (s *Service) SetFacts(ctx context.Context, actor hub.Actor, ref string, f F
 // text direction, which could hide something in terminals or on pages.
 func plainText(what, s string, most int) error {
 	if n := len([]rune(s)); n > most {
-		return hub.Errorf(hub.Invalid, "the %s has %d characters; the maximum is %d", what, n, most)
+		return core.Errorf(core.Invalid, "the %s has %d characters; the maximum is %d", what, n, most)
 	}
 
 	for _, r := range s {
 		if (unicode.IsControl(r) && r != '\n' && r != '\t') || unicode.Is(unicode.Bidi_Control, r) {
-			return hub.Errorf(hub.Invalid, "the %s contains the hidden character %U", what, r).WithHint("remove it")
+			return core.Errorf(core.Invalid, "the %s contains the hidden character %U", what, r).WithHint("remove it")
 		}
 	}
 
 	return nil
 }
 
-func display(s *hub.Server) map[string]any {
+func display(s *core.Server) map[string]any {
 	return map[string]any{"title": s.Title, "description": s.Description, "license": s.License, "homepage": s.Homepage,
 		"repository": s.Repository, "keywords": s.Keywords, "categories": s.Categories}
 }
 
 // Tag sets a dist-tag to a version, or removes it if version is "". The hub manages the tag "latest" itself.
-func (s *Service) Tag(ctx context.Context, actor hub.Actor, ref, tag, version string) (*hub.Server, error) {
+func (s *Service) Tag(ctx context.Context, actor core.Actor, ref, tag, version string) (*core.Server, error) {
 	srv, err := s.Server(ctx, ref)
 	if err != nil {
 		return nil, err
 	}
 
-	if err := s.Authorize(ctx, actor, hub.MayMaintain, string(srv.Name)); err != nil {
+	if err := s.Authorize(ctx, actor, core.MayMaintain, string(srv.Name)); err != nil {
 		return nil, err
 	}
 
 	if tag == "latest" || !validTag(tag) {
-		return nil, hub.Errorf(hub.Invalid, "invalid dist-tag %q: use letters, digits, and hyphens, starting with a letter. latest is reserved", tag)
+		return nil, core.Errorf(core.Invalid, "invalid dist-tag %q: use letters, digits, and hyphens, starting with a letter. latest is reserved", tag)
 	}
 
 	tags := map[string]string{}
@@ -135,9 +135,9 @@ func (s *Service) Tag(ctx context.Context, actor hub.Actor, ref, tag, version st
 		tags[tag] = version
 	}
 
-	ev := s.event(actor, hub.ActionServerUpdated, srv.ID, srv.Name.String())
+	ev := s.event(actor, core.ActionServerUpdated, srv.ID, srv.Name.String())
 
-	ev.Reason, ev.Before, ev.After = "dist-tag "+tag+" -> "+version, hub.JSON(map[string]string{tag: srv.DistTags[tag]}), hub.JSON(map[string]string{tag: version})
+	ev.Reason, ev.Before, ev.After = "dist-tag "+tag+" -> "+version, core.JSON(map[string]string{tag: srv.DistTags[tag]}), core.JSON(map[string]string{tag: version})
 	if err := s.store.SetTags(ctx, srv.ID, tags, ev); err != nil {
 		return nil, err
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // nameList finds servers by a part of their name. A database reads all names for such a search, which takes longer than
@@ -17,8 +17,8 @@ import (
 // but never delete them, so names are only added.
 type nameList struct {
 	store interface {
-		hub.Catalog
-		hub.Events
+		core.Catalog
+		core.Events
 	}
 	mu    sync.Mutex
 	event int64   // the last event that was read
@@ -27,14 +27,14 @@ type nameList struct {
 
 // named is the name of a server, and the same in lower case.
 type named struct {
-	name  hub.Name
+	name  core.Name
 	lower string
 }
 
 func compareNames(a, b named) int { return cmp.Compare(a.name, b.name) }
 
 // from returns all names from a name on.
-func (l *nameList) from(ctx context.Context, name hub.Name) ([]named, error) {
+func (l *nameList) from(ctx context.Context, name core.Name) ([]named, error) {
 	all, err := l.update(ctx)
 	if err != nil {
 		return nil, err
@@ -46,7 +46,7 @@ func (l *nameList) from(ctx context.Context, name hub.Name) ([]named, error) {
 }
 
 // scopes returns the namespaces in which an actor has a role, as they are written in the names of servers.
-func (l *nameList) scopes(ctx context.Context, actor hub.Actor) ([]string, error) {
+func (l *nameList) scopes(ctx context.Context, actor core.Actor) ([]string, error) {
 	all, err := l.update(ctx)
 	if err != nil {
 		return nil, err
@@ -72,7 +72,7 @@ func (l *nameList) scopes(ctx context.Context, actor hub.Actor) ([]string, error
 }
 
 // firstMatches returns the first n names that contain a text in lower case, and the names after them.
-func firstMatches(all []named, text string, n int) (found []hub.Name, rest []named) {
+func firstMatches(all []named, text string, n int) (found []core.Name, rest []named) {
 	for i := range all {
 		if !strings.Contains(all[i].lower, text) {
 			continue
@@ -127,13 +127,13 @@ func (l *nameList) update(ctx context.Context) ([]named, error) {
 const eventsAtOnce = 500
 
 // namesIn returns the names of servers in events, which are about "@acme/db" or "@acme/db 1.0.0".
-func namesIn(events []hub.Event) []hub.Name {
-	var out []hub.Name
+func namesIn(events []core.Event) []core.Name {
+	var out []core.Name
 
 	for _, ev := range events {
 		name, _, _ := strings.Cut(ev.Name, " ")
 		if strings.Contains(name, "/") && (strings.HasPrefix(ev.Action, "server.") || strings.HasPrefix(ev.Action, "version.")) {
-			out = append(out, hub.Name(strings.TrimPrefix(name, "@")))
+			out = append(out, core.Name(strings.TrimPrefix(name, "@")))
 		}
 	}
 
@@ -141,7 +141,7 @@ func namesIn(events []hub.Event) []hub.Name {
 }
 
 // add adds the names that are missing.
-func (l *nameList) add(names []hub.Name) {
+func (l *nameList) add(names []core.Name) {
 	var missing []named
 
 	for _, name := range names {
@@ -164,13 +164,13 @@ func (l *nameList) add(names []hub.Name) {
 const maxNames = 100
 
 // pageOfSearch returns one page of the versions of servers whose name contains q.Search.
-func (s *Service) pageOfSearch(ctx context.Context, q hub.CatalogQuery) ([]hub.CatalogRow, error) {
+func (s *Service) pageOfSearch(ctx context.Context, q core.CatalogQuery) ([]core.CatalogRow, error) {
 	names, err := s.names.from(ctx, q.AfterName)
 	if err != nil {
 		return nil, err
 	}
 
-	var out []hub.CatalogRow
+	var out []core.CatalogRow
 
 	limit, text := q.Limit, strings.ToLower(q.Search)
 	q.Search = ""

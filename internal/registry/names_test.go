@@ -5,14 +5,14 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // TestPageOfSearch: a search finds the same as the store, in pages of any length, also new and hidden servers.
 func TestPageOfSearch(t *testing.T) {
 	f := newFixture(t)
 
-	search := func(q hub.CatalogQuery) (out []string) {
+	search := func(q core.CatalogQuery) (out []string) {
 		t.Helper()
 
 		for {
@@ -31,34 +31,34 @@ func TestPageOfSearch(t *testing.T) {
 		}
 	}
 
-	add := func(name, version string, state hub.State) {
+	add := func(name, version string, state core.State) {
 		t.Helper()
 
-		srv := &hub.Server{ID: hub.NewID(), Name: hub.Name(name), Origin: "registry.example"}
+		srv := &core.Server{ID: core.NewID(), Name: core.Name(name), Origin: "registry.example"}
 
-		_, err := f.store.Import(t.Context(), srv, &hub.Version{ID: hub.NewID(), ServerID: srv.ID, Name: srv.Name, Version: version, State: state, Format: hub.FormatMCP,
-			Manifest: []byte(`{}`), ManifestDigest: version, ServerJSON: []byte("{}"), Mirrored: true}, hub.Event{})
+		_, err := f.store.Import(t.Context(), srv, &core.Version{ID: core.NewID(), ServerID: srv.ID, Name: srv.Name, Version: version, State: state, Format: core.FormatMCP,
+			Manifest: []byte(`{}`), ManifestDigest: version, ServerJSON: []byte("{}"), Mirrored: true}, core.Event{})
 		must(t, err)
 	}
 
 	for i := range 130 {
 		name := fmt.Sprintf("io.github.acme/Tool-%03d", i)
-		add(name, "1.0.0", hub.Published)
+		add(name, "1.0.0", core.Published)
 
 		if i%10 == 0 {
-			add(name, "2.0.0", hub.Published)
+			add(name, "2.0.0", core.Published)
 		}
 
-		add(fmt.Sprintf("io.github.acme/Tool-%03d-hidden", i), "1.0.0", hub.Yanked)
+		add(fmt.Sprintf("io.github.acme/Tool-%03d-hidden", i), "1.0.0", core.Yanked)
 
-		if i%25 == 0 && len(search(hub.CatalogQuery{Limit: 100, Search: "tool", Version: "latest"})) != i+1 {
+		if i%25 == 0 && len(search(core.CatalogQuery{Limit: 100, Search: "tool", Version: "latest"})) != i+1 {
 			t.Fatalf("the search does not find server %d, which is new", i)
 		}
 	}
 
 	for _, version := range []string{"", "latest"} {
 		for _, text := range []string{"TOOL-0", "tool", "acme/tool-12", "-", "%", "none"} {
-			want, err := f.store.Page(t.Context(), hub.CatalogQuery{Limit: 1000, Search: text, Version: version})
+			want, err := f.store.Page(t.Context(), core.CatalogQuery{Limit: 1000, Search: text, Version: version})
 			must(t, err)
 
 			var expected []string
@@ -67,7 +67,7 @@ func TestPageOfSearch(t *testing.T) {
 			}
 
 			for _, limit := range []int{1, 7, 100, 1000} {
-				if got := search(hub.CatalogQuery{Limit: limit, Search: text, Version: version}); !slices.Equal(got, expected) {
+				if got := search(core.CatalogQuery{Limit: limit, Search: text, Version: version}); !slices.Equal(got, expected) {
 					t.Errorf("%q, version %q, limit %d: %d rows, want %d", text, version, limit, len(got), len(expected))
 				}
 			}

@@ -5,13 +5,13 @@ import (
 	"context"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/resolve"
 )
 
 // notNeeded returns an error if v is the only installable version for the range of another server.
-func (s *Service) notNeeded(ctx context.Context, v *hub.Version) error {
+func (s *Service) notNeeded(ctx context.Context, v *core.Version) error {
 	srv, err := s.store.Server(ctx, v.ServerID)
 	if err != nil {
 		return err
@@ -22,7 +22,7 @@ func (s *Service) notNeeded(ctx context.Context, v *hub.Version) error {
 		return err
 	}
 
-	alone := &resolve.Offer{DistTags: srv.DistTags, Versions: []resolve.Version{{Version: v.Version, State: hub.Published}}}
+	alone := &resolve.Offer{DistTags: srv.DistTags, Versions: []resolve.Version{{Version: v.Version, State: core.Published}}}
 	others := &resolve.Offer{DistTags: srv.DistTags}
 
 	for _, o := range versions {
@@ -38,16 +38,16 @@ func (s *Service) notNeeded(ctx context.Context, v *hub.Version) error {
 		return err
 	}
 
-	return hub.Errorf(hub.Conflict, "%s can't be unpublished: it is the only version that %s", label(v.Name, v.Version), askedBy(names)).
+	return core.Errorf(core.Conflict, "%s can't be unpublished: it is the only version that %s", label(v.Name, v.Version), askedBy(names)).
 		WithHint("deprecate or yank it instead, or first publish another version that they can use")
 }
 
 // whoNeeds returns the sorted names of other servers on this hub with an installable version that depends on srv in a
 // range that counts. It reads all servers without an index, since versions are rarely unpublished.
-func (s *Service) whoNeeds(ctx context.Context, srv *hub.Server, counts func(resolve.Range) bool) ([]string, error) {
+func (s *Service) whoNeeds(ctx context.Context, srv *core.Server, counts func(resolve.Range) bool) ([]string, error) {
 	var names []string
 
-	for other, err := range hub.AllServers(ctx, s.store, hub.ServerQuery{Mirrored: new(false)}) {
+	for other, err := range core.AllServers(ctx, s.store, core.ServerQuery{Mirrored: new(false)}) {
 		if err != nil {
 			return nil, err
 		}
@@ -61,7 +61,7 @@ func (s *Service) whoNeeds(ctx context.Context, srv *hub.Server, counts func(res
 			return nil, err
 		}
 
-		if slices.ContainsFunc(versions, func(v *hub.Version) bool {
+		if slices.ContainsFunc(versions, func(v *core.Version) bool {
 			return v.State.Resolvable() && slices.ContainsFunc(rangesFor(v, srv.Name), counts)
 		}) {
 			names = append(names, other.Name.String())
@@ -72,7 +72,7 @@ func (s *Service) whoNeeds(ctx context.Context, srv *hub.Server, counts func(res
 }
 
 // rangesFor returns the ranges in which a version depends on a server. There are several if it also uses aliases.
-func rangesFor(v *hub.Version, name hub.Name) []resolve.Range {
+func rangesFor(v *core.Version, name core.Name) []resolve.Range {
 	if !bytes.Contains(v.Manifest, []byte(`"dependencies"`)) {
 		return nil
 	}
@@ -82,7 +82,7 @@ func rangesFor(v *hub.Version, name hub.Name) []resolve.Range {
 		return nil // stored before validation became stricter
 	}
 
-	specs, _ := hub.ParseSpecs(m.Dependencies)
+	specs, _ := core.ParseSpecs(m.Dependencies)
 
 	var out []resolve.Range
 
@@ -108,8 +108,8 @@ func askedBy(names []string) string {
 	}
 
 	if len(names) > shown {
-		names = append(slices.Clone(names[:shown]), hub.Plural(len(names)-shown, "more server"))
+		names = append(slices.Clone(names[:shown]), core.Plural(len(names)-shown, "more server"))
 	}
 
-	return hub.List(names) + " can use"
+	return core.List(names) + " can use"
 }

@@ -3,14 +3,14 @@ package registry_test
 import (
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
 // TestUnpublishNeeded: a version cannot be unpublished if another server's range needs it.
 func TestUnpublishNeeded(t *testing.T) {
 	needs := func(rng string) string { return `, "dependencies": {"@acme/db": "` + rng + `"}` }
-	back := registry.Change{To: hub.Unpublished, Message: "a mistake"}
+	back := registry.Change{To: core.Unpublished, Message: "a mistake"}
 
 	for _, c := range []struct {
 		rule    string
@@ -29,13 +29,13 @@ func TestUnpublishNeeded(t *testing.T) {
 		}, "@acme/db 1.0.0 can't be unpublished: it is the only version that @acme/web can use"},
 		{"yanked first", func(f *fixture) {
 			f.publishWith("@acme/web", "1.0.0", needs("^1.0.0"))
-			_, err := f.ChangeState(t.Context(), acme, "@acme/db", "1.0.0", registry.Change{To: hub.Yanked})
+			_, err := f.ChangeState(t.Context(), acme, "@acme/db", "1.0.0", registry.Change{To: core.Yanked})
 			must(t, err)
 		}, "@acme/db 1.0.0 can't be unpublished: it is the only version that @acme/web can use"},
 		{"the other that fits is yanked", func(f *fixture) {
 			f.publishWith("@acme/web", "1.0.0", needs("^1.0.0"))
 			f.publishWith("@acme/db", "1.1.0", "")
-			_, err := f.ChangeState(t.Context(), acme, "@acme/db", "1.1.0", registry.Change{To: hub.Yanked})
+			_, err := f.ChangeState(t.Context(), acme, "@acme/db", "1.1.0", registry.Change{To: core.Yanked})
 			must(t, err)
 		}, "@acme/db 1.0.0 can't be unpublished: it is the only version that @acme/web can use"},
 		{"another one fits", func(f *fixture) {
@@ -49,7 +49,7 @@ func TestUnpublishNeeded(t *testing.T) {
 		}, ""},
 		{"who needs it is yanked", func(f *fixture) {
 			f.publishWith("@acme/web", "1.0.0", needs("^1.0.0"))
-			_, err := f.ChangeState(t.Context(), acme, "@acme/web", "1.0.0", registry.Change{To: hub.Yanked})
+			_, err := f.ChangeState(t.Context(), acme, "@acme/web", "1.0.0", registry.Change{To: core.Yanked})
 			must(t, err)
 		}, ""},
 		{"who needs it is unpublished", func(f *fixture) {
@@ -69,7 +69,7 @@ func TestUnpublishNeeded(t *testing.T) {
 				return
 			}
 
-			refused(t, c.rule, err, hub.Conflict, c.refused)
+			refused(t, c.rule, err, core.Conflict, c.refused)
 		})
 	}
 }

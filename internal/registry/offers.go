@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Limits of offers.
@@ -33,44 +33,44 @@ const (
 // Offer is an invitation or a transfer that waits for its recipient, so that no one gets a server under their name, or a
 // membership, against their will.
 type Offer struct {
-	ID      string         `json:"id"`
-	Kind    OfferKind      `json:"kind"`
-	What    string         `json:"what"` // name of the organization, server, or namespace
-	Role    hub.MemberRole `json:"role,omitempty"`
-	NewName hub.Name       `json:"newName,omitempty"` // of a server
-	By      string         `json:"by"`
-	ByID    string         `json:"byId,omitempty"`
-	FromID  string         `json:"fromId"` // the organization, or the owner
-	ToID    string         `json:"toId"`   // a person or organization, or an email address
-	To      string         `json:"to"`     // as it is shown
-	Expires time.Time      `json:"expires"`
+	ID      string          `json:"id"`
+	Kind    OfferKind       `json:"kind"`
+	What    string          `json:"what"` // name of the organization, server, or namespace
+	Role    core.MemberRole `json:"role,omitempty"`
+	NewName core.Name       `json:"newName,omitempty"` // of a server
+	By      string          `json:"by"`
+	ByID    string          `json:"byId,omitempty"`
+	FromID  string          `json:"fromId"` // the organization, or the owner
+	ToID    string          `json:"toId"`   // a person or organization, or an email address
+	To      string          `json:"to"`     // as it is shown
+	Expires time.Time       `json:"expires"`
 }
 
 // People is what the registry needs of accounts.
 type People interface {
 	// Invite sends an address a link to sign up, which leads to a path of the site.
-	Invite(ctx context.Context, actor hub.Actor, address, next string) (link string, err error)
+	Invite(ctx context.Context, actor core.Actor, address, next string) (link string, err error)
 
 	// EmailVerified reports whether an account has proved its address.
-	EmailVerified(ctx context.Context, a *hub.Account) (bool, error)
+	EmailVerified(ctx context.Context, a *core.Account) (bool, error)
 
 	// ActorOf returns an account with the roles that it has today. It fails with Unauthenticated if it is disabled or gone.
-	ActorOf(ctx context.Context, accountID string) (hub.Actor, error)
+	ActorOf(ctx context.Context, accountID string) (core.Actor, error)
 
 	// GuestInForce fails with Forbidden if what admitted a caller without an account has ended.
-	GuestInForce(ctx context.Context, guestID string, grants []hub.Grant) error
+	GuestInForce(ctx context.Context, guestID string, grants []core.Grant) error
 }
 
 // SetPeople allows invitations by email, and lets Entitled look at accounts. Call it before the first request.
 func (s *Service) SetPeople(p People) { s.people = p }
 
 // An offer is stored for each side, so that both can list it, and it ends when either is deleted.
-func (s *Service) sentOffers() hub.Table[Offer] {
-	return hub.Table[Offer]{Store: s.store, Kind: "offer"}
+func (s *Service) sentOffers() core.Table[Offer] {
+	return core.Table[Offer]{Store: s.store, Kind: "offer"}
 }
 
-func (s *Service) receivedOffers() hub.Table[Offer] {
-	return hub.Table[Offer]{Store: s.store, Kind: "received offer"}
+func (s *Service) receivedOffers() core.Table[Offer] {
+	return core.Table[Offer]{Store: s.store, Kind: "received offer"}
 }
 
 // inForce reports whether the sender of an offer could still make it. It updates the names in the offer.
@@ -81,7 +81,7 @@ func (s *Service) inForce(ctx context.Context, o *Offer) (bool, error) {
 	}
 
 	if o.What = current[0]; o.NewName != "" {
-		o.NewName = hub.Name(current[1] + "/" + o.NewName.Base())
+		o.NewName = core.Name(current[1] + "/" + o.NewName.Base())
 	}
 
 	by := o.ByID
@@ -91,13 +91,13 @@ func (s *Service) inForce(ctx context.Context, o *Offer) (bool, error) {
 		}
 	}
 
-	gone, err := lapsed(s.Entitled(ctx, by, hub.MayManage, o.What))
+	gone, err := lapsed(s.Entitled(ctx, by, core.MayManage, o.What))
 
 	return !gone && err == nil, err
 }
 
 // openOffers returns the offers of one side that are in force.
-func (s *Service) openOffers(ctx context.Context, table hub.Table[Offer], side string) (open []Offer, err error) {
+func (s *Service) openOffers(ctx context.Context, table core.Table[Offer], side string) (open []Offer, err error) {
 	rows, err := table.List(ctx, side)
 	if err != nil {
 		return nil, err
@@ -120,37 +120,37 @@ func (s *Service) Invited(ctx context.Context, address string) (bool, error) {
 	return len(open) > 0, err
 }
 
-func (s *Service) offer(ctx context.Context, actor hub.Actor, o *Offer) error {
+func (s *Service) offer(ctx context.Context, actor core.Actor, o *Offer) error {
 	open, err := s.openOffers(ctx, s.sentOffers(), o.FromID)
 	if err != nil {
 		return err
 	}
 
 	if len(open) >= maxOffers {
-		return hub.Errorf(hub.Conflict, "%d invitations and transfers are open, which is the limit", len(open)).WithHint("withdraw some, or wait until they expire")
+		return core.Errorf(core.Conflict, "%d invitations and transfers are open, which is the limit", len(open)).WithHint("withdraw some, or wait until they expire")
 	}
 
 	if slices.ContainsFunc(open, func(old Offer) bool { return old.What == o.What && old.ToID == o.ToID && old.Kind == o.Kind }) {
-		return hub.Errorf(hub.Exists, "%s has not answered the last offer yet", o.To).WithHint("withdraw it first")
+		return core.Errorf(core.Exists, "%s has not answered the last offer yet", o.To).WithHint("withdraw it first")
 	}
 
-	o.ID, o.By, o.ByID, o.Expires = hub.NewID(), actor.Name, actor.AccountID, s.now().Add(offerTTL)
+	o.ID, o.By, o.ByID, o.Expires = core.NewID(), actor.Name, actor.AccountID, s.now().Add(offerTTL)
 
 	return s.store.WriteRecords(ctx, s.offerEvent(actor, "offered", o),
-		s.sentOffers().Saving(&hub.Row[Offer]{Key: o.ID, Owner: o.FromID, Value: *o, ExpiresAt: o.Expires}),
-		s.receivedOffers().Saving(&hub.Row[Offer]{Key: o.ID, Owner: o.ToID, Value: *o, ExpiresAt: o.Expires}))
+		s.sentOffers().Saving(&core.Row[Offer]{Key: o.ID, Owner: o.FromID, Value: *o, ExpiresAt: o.Expires}),
+		s.receivedOffers().Saving(&core.Row[Offer]{Key: o.ID, Owner: o.ToID, Value: *o, ExpiresAt: o.Expires}))
 }
 
-func (s *Service) offerEvent(actor hub.Actor, what string, o *Offer) hub.Event {
+func (s *Service) offerEvent(actor core.Actor, what string, o *Offer) core.Event {
 	ev := s.event(actor, "offer."+what, o.FromID, string(o.Kind)+" "+o.What)
-	ev.After = hub.JSON(map[string]any{"to": o.To, "role": o.Role, "name": o.NewName})
+	ev.After = core.JSON(map[string]any{"to": o.To, "role": o.Role, "name": o.NewName})
 
 	return ev
 }
 
 // Invite offers a membership to an account or an email address. The answer does not reveal whether an address has an account.
-func (s *Service) Invite(ctx context.Context, actor hub.Actor, org, who string, role hub.MemberRole) (*Offer, error) {
-	o, err := s.Organization(ctx, actor, hub.MayManage, org)
+func (s *Service) Invite(ctx context.Context, actor core.Actor, org, who string, role core.MemberRole) (*Offer, error) {
+	o, err := s.Organization(ctx, actor, core.MayManage, org)
 	if err != nil {
 		return nil, err
 	}
@@ -164,11 +164,11 @@ func (s *Service) Invite(ctx context.Context, actor hub.Actor, org, who string, 
 	}
 
 	if _, err := o.member(who); err == nil || len(o.Members) >= maxMembers {
-		return nil, hub.Errorf(hub.Exists, "%s is a member of %s already, or it has the most that it can have", who, o.Name)
+		return nil, core.Errorf(core.Exists, "%s is a member of %s already, or it has the most that it can have", who, o.Name)
 	}
 
 	offer := &Offer{Kind: OfferMembership, What: o.Name, Role: role, FromID: o.ID, ToID: who, To: who}
-	notice := hub.Notice{Subject: "Join " + o.Name, Text: actor.Name + " invites you to the organization " + o.Name + " as " + string(role) +
+	notice := core.Notice{Subject: "Join " + o.Name, Text: actor.Name + " invites you to the organization " + o.Name + " as " + string(role) +
 		". Accept or decline within a week:\n\n" + s.baseURL + OffersPath}
 
 	if strings.Contains(who, "@") {
@@ -180,8 +180,8 @@ func (s *Service) Invite(ctx context.Context, actor hub.Actor, org, who string, 
 		return nil, err
 	}
 
-	if acc.Role == hub.RoleOrganization {
-		return nil, hub.Errorf(hub.Invalid, "%s is an organization; only people can be members", who)
+	if acc.Role == core.RoleOrganization {
+		return nil, core.Errorf(core.Invalid, "%s is an organization; only people can be members", who)
 	}
 
 	offer.ToID = acc.ID
@@ -194,9 +194,9 @@ func (s *Service) Invite(ctx context.Context, actor hub.Actor, org, who string, 
 	return offer, nil
 }
 
-func (s *Service) inviteAddress(ctx context.Context, actor hub.Actor, o *Offer, notice hub.Notice) error {
+func (s *Service) inviteAddress(ctx context.Context, actor core.Actor, o *Offer, notice core.Notice) error {
 	if a, err := mail.ParseAddress(o.To); err != nil || a.Address != o.To || len(o.To) > 254 || s.people == nil {
-		return hub.Errorf(hub.Invalid, "%.80q is not a valid email address", o.To)
+		return core.Errorf(core.Invalid, "%.80q is not a valid email address", o.To)
 	}
 
 	if err := s.offer(ctx, actor, o); err != nil {
@@ -209,11 +209,11 @@ func (s *Service) inviteAddress(ctx context.Context, actor hub.Actor, o *Offer, 
 		return nil
 	}
 
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		_, err = s.people.Invite(ctx, actor, o.To, OffersPath)
 	}
 
-	if hub.KindOf(err) == hub.Forbidden { // sign-up is closed; the offer waits for an administrator to create the account
+	if core.KindOf(err) == core.Forbidden { // sign-up is closed; the offer waits for an administrator to create the account
 		return nil
 	}
 
@@ -226,22 +226,22 @@ func plainName(typed string) string {
 }
 
 // accountNamed returns a person or organization by its current or a former name only, so that it cannot be used to look up email addresses.
-func (s *Service) accountNamed(ctx context.Context, name string) (*hub.Account, error) {
+func (s *Service) accountNamed(ctx context.Context, name string) (*core.Account, error) {
 	name, err := s.CurrentName(ctx, plainName(name))
 	if err != nil {
 		return nil, err
 	}
 
 	acc, err := s.store.Account(ctx, name)
-	if hub.KindOf(err) == hub.NotFound || err == nil && acc.Name != name {
-		return nil, hub.Errorf(hub.NotFound, "no user or organization has the name %.60q", name).WithHint("check the spelling")
+	if core.KindOf(err) == core.NotFound || err == nil && acc.Name != name {
+		return nil, core.Errorf(core.NotFound, "no user or organization has the name %.60q", name).WithHint("check the spelling")
 	}
 
 	return acc, err
 }
 
 // sides returns the IDs for which the actor can make and answer offers: their own, and those of their organizations.
-func (s *Service) sides(ctx context.Context, actor hub.Actor) ([]string, error) {
+func (s *Service) sides(ctx context.Context, actor core.Actor) ([]string, error) {
 	if err := mayOwn(actor); err != nil {
 		return nil, err
 	}
@@ -266,7 +266,7 @@ func (s *Service) sides(ctx context.Context, actor hub.Actor) ([]string, error) 
 
 	memberships, err := s.store.MembershipsOf(ctx, acc.ID)
 	for _, m := range memberships {
-		if m.Role == hub.Owner && actor.May(hub.MayManage, m.Organization) {
+		if m.Role == core.Owner && actor.May(core.MayManage, m.Organization) {
 			ids = append(ids, m.GroupID)
 		}
 	}
@@ -275,14 +275,14 @@ func (s *Service) sides(ctx context.Context, actor hub.Actor) ([]string, error) 
 }
 
 // Offers returns the offers that the actor can answer, and those that they can withdraw.
-func (s *Service) Offers(ctx context.Context, actor hub.Actor) (received, sent []Offer, err error) {
+func (s *Service) Offers(ctx context.Context, actor core.Actor) (received, sent []Offer, err error) {
 	ids, err := s.sides(ctx, actor)
 	if err != nil {
 		return nil, nil, err
 	}
 
 	for _, id := range ids {
-		for list, table := range map[*[]Offer]hub.Table[Offer]{&received: s.receivedOffers(), &sent: s.sentOffers()} {
+		for list, table := range map[*[]Offer]core.Table[Offer]{&received: s.receivedOffers(), &sent: s.sentOffers()} {
 			open, err := s.openOffers(ctx, table, id)
 			if err != nil {
 				return nil, nil, err
@@ -296,7 +296,7 @@ func (s *Service) Offers(ctx context.Context, actor hub.Actor) (received, sent [
 }
 
 // Answer accepts or declines an offer. Its sender can withdraw it by declining.
-func (s *Service) Answer(ctx context.Context, actor hub.Actor, id string, accept bool) error {
+func (s *Service) Answer(ctx context.Context, actor core.Actor, id string, accept bool) error {
 	ids, err := s.sides(ctx, actor)
 	if err != nil {
 		return err
@@ -304,14 +304,14 @@ func (s *Service) Answer(ctx context.Context, actor hub.Actor, id string, accept
 
 	var (
 		o    *Offer
-		used []hub.RecordChange
+		used []core.RecordChange
 	)
 
-	for _, table := range []hub.Table[Offer]{s.sentOffers(), s.receivedOffers()} {
+	for _, table := range []core.Table[Offer]{s.sentOffers(), s.receivedOffers()} {
 		row, err := table.Get(ctx, id)
 		if err == nil {
 			o, used = &row.Value, append(used, table.Deleting(row))
-		} else if hub.KindOf(err) != hub.NotFound {
+		} else if core.KindOf(err) != core.NotFound {
 			return err
 		}
 	}
@@ -320,14 +320,14 @@ func (s *Service) Answer(ctx context.Context, actor hub.Actor, id string, accept
 	case o != nil && !accept && (slices.Contains(ids, o.ToID) || slices.Contains(ids, o.FromID)):
 		return s.store.WriteRecords(ctx, s.offerEvent(actor, "declined", o), used...)
 	case len(used) < 2 || !slices.Contains(ids, o.ToID):
-		return hub.Errorf(hub.NotFound, "this offer was withdrawn or has expired").WithHint("ask for another one")
+		return core.Errorf(core.NotFound, "this offer was withdrawn or has expired").WithHint("ask for another one")
 	}
 
 	switch ok, err := s.inForce(ctx, o); {
 	case err != nil:
 		return err
 	case !ok:
-		return hub.Errorf(hub.NotFound, "this offer has ended, because %s can no longer make it", o.By).WithHint("ask an owner for another one")
+		return core.Errorf(core.NotFound, "this offer has ended, because %s can no longer make it", o.By).WithHint("ask an owner for another one")
 	case o.Kind == OfferMembership:
 		return s.join(ctx, actor, o, used)
 	}
@@ -335,14 +335,14 @@ func (s *Service) Answer(ctx context.Context, actor hub.Actor, id string, accept
 	return s.completeTransfer(ctx, actor, o, used...)
 }
 
-func (s *Service) join(ctx context.Context, actor hub.Actor, o *Offer, used []hub.RecordChange) error {
+func (s *Service) join(ctx context.Context, actor core.Actor, o *Offer, used []core.RecordChange) error {
 	have, err := s.store.MembershipsOf(ctx, actor.AccountID)
 	if err != nil {
 		return err
 	}
 
-	if slices.ContainsFunc(have, func(m hub.Member) bool { return m.GroupID == o.FromID }) { // it would undo a later change of the role
-		return cmp.Or(s.store.WriteRecords(ctx, hub.Event{}, used...), error(hub.Errorf(hub.Conflict, "you are already a member of %s", o.What).WithHint("ask an owner to change your role")))
+	if slices.ContainsFunc(have, func(m core.Member) bool { return m.GroupID == o.FromID }) { // it would undo a later change of the role
+		return cmp.Or(s.store.WriteRecords(ctx, core.Event{}, used...), error(core.Errorf(core.Conflict, "you are already a member of %s", o.What).WithHint("ask an owner to change your role")))
 	}
 
 	if err := s.forgetRemoval(ctx, o.FromID, actor.AccountID); err != nil {
@@ -350,13 +350,13 @@ func (s *Service) join(ctx context.Context, actor hub.Actor, o *Offer, used []hu
 	}
 
 	ev := s.change(actor, "member.added", o.FromID, o.What+": "+actor.Name, "role", nil, o.Role)
-	ev.After = hub.JSON(map[string]any{"role": o.Role, "inviter": o.By})
+	ev.After = core.JSON(map[string]any{"role": o.Role, "inviter": o.By})
 
-	if err := s.store.SetMember(ctx, hub.Member{GroupID: o.FromID, AccountID: actor.AccountID, Role: o.Role}, ev, used...); err != nil {
+	if err := s.store.SetMember(ctx, core.Member{GroupID: o.FromID, AccountID: actor.AccountID, Role: o.Role}, ev, used...); err != nil {
 		return err
 	}
 
-	s.Notify(ctx, hub.MayManage, o.What, hub.Notice{Subject: actor.Name + " has joined " + o.What,
+	s.Notify(ctx, core.MayManage, o.What, core.Notice{Subject: actor.Name + " has joined " + o.What,
 		Text: actor.Name + " accepted the invitation of " + o.By + ", and has the role " + string(o.Role) + "."})
 
 	return nil

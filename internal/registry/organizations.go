@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Limits of organizations.
@@ -17,9 +17,9 @@ const (
 
 // Organization is an organization as its members see it.
 type Organization struct {
-	*hub.Account
+	*core.Account
 	Namespaces []string
-	Members    []hub.Member // without those of teams
+	Members    []core.Member // without those of teams
 	Teams      []Team
 }
 
@@ -30,34 +30,34 @@ type Team struct {
 }
 
 // memberOf is Organization.member for a name that may be a former one.
-func (s *Service) memberOf(ctx context.Context, o *Organization, ref string) (hub.Member, error) {
+func (s *Service) memberOf(ctx context.Context, o *Organization, ref string) (core.Member, error) {
 	ref, err := s.CurrentName(ctx, plainName(ref))
 	if err != nil {
-		return hub.Member{}, err
+		return core.Member{}, err
 	}
 
 	return o.member(ref)
 }
 
 // member returns the member with a name or ID.
-func (o *Organization) member(ref string) (hub.Member, error) {
+func (o *Organization) member(ref string) (core.Member, error) {
 	ref = strings.ToLower(strings.TrimPrefix(ref, "@"))
 
-	i := slices.IndexFunc(o.Members, func(m hub.Member) bool { return m.Name == ref || m.AccountID == ref })
+	i := slices.IndexFunc(o.Members, func(m core.Member) bool { return m.Name == ref || m.AccountID == ref })
 	if i < 0 {
-		return hub.Member{}, hub.Errorf(hub.NotFound, "%.60q is not a member of %s", ref, o.Name).WithHint("invite them first")
+		return core.Member{}, core.Errorf(core.NotFound, "%.60q is not a member of %s", ref, o.Name).WithHint("invite them first")
 	}
 
 	return o.Members[i], nil
 }
 
 // mayOwn returns an error unless a request comes from a user, with a credential that can change who owns what.
-func mayOwn(actor hub.Actor) error {
+func mayOwn(actor core.Actor) error {
 	switch {
 	case actor.Anonymous():
-		return hub.Errorf(hub.Unauthenticated, "you are not signed in").WithHint("sign in: mcpm login")
-	case !actor.HasAccount() || !actor.CredentialAllows(hub.MayManage, actor.Name):
-		return hub.Errorf(hub.Forbidden, "this credential does not allow the action %q", hub.MayManage).
+		return core.Errorf(core.Unauthenticated, "you are not signed in").WithHint("sign in: mcpm login")
+	case !actor.HasAccount() || !actor.CredentialAllows(core.MayManage, actor.Name):
+		return core.Errorf(core.Forbidden, "this credential does not allow the action %q", core.MayManage).
 			WithHint("sign in yourself, or create an API key with this action")
 	}
 
@@ -65,17 +65,17 @@ func mayOwn(actor hub.Actor) error {
 }
 
 // CreateOrganization creates an organization with the actor as its owner.
-func (s *Service) CreateOrganization(ctx context.Context, actor hub.Actor, name string) (*hub.Account, error) {
+func (s *Service) CreateOrganization(ctx context.Context, actor core.Actor, name string) (*core.Account, error) {
 	if err := mayOwn(actor); err != nil {
 		return nil, err
 	}
 
-	name, err := hub.ParseAccountName(name, actor.Admin())
+	name, err := core.ParseAccountName(name, actor.Admin())
 	if err != nil {
 		return nil, err
 	}
 
-	if err := s.conditionsMet(ctx, actor, hub.MayManage, name); err != nil {
+	if err := s.conditionsMet(ctx, actor, core.MayManage, name); err != nil {
 		return nil, err
 	}
 
@@ -88,11 +88,11 @@ func (s *Service) CreateOrganization(ctx context.Context, actor hub.Actor, name 
 		return nil, err
 	}
 
-	if owned := slices.DeleteFunc(have, func(m hub.Member) bool { return m.Role != hub.Owner }); len(owned) >= maxOwned && !actor.Admin() {
-		return nil, hub.Errorf(hub.Conflict, "you own %d organizations, which is the limit", len(owned)).WithHint("ask an administrator to create it")
+	if owned := slices.DeleteFunc(have, func(m core.Member) bool { return m.Role != core.Owner }); len(owned) >= maxOwned && !actor.Admin() {
+		return nil, core.Errorf(core.Conflict, "you own %d organizations, which is the limit", len(owned)).WithHint("ask an administrator to create it")
 	}
 
-	org := &hub.Account{ID: hub.NewID(), Name: name, Role: hub.RoleOrganization, CreatedAt: s.now()}
+	org := &core.Account{ID: core.NewID(), Name: name, Role: core.RoleOrganization, CreatedAt: s.now()}
 
 	if err := s.store.CreateOrganization(ctx, org, actor.AccountID, s.event(actor, "organization.created", org.ID, name)); err != nil {
 		return nil, err
@@ -102,13 +102,13 @@ func (s *Service) CreateOrganization(ctx context.Context, actor hub.Actor, name 
 }
 
 // Memberships returns the organizations and teams of the actor.
-func (s *Service) Memberships(ctx context.Context, actor hub.Actor) ([]hub.Member, error) {
+func (s *Service) Memberships(ctx context.Context, actor core.Actor) ([]core.Member, error) {
 	all, err := s.store.MembershipsOf(ctx, actor.AccountID)
-	return slices.DeleteFunc(all, func(m hub.Member) bool { return !actor.CredentialAllows(hub.MayRead, m.Organization) }), err
+	return slices.DeleteFunc(all, func(m core.Member) bool { return !actor.CredentialAllows(core.MayRead, m.Organization) }), err
 }
 
 // Organization returns an organization for which the actor has a permission. Only members and administrators can read it.
-func (s *Service) Organization(ctx context.Context, actor hub.Actor, p hub.Permission, name string) (*Organization, error) {
+func (s *Service) Organization(ctx context.Context, actor core.Actor, p core.Permission, name string) (*Organization, error) {
 	name, err := s.CurrentName(ctx, plainName(name))
 	if err != nil {
 		return nil, err
@@ -123,8 +123,8 @@ func (s *Service) Organization(ctx context.Context, actor hub.Actor, p hub.Permi
 		return nil, err
 	}
 
-	if _, err := o.member(actor.AccountID); err != nil && actor.Role != hub.RoleAdmin { // its namespace is only shared with them
-		return nil, hub.Errorf(hub.Forbidden, "you are not a member of %s", name).WithHint("ask an owner for an invitation")
+	if _, err := o.member(actor.AccountID); err != nil && actor.Role != core.RoleAdmin { // its namespace is only shared with them
+		return nil, core.Errorf(core.Forbidden, "you are not a member of %s", name).WithHint("ask an owner for an invitation")
 	}
 
 	return o, nil
@@ -132,8 +132,8 @@ func (s *Service) Organization(ctx context.Context, actor hub.Actor, p hub.Permi
 
 func (s *Service) organization(ctx context.Context, name string) (*Organization, error) {
 	acc, err := s.store.Account(ctx, name)
-	if hub.KindOf(err) == hub.NotFound || err == nil && (acc.Role != hub.RoleOrganization || acc.Name != name) {
-		return nil, hub.Errorf(hub.NotFound, "organization %.60q not found", name)
+	if core.KindOf(err) == core.NotFound || err == nil && (acc.Role != core.RoleOrganization || acc.Name != name) {
+		return nil, core.Errorf(core.NotFound, "organization %.60q not found", name)
 	}
 
 	if err != nil {
@@ -174,25 +174,25 @@ func (s *Service) organization(ctx context.Context, name string) (*Organization,
 	return o, nil
 }
 
-func checkRole(role hub.MemberRole) error {
-	if !slices.Contains(hub.MemberRoles, role) {
-		return hub.Errorf(hub.Invalid, "unknown role %.40q", role).WithHint("use owner, maintainer, publisher, reader, or auditor")
+func checkRole(role core.MemberRole) error {
+	if !slices.Contains(core.MemberRoles, role) {
+		return core.Errorf(core.Invalid, "unknown role %.40q", role).WithHint("use owner, maintainer, publisher, reader, or auditor")
 	}
 
 	return nil
 }
 
 // change returns an event that changes one property.
-func (s *Service) change(actor hub.Actor, action, subject, name, property string, before, after any) hub.Event {
+func (s *Service) change(actor core.Actor, action, subject, name, property string, before, after any) core.Event {
 	ev := s.event(actor, action, subject, name)
-	ev.Before, ev.After = hub.JSON(map[string]any{property: before}), hub.JSON(map[string]any{property: after})
+	ev.Before, ev.After = core.JSON(map[string]any{property: before}), core.JSON(map[string]any{property: after})
 
 	return ev
 }
 
 // SetRole changes the role of a member.
-func (s *Service) SetRole(ctx context.Context, actor hub.Actor, org, member string, role hub.MemberRole) error {
-	o, err := s.Organization(ctx, actor, hub.MayManage, org)
+func (s *Service) SetRole(ctx context.Context, actor core.Actor, org, member string, role core.MemberRole) error {
+	o, err := s.Organization(ctx, actor, core.MayManage, org)
 	if err != nil {
 		return err
 	}
@@ -219,10 +219,10 @@ func (s *Service) SetRole(ctx context.Context, actor hub.Actor, org, member stri
 }
 
 // RemoveMember removes a member from an organization. Everyone can remove themselves.
-func (s *Service) RemoveMember(ctx context.Context, actor hub.Actor, org, member string) error {
-	p := hub.MayManage
+func (s *Service) RemoveMember(ctx context.Context, actor core.Actor, org, member string) error {
+	p := core.MayManage
 	if actor.InPerson() && strings.EqualFold(strings.TrimPrefix(member, "@"), actor.Name) {
-		p = hub.MayRead
+		p = core.MayRead
 	}
 
 	o, err := s.Organization(ctx, actor, p, org)
@@ -247,6 +247,6 @@ func (s *Service) RemoveMember(ctx context.Context, actor hub.Actor, org, member
 // tell sends a notice to a person.
 func (s *Service) tell(ctx context.Context, accountID, subject, text string) {
 	if s.notifier != nil {
-		s.notifier.Notify(ctx, accountID, hub.Notice{Subject: subject, Text: text})
+		s.notifier.Notify(ctx, accountID, core.Notice{Subject: subject, Text: text})
 	}
 }

@@ -5,18 +5,18 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // MaxEvents is the size of a page of the audit log.
 const MaxEvents = 1000
 
-func mustAdminister(actor hub.Actor) error {
+func mustAdminister(actor core.Actor) error {
 	switch {
 	case actor.Anonymous():
-		return hub.Errorf(hub.Unauthenticated, "you are not signed in").WithHint("sign in: mcpm login")
+		return core.Errorf(core.Unauthenticated, "you are not signed in").WithHint("sign in: mcpm login")
 	case !actor.Admin():
-		return hub.Errorf(hub.Forbidden, "this requires an administrator").WithHint("ask an administrator of this hub")
+		return core.Errorf(core.Forbidden, "this requires an administrator").WithHint("ask an administrator of this hub")
 	}
 
 	return nil
@@ -24,7 +24,7 @@ func mustAdminister(actor hub.Actor) error {
 
 // AuditLog returns a page of the audit log of a person or organization, of a namespace, or for administrators of the whole hub
 // if of is "".
-func (s *Service) AuditLog(ctx context.Context, actor hub.Actor, of string, q hub.EventQuery) ([]hub.Event, error) {
+func (s *Service) AuditLog(ctx context.Context, actor core.Actor, of string, q core.EventQuery) ([]core.Event, error) {
 	q.Limit, q.OfAccount, q.Namespaces = min(q.Limit, MaxEvents), "", nil
 
 	if of == "" {
@@ -35,12 +35,12 @@ func (s *Service) AuditLog(ctx context.Context, actor hub.Actor, of string, q hu
 		return s.store.SearchEvents(ctx, q)
 	}
 
-	n, err := s.ManagedNamespace(ctx, actor, hub.MayAudit, of)
+	n, err := s.ManagedNamespace(ctx, actor, core.MayAudit, of)
 	if err != nil {
 		return nil, err
 	}
 
-	q.OfAccount, q.Namespaces = n.Scope, []hub.Namespace{*n}
+	q.OfAccount, q.Namespaces = n.Scope, []core.Namespace{*n}
 
 	whole, err := s.auditsAccount(ctx, actor, n)
 	if err != nil {
@@ -60,7 +60,7 @@ func (s *Service) AuditLog(ctx context.Context, actor hub.Actor, of string, q hu
 
 // auditsAccount reports whether a namespace is the name of an account whose own events the actor may read, such as its sign-ins
 // or its members. Others with whom it is shared only see what concerns the namespace.
-func (s *Service) auditsAccount(ctx context.Context, actor hub.Actor, n *hub.Namespace) (bool, error) {
+func (s *Service) auditsAccount(ctx context.Context, actor core.Actor, n *core.Namespace) (bool, error) {
 	if strings.Contains(n.Scope, ".") || n.Reserved() {
 		return false, nil
 	}
@@ -71,7 +71,7 @@ func (s *Service) auditsAccount(ctx context.Context, actor hub.Actor, n *hub.Nam
 
 	memberships, err := s.store.MembershipsOf(ctx, actor.AccountID)
 	for _, m := range memberships {
-		if m.GroupID == n.AccountID && m.Role.Allows(hub.MayAudit) {
+		if m.GroupID == n.AccountID && m.Role.Allows(core.MayAudit) {
 			return true, err
 		}
 	}
@@ -79,13 +79,13 @@ func (s *Service) auditsAccount(ctx context.Context, actor hub.Actor, n *hub.Nam
 	return false, err
 }
 
-func (s *Service) namespacesOf(ctx context.Context, accountID string) ([]hub.Namespace, error) {
+func (s *Service) namespacesOf(ctx context.Context, accountID string) ([]core.Namespace, error) {
 	scopes, err := s.store.NamespacesOf(ctx, accountID)
 	if err != nil {
 		return nil, err
 	}
 
-	out := make([]hub.Namespace, len(scopes))
+	out := make([]core.Namespace, len(scopes))
 
 	for i, scope := range scopes {
 		n, err := s.store.Namespace(ctx, scope)
@@ -100,7 +100,7 @@ func (s *Service) namespacesOf(ctx context.Context, accountID string) ([]hub.Nam
 }
 
 // Record appends an event about a change outside of the database. The change has been made, so a failure is only logged.
-func (s *Service) Record(ctx context.Context, ev hub.Event) {
+func (s *Service) Record(ctx context.Context, ev core.Event) {
 	ev.At = s.now()
 	if err := s.store.WriteRecords(context.WithoutCancel(ctx), ev); err != nil {
 		s.log.ErrorContext(ctx, "could not write to the audit log", "action", ev.Action, "name", ev.Name, "actor", ev.ActorName, "error", err)
@@ -108,7 +108,7 @@ func (s *Service) Record(ctx context.Context, ev hub.Event) {
 }
 
 // Accounts returns all people and organizations to an administrator.
-func (s *Service) Accounts(ctx context.Context, actor hub.Actor) ([]*hub.Account, error) {
+func (s *Service) Accounts(ctx context.Context, actor core.Actor) ([]*core.Account, error) {
 	if err := mustAdminister(actor); err != nil {
 		return nil, err
 	}
@@ -118,7 +118,7 @@ func (s *Service) Accounts(ctx context.Context, actor hub.Actor) ([]*hub.Account
 
 // SetStanding changes the role of a person, and whether they are disabled. Administrators cannot change their own, so that
 // there is always one left.
-func (s *Service) SetStanding(ctx context.Context, actor hub.Actor, name string, role hub.Role, disabled bool) error {
+func (s *Service) SetStanding(ctx context.Context, actor core.Actor, name string, role core.Role, disabled bool) error {
 	if err := mustAdminister(actor); err != nil {
 		return err
 	}
@@ -130,13 +130,13 @@ func (s *Service) SetStanding(ctx context.Context, actor hub.Actor, name string,
 
 	switch {
 	case acc.ID == actor.AccountID:
-		return hub.Errorf(hub.Conflict, "you can't change your own role").WithHint("ask another administrator")
-	case acc.Role == hub.RoleOrganization || role != hub.RoleUser && role != hub.RoleAdmin:
-		return hub.Errorf(hub.Invalid, "%s can't have the role %.40q", acc.Name, role).WithHint("people are user or admin")
+		return core.Errorf(core.Conflict, "you can't change your own role").WithHint("ask another administrator")
+	case acc.Role == core.RoleOrganization || role != core.RoleUser && role != core.RoleAdmin:
+		return core.Errorf(core.Invalid, "%s can't have the role %.40q", acc.Name, role).WithHint("people are user or admin")
 	}
 
-	ev := s.event(actor, hub.ActionAccountUpdated, acc.ID, acc.Name)
-	ev.Before, ev.After = hub.JSON(map[string]any{"role": acc.Role, "disabled": acc.Disabled}), hub.JSON(map[string]any{"role": role, "disabled": disabled})
+	ev := s.event(actor, core.ActionAccountUpdated, acc.ID, acc.Name)
+	ev.Before, ev.After = core.JSON(map[string]any{"role": acc.Role, "disabled": acc.Disabled}), core.JSON(map[string]any{"role": role, "disabled": disabled})
 	acc.Role, acc.Disabled = role, disabled
 
 	if err := s.store.UpdateAccount(ctx, acc, ev); err != nil {
@@ -150,7 +150,7 @@ func (s *Service) SetStanding(ctx context.Context, actor hub.Actor, name string,
 }
 
 // AllNamespaces returns the namespaces that contain a text to an administrator, at most limit.
-func (s *Service) AllNamespaces(ctx context.Context, actor hub.Actor, text string, limit int) ([]hub.Namespace, error) {
+func (s *Service) AllNamespaces(ctx context.Context, actor core.Actor, text string, limit int) ([]core.Namespace, error) {
 	if err := mustAdminister(actor); err != nil {
 		return nil, err
 	}
@@ -159,7 +159,7 @@ func (s *Service) AllNamespaces(ctx context.Context, actor hub.Actor, text strin
 }
 
 // Queue returns the unfinished jobs to an administrator, at most limit.
-func (s *Service) Queue(ctx context.Context, actor hub.Actor, limit int) ([]hub.QueuedJob, error) {
+func (s *Service) Queue(ctx context.Context, actor core.Actor, limit int) ([]core.QueuedJob, error) {
 	if err := mustAdminister(actor); err != nil {
 		return nil, err
 	}
@@ -168,14 +168,14 @@ func (s *Service) Queue(ctx context.Context, actor hub.Actor, limit int) ([]hub.
 }
 
 // RetryJobs queues the jobs again that failed too often, and returns their number.
-func (s *Service) RetryJobs(ctx context.Context, actor hub.Actor) (int64, error) {
+func (s *Service) RetryJobs(ctx context.Context, actor core.Actor) (int64, error) {
 	if err := mustAdminister(actor); err != nil {
 		return 0, err
 	}
 
 	n, err := s.store.RetryParked(ctx, s.now())
 	if err == nil && n > 0 {
-		s.Record(ctx, s.event(actor, "jobs.retried", "", hub.Plural(n, "job")))
+		s.Record(ctx, s.event(actor, "jobs.retried", "", core.Plural(n, "job")))
 		s.wakeWorker()
 	}
 
@@ -184,7 +184,7 @@ func (s *Service) RetryJobs(ctx context.Context, actor hub.Actor) (int64, error)
 
 // purge deletes what has expired, once an hour.
 func (s *Service) purge(ctx context.Context) {
-	for hub.Sleep(ctx, time.Hour) == nil {
+	for core.Sleep(ctx, time.Hour) == nil {
 		if err := s.store.PurgeExpired(ctx); err != nil && ctx.Err() == nil {
 			s.log.WarnContext(ctx, "could not delete expired records", "error", err)
 		}

@@ -7,29 +7,29 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Queries for web pages. They also check permissions.
 
 // ByIDs returns the visible servers with these IDs (at most 100), in their order.
-func (s *Service) ByIDs(ctx context.Context, ids []string) ([]*hub.Server, error) {
+func (s *Service) ByIDs(ctx context.Context, ids []string) ([]*core.Server, error) {
 	return s.byIDs(ctx, ids)
 }
 
 // InNamespace returns all servers of a namespace that the viewer can see, sorted by name.
-func (s *Service) InNamespace(ctx context.Context, scope string) ([]*hub.Server, error) {
-	return hub.Collect(hub.AllServers(ctx, s.store, hub.ServerQuery{Scope: scope}))
+func (s *Service) InNamespace(ctx context.Context, scope string) ([]*core.Server, error) {
+	return core.Collect(core.AllServers(ctx, s.store, core.ServerQuery{Scope: scope}))
 }
 
 // Mine returns the servers for which the actor has a role, sorted by namespace and name. It fails
 // with Unauthenticated without an actor.
-func (s *Service) Mine(ctx context.Context, actor hub.Actor) ([]*hub.Server, error) {
+func (s *Service) Mine(ctx context.Context, actor core.Actor) ([]*core.Server, error) {
 	if actor.Anonymous() {
-		return nil, hub.Errorf(hub.Unauthenticated, "sign in to see your servers").WithHint("sign in: mcpm login")
+		return nil, core.Errorf(core.Unauthenticated, "sign in to see your servers").WithHint("sign in: mcpm login")
 	}
 
-	var out []*hub.Server
+	var out []*core.Server
 
 	scopes, err := s.names.scopes(ctx, actor)
 	if err != nil {
@@ -37,7 +37,7 @@ func (s *Service) Mine(ctx context.Context, actor hub.Actor) ([]*hub.Server, err
 	}
 
 	own := actor
-	own.Role = hub.RoleUser // not everything belongs to an administrator
+	own.Role = core.RoleUser // not everything belongs to an administrator
 
 	for _, scope := range scopes {
 		rows, err := s.InNamespace(ctx, scope)
@@ -45,7 +45,7 @@ func (s *Service) Mine(ctx context.Context, actor hub.Actor) ([]*hub.Server, err
 			return nil, err
 		}
 
-		out = append(out, slices.DeleteFunc(rows, func(srv *hub.Server) bool { return !own.RolesAllow(hub.MayRead, string(srv.Name)) })...)
+		out = append(out, slices.DeleteFunc(rows, func(srv *core.Server) bool { return !own.RolesAllow(core.MayRead, string(srv.Name)) })...)
 	}
 
 	return out, nil
@@ -58,9 +58,9 @@ const featuredSetting = "featured"
 const MaxFeatured = 12
 
 // Featured returns the servers that administrators feature, in their order.
-func (s *Service) Featured(ctx context.Context) ([]*hub.Server, error) {
+func (s *Service) Featured(ctx context.Context) ([]*core.Server, error) {
 	b, err := s.store.Setting(ctx, featuredSetting)
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return nil, nil
 	}
 
@@ -78,13 +78,13 @@ func (s *Service) Featured(ctx context.Context) ([]*hub.Server, error) {
 
 // Feature sets the featured servers. It fails with Forbidden unless the actor is an administrator, and with Invalid if
 // there are too many or a name does not exist.
-func (s *Service) Feature(ctx context.Context, actor hub.Actor, names []string) error {
+func (s *Service) Feature(ctx context.Context, actor core.Actor, names []string) error {
 	if !actor.Admin() {
-		return hub.Errorf(hub.Forbidden, "only administrators can change featured servers").WithHint("ask an administrator of this hub")
+		return core.Errorf(core.Forbidden, "only administrators can change featured servers").WithHint("ask an administrator of this hub")
 	}
 
 	if len(names) > MaxFeatured {
-		return hub.Errorf(hub.Invalid, "you can feature up to %[2]d servers, not %[1]d", len(names), MaxFeatured)
+		return core.Errorf(core.Invalid, "you can feature up to %[2]d servers, not %[1]d", len(names), MaxFeatured)
 	}
 
 	ids := []string{}
@@ -93,7 +93,7 @@ func (s *Service) Feature(ctx context.Context, actor hub.Actor, names []string) 
 
 	for _, name := range names {
 		srv, err := s.Server(ctx, name)
-		if hub.KindOf(err) == hub.NotFound {
+		if core.KindOf(err) == core.NotFound {
 			missing = append(missing, strconv.Quote(name))
 			continue
 		}
@@ -108,8 +108,8 @@ func (s *Service) Feature(ctx context.Context, actor hub.Actor, names []string) 
 	}
 
 	if len(missing) > 0 {
-		message := "server " + hub.List(missing) + " not found"
-		return hub.Errorf(hub.Invalid, "%s", message).WithHint("enter names as @scope/name, one per line").WithIssues([]hub.Issue{{Path: "names", Message: message, Severity: hub.SeverityError}})
+		message := "server " + core.List(missing) + " not found"
+		return core.Errorf(core.Invalid, "%s", message).WithHint("enter names as @scope/name, one per line").WithIssues([]core.Issue{{Path: "names", Message: message, Severity: core.SeverityError}})
 	}
 
 	b, err := json.Marshal(ids)

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
@@ -14,9 +14,9 @@ import (
 func (f *fixture) publishWith(name, version, more string) {
 	f.t.Helper()
 
-	owner := hub.System("test")
-	owner.Namespaces = []string{hub.Name(strings.TrimPrefix(name, "@")).Scope()}
-	_, err := f.Publish(f.t.Context(), owner, registry.Publish{Format: hub.FormatMCP, Manifest: fmt.Appendf(nil,
+	owner := core.System("test")
+	owner.Namespaces = []string{core.Name(strings.TrimPrefix(name, "@")).Scope()}
+	_, err := f.Publish(f.t.Context(), owner, registry.Publish{Format: core.FormatMCP, Manifest: fmt.Appendf(nil,
 		`{"name": %q, "version": %q, "description": "Does something useful.", "license": "MIT", "servers": {"x": {"url": "https://x.example.com/mcp"}}%s}`, name, version, more)})
 	must(f.t, err)
 }
@@ -55,7 +55,7 @@ func TestDirectory(t *testing.T) {
 		t.Errorf("the first of %d servers are %d", u.Servers, len(servers))
 	}
 
-	if _, _, err := d.InCategory(t.Context(), "nothing", 20); hub.KindOf(err) != hub.NotFound {
+	if _, _, err := d.InCategory(t.Context(), "nothing", 20); core.KindOf(err) != core.NotFound {
 		t.Errorf("an unknown use: %v", err)
 	}
 
@@ -113,7 +113,7 @@ func TestDependents(t *testing.T) {
 
 func TestFeature(t *testing.T) {
 	f := newFixture(t)
-	boss := hub.Actor{AccountID: "1", Name: "boss", Role: hub.RoleAdmin, Scopes: hub.Scopes}
+	boss := core.Actor{AccountID: "1", Name: "boss", Role: core.RoleAdmin, Scopes: core.Scopes}
 
 	if list, err := f.Featured(t.Context()); err != nil || len(list) != 0 {
 		t.Errorf("nothing chosen: %v %v", list, err)
@@ -122,19 +122,19 @@ func TestFeature(t *testing.T) {
 	f.publishWith("@acme/aa", "1.0.0", "")
 	f.publishWith("@acme/bb", "1.0.0", "")
 
-	if err := f.Feature(t.Context(), acme, []string{"@acme/aa"}); hub.KindOf(err) != hub.Forbidden {
+	if err := f.Feature(t.Context(), acme, []string{"@acme/aa"}); core.KindOf(err) != core.Forbidden {
 		t.Errorf("a user chooses: %v", err)
 	}
 
-	if err := f.Feature(t.Context(), hub.Actor{AccountID: "1", Role: hub.RoleAdmin, Scopes: []hub.Scope{hub.ScopePublish}}, nil); hub.KindOf(err) != hub.Forbidden {
+	if err := f.Feature(t.Context(), core.Actor{AccountID: "1", Role: core.RoleAdmin, Scopes: []core.Scope{core.ScopePublish}}, nil); core.KindOf(err) != core.Forbidden {
 		t.Errorf("a key of an administrator that may publish only chooses: %v", err)
 	}
 
-	if err := f.Feature(t.Context(), boss, []string{"@acme/none"}); hub.KindOf(err) != hub.Invalid || !strings.Contains(err.Error(), "@acme/none") {
+	if err := f.Feature(t.Context(), boss, []string{"@acme/none"}); core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), "@acme/none") {
 		t.Errorf("a name that is not here: %v", err)
 	}
 
-	if err := f.Feature(t.Context(), boss, make([]string, 13)); hub.KindOf(err) != hub.Invalid {
+	if err := f.Feature(t.Context(), boss, make([]string, 13)); core.KindOf(err) != core.Invalid {
 		t.Errorf("too many: %v", err)
 	}
 
@@ -157,7 +157,7 @@ func TestMineAndWithdrawals(t *testing.T) {
 	f.publishWith("@acme/aa", "1.0.0", "")
 	f.publishWith("@other/bb", "1.0.0", "")
 
-	if _, err := f.Mine(t.Context(), hub.Actor{}); hub.KindOf(err) != hub.Unauthenticated {
+	if _, err := f.Mine(t.Context(), core.Actor{}); core.KindOf(err) != core.Unauthenticated {
 		t.Errorf("nobody: %v", err)
 	}
 
@@ -170,13 +170,13 @@ func TestMineAndWithdrawals(t *testing.T) {
 		t.Errorf("none withdrawn: %v %v", list, err)
 	}
 
-	_, err := f.ChangeState(t.Context(), acme, "@acme/aa", "1.0.0", registry.Change{To: hub.Deprecated, Message: "old"})
+	_, err := f.ChangeState(t.Context(), acme, "@acme/aa", "1.0.0", registry.Change{To: core.Deprecated, Message: "old"})
 	must(t, err)
-	_, err = f.ChangeState(t.Context(), acme, "@acme/aa", "1.0.0", registry.Change{To: hub.Yanked, Message: "broken"})
+	_, err = f.ChangeState(t.Context(), acme, "@acme/aa", "1.0.0", registry.Change{To: core.Yanked, Message: "broken"})
 	must(t, err)
 
 	list, err := d.Withdrawals(t.Context(), 10)
-	if err != nil || len(list) != 1 || list[0].Name != "@acme/aa" || list[0].Version != "1.0.0" || list[0].State != hub.Yanked || list[0].Reason != "broken" {
+	if err != nil || len(list) != 1 || list[0].Name != "@acme/aa" || list[0].Version != "1.0.0" || list[0].State != core.Yanked || list[0].Reason != "broken" {
 		t.Errorf("withdrawn: %+v %v", list, err)
 	}
 }

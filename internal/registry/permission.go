@@ -5,26 +5,26 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Condition is a further condition for changes, such as a second factor. The target is a namespace or the name of a server.
-type Condition func(ctx context.Context, actor hub.Actor, p hub.Permission, target string) error
+type Condition func(ctx context.Context, actor core.Actor, p core.Permission, target string) error
 
 // AddCondition adds a condition. Call it before the first request.
 func (s *Service) AddCondition(r Condition) { s.conditions = append(s.conditions, r) }
 
 // Authorize returns an error unless the actor may do something with a namespace or a server. It fails with Unauthenticated or
 // Forbidden, and says nothing about whether the target exists.
-func (s *Service) Authorize(ctx context.Context, actor hub.Actor, p hub.Permission, target string) error {
-	if err := permitted(actor, p, target); err != nil || p.Scope() == hub.ScopeRead {
+func (s *Service) Authorize(ctx context.Context, actor core.Actor, p core.Permission, target string) error {
+	if err := permitted(actor, p, target); err != nil || p.Scope() == core.ScopeRead {
 		return err
 	}
 
 	return s.conditionsMet(ctx, actor, p, target)
 }
 
-func (s *Service) conditionsMet(ctx context.Context, actor hub.Actor, p hub.Permission, target string) error {
+func (s *Service) conditionsMet(ctx context.Context, actor core.Actor, p core.Permission, target string) error {
 	for _, condition := range s.conditions {
 		if err := condition(ctx, actor, p, target); err != nil {
 			return err
@@ -35,44 +35,44 @@ func (s *Service) conditionsMet(ctx context.Context, actor hub.Actor, p hub.Perm
 }
 
 // permitted checks the roles and the credential of an actor.
-func permitted(actor hub.Actor, p hub.Permission, target string) error {
+func permitted(actor core.Actor, p core.Permission, target string) error {
 	namespace, _, _ := strings.Cut(target, "/")
 
 	switch {
 	case actor.May(p, target):
 		return nil
-	case actor.Anonymous() && p.Scope() == hub.ScopePublish && p != hub.MayManage:
-		return hub.Errorf(hub.Unauthenticated, "publishing requires an account").WithHint("sign in: mcpm login")
+	case actor.Anonymous() && p.Scope() == core.ScopePublish && p != core.MayManage:
+		return core.Errorf(core.Unauthenticated, "publishing requires an account").WithHint("sign in: mcpm login")
 	case actor.Anonymous():
-		return hub.Errorf(hub.Unauthenticated, "you are not signed in").WithHint("sign in: mcpm login")
+		return core.Errorf(core.Unauthenticated, "you are not signed in").WithHint("sign in: mcpm login")
 	case !actor.Can(p.Scope()):
-		return hub.Errorf(hub.Forbidden, "this API key is read-only; publishing requires the publish scope").
+		return core.Errorf(core.Forbidden, "this API key is read-only; publishing requires the publish scope").
 			WithHint("create an API key with the publish scope on your account page, or ask an administrator for one")
 	case actor.RolesAllow(p, target):
-		return hub.Errorf(hub.Forbidden, "this credential does not allow the action %q for %s", p, shownTarget(target)).
+		return core.Errorf(core.Forbidden, "this credential does not allow the action %q for %s", p, shownTarget(target)).
 			WithHint("sign in yourself, or create an API key with this action")
-	case actor.RolesAllow(hub.MayRead, target) || p == hub.MayManage || p.Scope() == hub.ScopeRead:
-		return hub.Errorf(hub.Forbidden, "the action %q for %s requires the role %s", p, shownTarget(target), rolesWith(p)).
+	case actor.RolesAllow(core.MayRead, target) || p == core.MayManage || p.Scope() == core.ScopeRead:
+		return core.Errorf(core.Forbidden, "the action %q for %s requires the role %s", p, shownTarget(target), rolesWith(p)).
 			WithHint("ask an owner of %s", shownTarget(namespace))
 	}
 
-	return hub.Errorf(hub.Forbidden, "you can't publish to the namespace %q: it belongs to someone else", namespace).
+	return core.Errorf(core.Forbidden, "you can't publish to the namespace %q: it belongs to someone else", namespace).
 		WithHint("you can publish to: %s. To use a reverse-DNS namespace, verify it on your account page", publishable(actor))
 }
 
 // shownTarget returns "@acme" or "@acme/db".
 func shownTarget(target string) string {
 	if strings.Contains(target, "/") {
-		return hub.Name(target).String()
+		return core.Name(target).String()
 	}
 
-	return strings.TrimSuffix(hub.Name(target+"/x").String(), "/x")
+	return strings.TrimSuffix(core.Name(target+"/x").String(), "/x")
 }
 
-func rolesWith(p hub.Permission) string {
+func rolesWith(p core.Permission) string {
 	var roles []string
 
-	for _, r := range hub.MemberRoles {
+	for _, r := range core.MemberRoles {
 		if r.Allows(p) {
 			roles = append(roles, string(r))
 		}
@@ -82,11 +82,11 @@ func rolesWith(p hub.Permission) string {
 }
 
 // publishable lists what an actor can publish.
-func publishable(actor hub.Actor) string {
+func publishable(actor core.Actor) string {
 	var out []string
 
 	for _, g := range actor.AllGrants() {
-		if !g.Role.Allows(hub.MayPublish) {
+		if !g.Role.Allows(core.MayPublish) {
 			continue
 		}
 
@@ -104,5 +104,5 @@ func publishable(actor hub.Actor) string {
 		return "nothing"
 	}
 
-	return hub.Some(out, 20)
+	return core.Some(out, 20)
 }

@@ -7,8 +7,8 @@ import (
 	"io"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
 	apiv0 "github.com/modelcontextprotocol/registry/pkg/api/v0"
 )
@@ -21,15 +21,15 @@ const settleWait = 20 * time.Second
 
 // Publish is a request to publish a version.
 type Publish struct {
-	Format       hub.Format
-	Manifest     []byte         // mcp.json or server.json, as Format says
-	Bundle       io.Reader      // archive, or nil
-	BundleDigest string         // "sha256:<hex>" the publisher expects, or ""
-	Name         string         // the name the request was addressed to, or ""
-	Visibility   hub.Visibility // of a new server; "" for the default of its namespace
-	Retry        bool           // the client says that this may be a repetition: the same content again is no error
-	Stage        bool           // wait for approval, even if the actor may publish
-	Tag          string         // dist-tag that the version gets when it is published, or ""
+	Format       core.Format
+	Manifest     []byte          // mcp.json or server.json, as Format says
+	Bundle       io.Reader       // archive, or nil
+	BundleDigest string          // "sha256:<hex>" the publisher expects, or ""
+	Name         string          // the name the request was addressed to, or ""
+	Visibility   core.Visibility // of a new server; "" for the default of its namespace
+	Retry        bool            // the client says that this may be a repetition: the same content again is no error
+	Stage        bool            // wait for approval, even if the actor may publish
+	Tag          string          // dist-tag that the version gets when it is published, or ""
 }
 
 // Publish takes a version without a bundle through its stages and stores it published; one with a bundle
@@ -37,7 +37,7 @@ type Publish struct {
 // approval ends in review instead of published. The
 // version is stored whole or not at all. Errors: Invalid with the findings, Forbidden, Exists when the
 // number was ever used, Integrity when the bundle is not what BundleDigest says, TooLarge.
-func (s *Service) Publish(ctx context.Context, actor hub.Actor, p Publish) (*hub.Version, error) {
+func (s *Service) Publish(ctx context.Context, actor core.Actor, p Publish) (*core.Version, error) {
 	draft, err := readManifest(p)
 	if err != nil {
 		return nil, err
@@ -48,12 +48,12 @@ func (s *Service) Publish(ctx context.Context, actor hub.Actor, p Publish) (*hub
 	}
 
 	name := draft.version.Name
-	if err := s.Authorize(context.WithValue(ctx, uploadKey{}, draft.version.Version), actor, hub.MayStage, string(name)); err != nil {
+	if err := s.Authorize(context.WithValue(ctx, uploadKey{}, draft.version.Version), actor, core.MayStage, string(name)); err != nil {
 		return nil, err
 	}
 
 	if p.Tag != "" && (p.Tag == "latest" || !validTag(p.Tag)) {
-		return nil, hub.Errorf(hub.Invalid, "invalid dist-tag %q: use letters, digits, and hyphens, starting with a letter. latest is reserved", p.Tag)
+		return nil, core.Errorf(core.Invalid, "invalid dist-tag %q: use letters, digits, and hyphens, starting with a letter. latest is reserved", p.Tag)
 	}
 
 	found := s.lookUp(ctx, name) // the database answers while the draft is completed
@@ -90,7 +90,7 @@ func (s *Service) Publish(ctx context.Context, actor hub.Actor, p Publish) (*hub
 
 		draft.version.Facts = manifest.Facts(draft.manifest, true)
 	} else if draft.manifest.NeedsBundle() {
-		return nil, hub.Errorf(hub.Invalid, "%s needs its own files to start, but no bundle was uploaded", draft.version.Name).
+		return nil, core.Errorf(core.Invalid, "%s needs its own files to start, but no bundle was uploaded", draft.version.Name).
 			WithHint("run mcpm publish, which packs and uploads the files")
 	}
 
@@ -100,16 +100,16 @@ func (s *Service) Publish(ctx context.Context, actor hub.Actor, p Publish) (*hub
 // draft is a version before it is stored.
 type draft struct {
 	manifest *manifest.Manifest
-	server   *hub.Server
-	version  *hub.Version
+	server   *core.Server
+	version  *core.Version
 	hold     *Hold // nil if it needs no approval
 }
 
 // complete adds to a draft what follows from its manifest, and who published it.
-func (s *Service) complete(d *draft, actor hub.Actor) {
+func (s *Service) complete(d *draft, actor core.Actor) {
 	m, v, now := d.manifest, d.version, s.now()
 
-	v.ID, v.State, v.PublishedBy = hub.NewID(), hub.Submitted, actor.AccountID
+	v.ID, v.State, v.PublishedBy = core.NewID(), core.Submitted, actor.AccountID
 	v.Manifest = m.Canonical()
 	v.ManifestDigest = digest.SHA256(v.Manifest)
 	v.Capabilities, v.Facts = manifest.CapabilitiesOf(m), manifest.Facts(m, false)
@@ -125,13 +125,13 @@ func readManifest(p Publish) (*draft, error) {
 	var (
 		m      *manifest.Manifest
 		full   string // the whole description when server.json cannot hold it
-		issues []hub.Issue
+		issues []core.Issue
 		sj     *apiv0.ServerJSON
 		err    error
 	)
 
 	switch p.Format {
-	case hub.FormatServer:
+	case core.FormatServer:
 		if sj, issues, err = manifest.ParseServerJSON(p.Manifest); err != nil {
 			return nil, err
 		}
@@ -160,29 +160,29 @@ func readManifest(p Publish) (*draft, error) {
 		return nil, err
 	}
 
-	name, err := hub.ParseName(m.Name)
-	if p.Format == hub.FormatServer && err != nil {
-		name, err = hub.ParseMirrorName(m.Name) // the official rule allows capitals; so does its API here
+	name, err := core.ParseName(m.Name)
+	if p.Format == core.FormatServer && err != nil {
+		name, err = core.ParseMirrorName(m.Name) // the official rule allows capitals; so does its API here
 	}
 
 	if err != nil {
 		return nil, err
 	}
 
-	if p.Name != "" && hub.Name(p.Name).Claim() != name.Claim() {
-		return nil, hub.Errorf(hub.Invalid, "the manifest is for %s, but the request is for %s", name, hub.Name(p.Name)).
+	if p.Name != "" && core.Name(p.Name).Claim() != name.Claim() {
+		return nil, core.Errorf(core.Invalid, "the manifest is for %s, but the request is for %s", name, core.Name(p.Name)).
 			WithHint("use the same name in both")
 	}
 
-	return &draft{manifest: m, version: &hub.Version{Name: name, Version: m.Version, Format: p.Format, ServerJSON: official, FullText: full}}, nil
+	return &draft{manifest: m, version: &core.Version{Name: name, Version: m.Version, Format: p.Format, ServerJSON: official, FullText: full}}, nil
 }
 
 // firstErrors makes one error of the findings that are errors.
-func firstErrors(file string, issues []hub.Issue) error {
-	var errs []hub.Issue
+func firstErrors(file string, issues []core.Issue) error {
+	var errs []core.Issue
 
 	for _, i := range issues {
-		if i.Severity == hub.SeverityError {
+		if i.Severity == core.SeverityError {
 			errs = append(errs, i)
 		}
 	}
@@ -191,9 +191,9 @@ func firstErrors(file string, issues []hub.Issue) error {
 		return nil
 	}
 
-	e := hub.Errorf(hub.Invalid, "%s is not valid: %s", file, where(errs[0])).WithIssues(errs)
+	e := core.Errorf(core.Invalid, "%s is not valid: %s", file, where(errs[0])).WithIssues(errs)
 	if len(errs) > 1 {
-		e.Message += " (and " + hub.Plural(len(errs)-1, "more error") + ")"
+		e.Message += " (and " + core.Plural(len(errs)-1, "more error") + ")"
 	}
 
 	return e.WithHint("run mcpm publish --dry-run or call POST /v0.1/validate to see all errors")
@@ -201,12 +201,12 @@ func firstErrors(file string, issues []hub.Issue) error {
 
 // found is what the store has under a name.
 type found struct {
-	server *hub.Server
+	server *core.Server
 	err    error
 }
 
 // lookUp asks the store for a name and goes on meanwhile.
-func (s *Service) lookUp(ctx context.Context, name hub.Name) <-chan found {
+func (s *Service) lookUp(ctx context.Context, name core.Name) <-chan found {
 	answer := make(chan found, 1)
 
 	go func() {
@@ -219,10 +219,10 @@ func (s *Service) lookUp(ctx context.Context, name hub.Name) <-chan found {
 
 // target decides which server is published to: the one that was found, or a new one. What is mirrored here
 // cannot be published over: its name belongs to its upstream until an administrator hands it over.
-func (s *Service) target(fresh *hub.Server, f found) (*hub.Server, error) {
+func (s *Service) target(fresh *core.Server, f found) (*core.Server, error) {
 	old, err := f.server, f.err
-	if hub.KindOf(err) == hub.NotFound {
-		fresh.ID, fresh.CreatedAt, fresh.UpdatedAt = hub.NewID(), s.now(), time.Time{}
+	if core.KindOf(err) == core.NotFound {
+		fresh.ID, fresh.CreatedAt, fresh.UpdatedAt = core.NewID(), s.now(), time.Time{}
 		return fresh, nil
 	}
 
@@ -231,16 +231,16 @@ func (s *Service) target(fresh *hub.Server, f found) (*hub.Server, error) {
 	}
 
 	if old.Name.Claim() != fresh.Name.Claim() {
-		return nil, hub.Errorf(hub.Exists, "%s was renamed to %s", fresh.Name, old.Name).WithHint("use the new name in mcp.json")
+		return nil, core.Errorf(core.Exists, "%s was renamed to %s", fresh.Name, old.Name).WithHint("use the new name in mcp.json")
 	}
 
 	if old.Name != fresh.Name {
-		return nil, hub.Errorf(hub.Exists, "%s is too similar to the existing server %s: names must differ in more than case, '-', '_' or '.'", fresh.Name, old.Name).
+		return nil, core.Errorf(core.Exists, "%s is too similar to the existing server %s: names must differ in more than case, '-', '_' or '.'", fresh.Name, old.Name).
 			WithHint("use %s or choose another name", old.Name)
 	}
 
 	if old.Mirrored() {
-		return nil, hub.Errorf(hub.Exists, "%s is mirrored from %s, so you can't publish it on this hub", old.Name, old.Origin).
+		return nil, core.Errorf(core.Exists, "%s is mirrored from %s, so you can't publish it on this hub", old.Name, old.Origin).
 			WithHint("publish it there, or under your own namespace")
 	}
 
@@ -257,7 +257,7 @@ func (s *Service) numberFree(ctx context.Context, d *draft, p Publish) error {
 	}
 
 	old, err := s.store.Version(ctx, d.server.ID, d.version.Version, true)
-	if hub.KindOf(err) == hub.NotFound || (err == nil && (old.State.Pending() || old.State == hub.Rejected)) {
+	if core.KindOf(err) == core.NotFound || (err == nil && (old.State.Pending() || old.State == core.Rejected)) {
 		return nil
 	}
 
@@ -265,12 +265,12 @@ func (s *Service) numberFree(ctx context.Context, d *draft, p Publish) error {
 		return err
 	}
 
-	return hub.Errorf(hub.Exists, "%s is already %s", label(old.Name, old.Version), old.State).
+	return core.Errorf(core.Exists, "%s is already %s", label(old.Name, old.Version), old.State).
 		WithHint("version numbers can't be reused; choose a higher one")
 }
 
 // storeBundle streams the archive into the blob store and checks it against what was promised.
-func (s *Service) storeBundle(ctx context.Context, p Publish) (*hub.Bundle, error) {
+func (s *Service) storeBundle(ctx context.Context, p Publish) (*core.Bundle, error) {
 	h := digest.NewHasher()
 
 	digest, size, err := s.blobs.Write(ctx, io.TeeReader(p.Bundle, h), s.maxBytes)
@@ -279,21 +279,21 @@ func (s *Service) storeBundle(ctx context.Context, p Publish) (*hub.Bundle, erro
 	}
 
 	if p.BundleDigest != "" && p.BundleDigest != digest {
-		return nil, hub.Errorf(hub.Integrity, "the uploaded bundle has the digest %s, expected %s", digest, p.BundleDigest).
+		return nil, core.Errorf(core.Integrity, "the uploaded bundle has the digest %s, expected %s", digest, p.BundleDigest).
 			WithHint("try again; if the problem persists, check for a proxy that changes uploads")
 	}
 
-	return &hub.Bundle{Digest: digest, Integrity: h.SRI512(), Size: size}, nil
+	return &core.Bundle{Digest: digest, Integrity: h.SRI512(), Size: size}, nil
 }
 
 // submit stores the draft. Without a bundle the stages have nothing to wait for: they run first, and the
 // version is stored published, in one transaction. With one it is stored as submitted with a job.
-func (s *Service) submit(ctx context.Context, actor hub.Actor, d *draft, p Publish) (*hub.Version, error) {
+func (s *Service) submit(ctx context.Context, actor core.Actor, d *draft, p Publish) (*core.Version, error) {
 	v := d.version
 	now := s.now()
 
-	sub := hub.Submission{Server: d.server, Version: v, Event: s.uploadEvent(actor, v),
-		Job: hub.Job{ID: hub.NewID(), Kind: hub.JobPublish, Subject: v.ID, RunAt: now, CreatedAt: now}}
+	sub := core.Submission{Server: d.server, Version: v, Event: s.uploadEvent(actor, v),
+		Job: core.Job{ID: core.NewID(), Kind: core.JobPublish, Subject: v.ID, RunAt: now, CreatedAt: now}}
 	if v.Bundle == nil {
 		work := &Work{Version: v, Manifest: d.manifest}
 
@@ -308,7 +308,7 @@ func (s *Service) submit(ctx context.Context, actor hub.Actor, d *draft, p Publi
 
 		d.hold = d.hold.withFlag(v, actor.Name, work.Flag)
 		sub.Steps = append(steps, d.hold.lastStep())
-		d.server.Score = hub.Score(d.server, v.Facts, false)
+		d.server.Score = core.Score(d.server, v.Facts, false)
 	}
 
 	origin := Origin{Build: actor.Build, Tag: p.Tag}
@@ -319,7 +319,7 @@ func (s *Service) submit(ctx context.Context, actor hub.Actor, d *draft, p Publi
 	}
 
 	err = s.store.Submit(ctx, sub)
-	if hub.KindOf(err) == hub.Exists {
+	if core.KindOf(err) == core.Exists {
 		moved, terr := s.retarget(ctx, d)
 		if terr != nil {
 			undo()
@@ -332,7 +332,7 @@ func (s *Service) submit(ctx context.Context, actor hub.Actor, d *draft, p Publi
 		}
 	}
 
-	if hub.KindOf(err) == hub.Exists {
+	if core.KindOf(err) == core.Exists {
 		undo()
 		return s.again(ctx, actor, d, p, err)
 	}
@@ -367,7 +367,7 @@ func (s *Service) retarget(ctx context.Context, d *draft) (moved bool, err error
 
 // again decides about a version number that is there already: the same bytes by the same publisher are
 // the same publish when it never finished or when the client says it repeats itself.
-func (s *Service) again(ctx context.Context, actor hub.Actor, d *draft, p Publish, exists error) (*hub.Version, error) {
+func (s *Service) again(ctx context.Context, actor core.Actor, d *draft, p Publish, exists error) (*core.Version, error) {
 	old, err := s.store.Version(ctx, d.server.ID, d.version.Version, true)
 	if err != nil {
 		return nil, exists
@@ -388,7 +388,7 @@ func (s *Service) again(ctx context.Context, actor hub.Actor, d *draft, p Publis
 	return s.settled(ctx, old.ID, settleWait)
 }
 
-func sameBundle(a, b *hub.Bundle) bool {
+func sameBundle(a, b *core.Bundle) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
@@ -397,7 +397,7 @@ func sameBundle(a, b *hub.Bundle) bool {
 }
 
 // settled waits until a version has been checked, at most so long, and returns it as it is then.
-func (s *Service) settled(ctx context.Context, id string, wait time.Duration) (*hub.Version, error) {
+func (s *Service) settled(ctx context.Context, id string, wait time.Duration) (*core.Version, error) {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 

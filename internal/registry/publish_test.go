@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
@@ -18,8 +18,8 @@ func TestClaims(t *testing.T) {
 	f.publish("@acme/my-db", "1.0.0")
 
 	for _, name := range []string{"@acme/my_db", "@acme/my.db", "@acme/mydb", "@acme/m-y-d-b"} {
-		_, err := f.Publish(t.Context(), acme, registry.Publish{Format: hub.FormatMCP, Manifest: remoteJSON(name, "1.0.0")})
-		refused(t, name, err, hub.Exists, name+" is too similar to the existing server @acme/my-db: names must differ in more than case, '-', '_' or '.'")
+		_, err := f.Publish(t.Context(), acme, registry.Publish{Format: core.FormatMCP, Manifest: remoteJSON(name, "1.0.0")})
+		refused(t, name, err, core.Exists, name+" is too similar to the existing server @acme/my-db: names must differ in more than case, '-', '_' or '.'")
 
 		if srv, err := f.Server(t.Context(), name); err != nil || srv.Name != "acme/my-db" {
 			t.Errorf("a look-up of %s does not find it: %v", name, err)
@@ -28,8 +28,8 @@ func TestClaims(t *testing.T) {
 
 	f.publish("@acme/my-db2", "1.0.0")
 	f.publish("@acme/my-db", "1.1.0")
-	_, err := f.Publish(t.Context(), acme, registry.Publish{Format: hub.FormatMCP, Manifest: remoteJSON("@acme/my-db", "2.0.0"), Name: "acme/other"})
-	refused(t, "another address", err, hub.Invalid, "the manifest is for @acme/my-db, but the request is for @acme/other")
+	_, err := f.Publish(t.Context(), acme, registry.Publish{Format: core.FormatMCP, Manifest: remoteJSON("@acme/my-db", "2.0.0"), Name: "acme/other"})
+	refused(t, "another address", err, core.Invalid, "the manifest is for @acme/my-db, but the request is for @acme/other")
 }
 
 // TestFirstPublishesAtOnce: first versions of a new server that arrive at the same time are all stored, for the same
@@ -64,7 +64,7 @@ func TestFirstPublishesAtOnce(t *testing.T) {
 	var wg sync.WaitGroup
 	for i := range n {
 		wg.Go(func() {
-			_, errs[i] = f.Publish(t.Context(), acme, registry.Publish{Format: hub.FormatMCP, Manifest: remoteJSON("@acme/notes", fmt.Sprintf("1.%d.0", i))})
+			_, errs[i] = f.Publish(t.Context(), acme, registry.Publish{Format: core.FormatMCP, Manifest: remoteJSON("@acme/notes", fmt.Sprintf("1.%d.0", i))})
 		})
 	}
 
@@ -88,8 +88,8 @@ func TestSameVersionAgain(t *testing.T) {
 	f := newFixture(t)
 	first := f.publish("@acme/notes", "1.0.0")
 
-	same := registry.Publish{Format: hub.FormatMCP, Manifest: remoteJSON("@acme/notes", "1.0.0")}
-	if _, err := f.Publish(t.Context(), acme, same); hub.KindOf(err) != hub.Exists {
+	same := registry.Publish{Format: core.FormatMCP, Manifest: remoteJSON("@acme/notes", "1.0.0")}
+	if _, err := f.Publish(t.Context(), acme, same); core.KindOf(err) != core.Exists {
 		t.Errorf("again: %v", err)
 	}
 
@@ -101,14 +101,14 @@ func TestSameVersionAgain(t *testing.T) {
 		t.Error("a repetition made another version")
 	}
 
-	if _, err := f.Publish(t.Context(), admin, same); hub.KindOf(err) != hub.Exists {
+	if _, err := f.Publish(t.Context(), admin, same); core.KindOf(err) != core.Exists {
 		t.Errorf("a repetition by somebody else: %v", err)
 	}
 
 	changed := same
 
 	changed.Manifest = []byte(strings.Replace(string(same.Manifest), "Keeps notes", "Loses notes", 1))
-	if _, err := f.Publish(t.Context(), acme, changed); hub.KindOf(err) != hub.Exists {
+	if _, err := f.Publish(t.Context(), acme, changed); core.KindOf(err) != core.Exists {
 		t.Errorf("a repetition with other bytes: %v", err)
 	}
 }
@@ -122,20 +122,20 @@ func TestRefusedPublishLeavesNothing(t *testing.T) {
 	for _, c := range []struct {
 		rule    string
 		publish registry.Publish
-		kind    hub.Kind
+		kind    core.Kind
 		message string
 	}{
-		{"files and no bundle", registry.Publish{Format: hub.FormatMCP, Manifest: needsFiles}, hub.Invalid, "@acme/weather needs its own files to start, but no bundle was uploaded"},
-		{"another digest", registry.Publish{Format: hub.FormatMCP, Manifest: needsFiles, Bundle: strings.NewReader(string(archive)), BundleDigest: "sha256:" + strings.Repeat("0", 64)}, hub.Integrity, ""},
-		{"too large", registry.Publish{Format: hub.FormatMCP, Manifest: needsFiles, Bundle: strings.NewReader(strings.Repeat("x", 1<<20+1))}, hub.TooLarge, ""},
-		{"a range for a version", registry.Publish{Format: hub.FormatMCP, Manifest: remoteJSON("@acme/notes", "^1.0.0")}, hub.Invalid, ""},
-		{"no name", registry.Publish{Format: hub.FormatMCP, Manifest: remoteJSON("", "1.0.0")}, hub.Invalid, ""},
+		{"files and no bundle", registry.Publish{Format: core.FormatMCP, Manifest: needsFiles}, core.Invalid, "@acme/weather needs its own files to start, but no bundle was uploaded"},
+		{"another digest", registry.Publish{Format: core.FormatMCP, Manifest: needsFiles, Bundle: strings.NewReader(string(archive)), BundleDigest: "sha256:" + strings.Repeat("0", 64)}, core.Integrity, ""},
+		{"too large", registry.Publish{Format: core.FormatMCP, Manifest: needsFiles, Bundle: strings.NewReader(strings.Repeat("x", 1<<20+1))}, core.TooLarge, ""},
+		{"a range for a version", registry.Publish{Format: core.FormatMCP, Manifest: remoteJSON("@acme/notes", "^1.0.0")}, core.Invalid, ""},
+		{"no name", registry.Publish{Format: core.FormatMCP, Manifest: remoteJSON("", "1.0.0")}, core.Invalid, ""},
 	} {
 		_, err := f.Publish(t.Context(), acme, c.publish)
 		if c.message != "" {
 			refused(t, c.rule, err, c.kind, c.message)
-		} else if hub.KindOf(err) != c.kind {
-			t.Errorf("%s: %s %v, want %s", c.rule, hub.KindOf(err), err, c.kind)
+		} else if core.KindOf(err) != c.kind {
+			t.Errorf("%s: %s %v, want %s", c.rule, core.KindOf(err), err, c.kind)
 		}
 	}
 
@@ -151,10 +151,10 @@ func TestRefusedPublishLeavesNothing(t *testing.T) {
 
 func TestNamespaces(t *testing.T) {
 	f := newFixture(t)
-	must(t, f.store.CreateAccount(t.Context(), &hub.Account{ID: "0198f000-0000-7000-8000-000000000001", Name: "acme", Email: "a@example.com", Role: hub.RoleUser}, hub.Event{Action: hub.ActionAccountCreated}))
-	must(t, f.store.CreateAccount(t.Context(), &hub.Account{ID: "0198f000-0000-7000-8000-000000000002", Name: "bob", Email: "b@example.com", Role: hub.RoleUser}, hub.Event{Action: hub.ActionAccountCreated}))
+	must(t, f.store.CreateAccount(t.Context(), &core.Account{ID: "0198f000-0000-7000-8000-000000000001", Name: "acme", Email: "a@example.com", Role: core.RoleUser}, core.Event{Action: core.ActionAccountCreated}))
+	must(t, f.store.CreateAccount(t.Context(), &core.Account{ID: "0198f000-0000-7000-8000-000000000002", Name: "bob", Email: "b@example.com", Role: core.RoleUser}, core.Event{Action: core.ActionAccountCreated}))
 	must(t, f.ClaimNamespace(t.Context(), admin, "org.taken", "bob"))
-	refused(t, "an owner helps himself", f.ClaimNamespace(t.Context(), acme, "com.example", "acme"), hub.Forbidden, "only administrators can assign namespaces")
+	refused(t, "an owner helps himself", f.ClaimNamespace(t.Context(), acme, "com.example", "acme"), core.Forbidden, "only administrators can assign namespaces")
 	must(t, f.ClaimNamespace(t.Context(), admin, "com.example", "acme"))
 	must(t, f.ClaimNamespace(t.Context(), admin, "com.example", "acme")) // which can publish it
 
@@ -163,13 +163,13 @@ func TestNamespaces(t *testing.T) {
 		t.Errorf("namespaces %v %v", spaces, err)
 	}
 
-	for scope, kind := range map[string]hub.Kind{"org.taken": hub.Exists, "Bad Scope": hub.Invalid, "": hub.Invalid} {
-		if err := f.ClaimNamespace(t.Context(), admin, scope, "acme"); hub.KindOf(err) != kind {
+	for scope, kind := range map[string]core.Kind{"org.taken": core.Exists, "Bad Scope": core.Invalid, "": core.Invalid} {
+		if err := f.ClaimNamespace(t.Context(), admin, scope, "acme"); core.KindOf(err) != kind {
 			t.Errorf("claim %q: %v, want %s", scope, err, kind)
 		}
 	}
 
-	if err := f.ClaimNamespace(t.Context(), admin, "org.example", "nobody"); hub.KindOf(err) != hub.NotFound {
+	if err := f.ClaimNamespace(t.Context(), admin, "org.example", "nobody"); core.KindOf(err) != core.NotFound {
 		t.Errorf("for nobody: %v", err)
 	}
 }
@@ -177,11 +177,11 @@ func TestNamespaces(t *testing.T) {
 // TestNamespaceWithCapitals: GitHub names keep their capitals in the official registry, and domains have none.
 func TestNamespaceWithCapitals(t *testing.T) {
 	f := newFixture(t)
-	must(t, f.store.CreateAccount(t.Context(), &hub.Account{ID: "0198f000-0000-7000-8000-000000000001", Name: "acme", Email: "a@example.com", Role: hub.RoleUser}, hub.Event{Action: hub.ActionAccountCreated}))
-	must(t, f.store.CreateAccount(t.Context(), &hub.Account{ID: "0198f000-0000-7000-8000-000000000002", Name: "bob", Email: "b@example.com", Role: hub.RoleUser}, hub.Event{Action: hub.ActionAccountCreated}))
+	must(t, f.store.CreateAccount(t.Context(), &core.Account{ID: "0198f000-0000-7000-8000-000000000001", Name: "acme", Email: "a@example.com", Role: core.RoleUser}, core.Event{Action: core.ActionAccountCreated}))
+	must(t, f.store.CreateAccount(t.Context(), &core.Account{ID: "0198f000-0000-7000-8000-000000000002", Name: "bob", Email: "b@example.com", Role: core.RoleUser}, core.Event{Action: core.ActionAccountCreated}))
 	must(t, f.ClaimNamespace(t.Context(), admin, "io.github.BetaHQ", "acme"))
 
-	if err := f.ClaimNamespace(t.Context(), admin, "io.github.betahq", "bob"); hub.KindOf(err) != hub.Exists {
+	if err := f.ClaimNamespace(t.Context(), admin, "io.github.betahq", "bob"); core.KindOf(err) != core.Exists {
 		t.Errorf("the same namespace twice: %v", err)
 	}
 
@@ -192,8 +192,8 @@ func TestNamespaceWithCapitals(t *testing.T) {
 	owner.Namespaces, err = f.store.NamespacesOf(t.Context(), "0198f000-0000-7000-8000-000000000001")
 	must(t, err)
 
-	publish := func(actor hub.Actor, name string) error {
-		_, err := f.Publish(t.Context(), actor, registry.Publish{Format: hub.FormatServer, Manifest: []byte(`{"$schema": "https://static.modelcontextprotocol.io/schemas/2025-12-11/server.schema.json",
+	publish := func(actor core.Actor, name string) error {
+		_, err := f.Publish(t.Context(), actor, registry.Publish{Format: core.FormatServer, Manifest: []byte(`{"$schema": "https://static.modelcontextprotocol.io/schemas/2025-12-11/server.schema.json",
 			"name": "` + name + `", "description": "Tells the weather", "version": "1.0.0", "remotes": [{"type": "streamable-http", "url": "https://w.acme.example/mcp"}]}`)})
 
 		return err
@@ -201,7 +201,7 @@ func TestNamespaceWithCapitals(t *testing.T) {
 	must(t, publish(owner, "io.github.BetaHQ/Weather"))
 	must(t, publish(admin, "io.github.BetaHQ/maps"))
 
-	if err := publish(owner, "io.github.Other/weather"); hub.KindOf(err) != hub.Forbidden {
+	if err := publish(owner, "io.github.Other/weather"); core.KindOf(err) != core.Forbidden {
 		t.Errorf("another namespace: %v", err)
 	}
 
@@ -215,13 +215,13 @@ func TestNamespaceWithCapitals(t *testing.T) {
 func TestBuildMetadataTwin(t *testing.T) {
 	f := newFixture(t)
 	publish := func(version string) error {
-		_, err := f.Publish(t.Context(), acme, registry.Publish{Format: hub.FormatMCP, Manifest: remoteJSON("@acme/notes", version)})
+		_, err := f.Publish(t.Context(), acme, registry.Publish{Format: core.FormatMCP, Manifest: remoteJSON("@acme/notes", version)})
 		return err
 	}
 	must(t, publish("2.0.0+b1"))
 
 	for _, version := range []string{"2.0.0+b2", "2.0.0"} {
-		refused(t, version, publish(version), hub.Exists, "@acme/notes "+version+" is the same version as 2.0.0+b1, which is already published: the part after + does not count")
+		refused(t, version, publish(version), core.Exists, "@acme/notes "+version+" is the same version as 2.0.0+b1, which is already published: the part after + does not count")
 	}
 
 	must(t, publish("2.0.1+b2"))
@@ -231,11 +231,11 @@ func TestBuildMetadataTwin(t *testing.T) {
 func TestPublishWithoutOwner(t *testing.T) {
 	f := newFixture(t)
 	publish := func(version string) error {
-		_, err := f.Publish(t.Context(), admin, registry.Publish{Format: hub.FormatMCP, Manifest: remoteJSON("@other/notes", version)})
+		_, err := f.Publish(t.Context(), admin, registry.Publish{Format: core.FormatMCP, Manifest: remoteJSON("@other/notes", version)})
 		return err
 	}
-	refused(t, "a namespace that is not there", publish("1.0.0"), hub.Forbidden, `@other/notes can't be published: the namespace "other" does not exist on this hub`)
-	must(t, f.store.CreateAccount(t.Context(), &hub.Account{ID: "0198f000-0000-7000-8000-000000000001", Name: "other", Email: "o@example.com", Role: hub.RoleUser}, hub.Event{Action: hub.ActionAccountCreated}))
+	refused(t, "a namespace that is not there", publish("1.0.0"), core.Forbidden, `@other/notes can't be published: the namespace "other" does not exist on this hub`)
+	must(t, f.store.CreateAccount(t.Context(), &core.Account{ID: "0198f000-0000-7000-8000-000000000001", Name: "other", Email: "o@example.com", Role: core.RoleUser}, core.Event{Action: core.ActionAccountCreated}))
 	must(t, publish("1.0.0"))
 }
 
@@ -247,7 +247,7 @@ type once struct {
 	err   error
 }
 
-func (o *once) try(actor hub.Actor, key, digest string) (string, error) {
+func (o *once) try(actor core.Actor, key, digest string) (string, error) {
 	status, body, err := o.f.Once(o.f.t.Context(), actor, key, digest, func(again bool) (int, []byte, error) {
 		o.done++
 		o.again = append(o.again, again)
@@ -270,22 +270,22 @@ func TestOnce(t *testing.T) {
 	}
 
 	_, err := o.try(acme, "key", "another")
-	refused(t, "another request under the key", err, hub.Invalid, `the Idempotency-Key "key" was already used for another request`)
+	refused(t, "another request under the key", err, core.Invalid, `the Idempotency-Key "key" was already used for another request`)
 
 	if got, err := o.try(other, "key", "another"); err != nil || got != "201 answer 2" {
 		t.Errorf("keys of two accounts touch each other: %s %v", got, err)
 	}
 
-	o = &once{f: f, err: hub.Errorf(hub.Invalid, "a mistake")}
+	o = &once{f: f, err: core.Errorf(core.Invalid, "a mistake")}
 	_, err = o.try(acme, "mended", "digest")
-	refused(t, "a refusal", err, hub.Invalid, "a mistake")
+	refused(t, "a refusal", err, core.Invalid, "a mistake")
 
 	o.err = nil
 	if got, err := o.try(acme, "mended", "mended digest"); err != nil || got != "201 answer 2" || o.again[1] {
 		t.Errorf("a mended request after a refusal: %s %v, again %v", got, err, o.again)
 	}
 
-	for _, cause := range []error{errors.New("crashed"), hub.Errorf(hub.Unavailable, "the database is away")} {
+	for _, cause := range []error{errors.New("crashed"), core.Errorf(core.Unavailable, "the database is away")} {
 		o = &once{f: f, err: cause}
 
 		key := cause.Error()
@@ -294,7 +294,7 @@ func TestOnce(t *testing.T) {
 		}
 
 		_, err = o.try(acme, key, "another")
-		refused(t, key+", another request", err, hub.Invalid, fmt.Sprintf("the Idempotency-Key %q was already used for another request", key))
+		refused(t, key+", another request", err, core.Invalid, fmt.Sprintf("the Idempotency-Key %q was already used for another request", key))
 
 		o.err = nil
 		if got, err := o.try(acme, key, "digest"); err != nil || got != "201 answer 2" || !o.again[1] {

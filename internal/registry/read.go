@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Server returns a server by name (either spelling) or UUID.
-func (s *Service) Server(ctx context.Context, ref string) (*hub.Server, error) {
+func (s *Service) Server(ctx context.Context, ref string) (*core.Server, error) {
 	srv, err := s.store.Server(ctx, strings.TrimPrefix(ref, "@"))
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return nil, notFound(ref)
 	}
 
@@ -24,17 +24,17 @@ func (s *Service) Server(ctx context.Context, ref string) (*hub.Server, error) {
 }
 
 func notFound(ref string) error {
-	return hub.Errorf(hub.NotFound, "server %q not found", ref).
-		WithHint("search for it: mcpm search %s", hub.Name(strings.TrimPrefix(ref, "@")).Base())
+	return core.Errorf(core.NotFound, "server %q not found", ref).
+		WithHint("search for it: mcpm search %s", core.Name(strings.TrimPrefix(ref, "@")).Base())
 }
 
 // Servers returns one page of servers.
-func (s *Service) Servers(ctx context.Context, q hub.ServerQuery) ([]*hub.Server, error) {
+func (s *Service) Servers(ctx context.Context, q core.ServerQuery) ([]*core.Server, error) {
 	return s.store.List(ctx, q)
 }
 
 // Versions returns the visible versions of a server, newest publication first.
-func (s *Service) Versions(ctx context.Context, ref string) (*hub.Server, []*hub.Version, error) {
+func (s *Service) Versions(ctx context.Context, ref string) (*core.Server, []*core.Version, error) {
 	srv, err := s.Server(ctx, ref)
 	if err != nil {
 		return nil, nil, err
@@ -46,17 +46,17 @@ func (s *Service) Versions(ctx context.Context, ref string) (*hub.Server, []*hub
 }
 
 // VersionsOf is like Versions for a server that was already read.
-func (s *Service) VersionsOf(ctx context.Context, srv *hub.Server) ([]*hub.Version, error) {
+func (s *Service) VersionsOf(ctx context.Context, srv *core.Server) ([]*core.Version, error) {
 	return s.store.Versions(ctx, srv.ID)
 }
 
 // CountVersions returns the number of visible versions of a server.
-func (s *Service) CountVersions(ctx context.Context, srv *hub.Server) (int64, error) {
+func (s *Service) CountVersions(ctx context.Context, srv *core.Server) (int64, error) {
 	return s.store.CountVersions(ctx, srv.Name)
 }
 
 // Version returns a complete version by number or dist-tag. It fails with Gone if the version was unpublished.
-func (s *Service) Version(ctx context.Context, ref, version string) (*hub.Version, error) {
+func (s *Service) Version(ctx context.Context, ref, version string) (*core.Version, error) {
 	srv, err := s.Server(ctx, ref)
 	if err != nil {
 		return nil, err
@@ -66,10 +66,10 @@ func (s *Service) Version(ctx context.Context, ref, version string) (*hub.Versio
 }
 
 // VersionOf is like Version for a server that was already read.
-func (s *Service) VersionOf(ctx context.Context, srv *hub.Server, version string) (*hub.Version, error) {
+func (s *Service) VersionOf(ctx context.Context, srv *core.Server, version string) (*core.Version, error) {
 	v, err := s.store.Version(ctx, srv.ID, version, false)
-	if hub.KindOf(err) == hub.NotFound {
-		return nil, hub.Errorf(hub.NotFound, "%s has no version or tag %q", srv.Name, version).
+	if core.KindOf(err) == core.NotFound {
+		return nil, core.Errorf(core.NotFound, "%s has no version or tag %q", srv.Name, version).
 			WithHint("its latest version is %s", srv.Latest.Version)
 	}
 
@@ -77,8 +77,8 @@ func (s *Service) VersionOf(ctx context.Context, srv *hub.Server, version string
 		return nil, err
 	}
 
-	if v.State == hub.Unpublished {
-		return nil, hub.Errorf(hub.Gone, "%s was unpublished by its owner on %s%s", label(v.Name, v.Version),
+	if v.State == core.Unpublished {
+		return nil, core.Errorf(core.Gone, "%s was unpublished by its owner on %s%s", label(v.Name, v.Version),
 			v.StatusChangedAt.UTC().Format("2006-01-02"), because(v.Message)).
 			WithHint("choose another version")
 	}
@@ -96,7 +96,7 @@ func because(message string) string {
 
 // Bundle opens the bundle of a version. It fails with Forbidden if the version is recalled, and with Unavailable if
 // the storage lacks the bundle.
-func (s *Service) Bundle(ctx context.Context, ref, version string) (*hub.Version, func(offset, length int64) (io.ReadCloser, error), error) {
+func (s *Service) Bundle(ctx context.Context, ref, version string) (*core.Version, func(offset, length int64) (io.ReadCloser, error), error) {
 	v, err := s.Version(ctx, ref, version)
 	if err != nil {
 		return nil, nil, err
@@ -107,7 +107,7 @@ func (s *Service) Bundle(ctx context.Context, ref, version string) (*hub.Version
 	}
 
 	if v.Bundle == nil {
-		return nil, nil, hub.Errorf(hub.NotFound, "%s has no bundle", label(v.Name, v.Version)).
+		return nil, nil, core.Errorf(core.NotFound, "%s has no bundle", label(v.Name, v.Version)).
 			WithHint("install it from its packages: mcpm install")
 	}
 
@@ -121,7 +121,7 @@ func (s *Service) Bundle(ctx context.Context, ref, version string) (*hub.Version
 }
 
 // Page returns one page of the official API's list.
-func (s *Service) Page(ctx context.Context, q hub.CatalogQuery) ([]hub.CatalogRow, error) {
+func (s *Service) Page(ctx context.Context, q core.CatalogQuery) ([]core.CatalogRow, error) {
 	if q.Search != "" && q.Name == "" && q.UpdatedSince.IsZero() && (q.Version == "" || q.Version == "latest") { // nearly every server has such a version
 		return s.pageOfSearch(ctx, q)
 	}
@@ -132,7 +132,7 @@ func (s *Service) Page(ctx context.Context, q hub.CatalogQuery) ([]hub.CatalogRo
 	}
 
 	srv, err := s.store.Server(ctx, string(q.Name))
-	if hub.KindOf(err) == hub.NotFound || err == nil && srv.Name.Claim() == q.Name.Claim() {
+	if core.KindOf(err) == core.NotFound || err == nil && srv.Name.Claim() == q.Name.Claim() {
 		return nil, nil
 	}
 
@@ -145,45 +145,45 @@ func (s *Service) Page(ctx context.Context, q hub.CatalogQuery) ([]hub.CatalogRo
 	return s.store.Page(ctx, q)
 }
 
-// LatestOf returns the latest versions of servers in the form of the official API. See hub.Catalog.
-func (s *Service) LatestOf(ctx context.Context, serverIDs []string) ([]hub.CatalogRow, error) {
+// LatestOf returns the latest versions of servers in the form of the official API. See core.Catalog.
+func (s *Service) LatestOf(ctx context.Context, serverIDs []string) ([]core.CatalogRow, error) {
 	return s.store.LatestOf(ctx, serverIDs)
 }
 
 // Capabilities returns one page of capability names with their counts.
-func (s *Service) Capabilities(ctx context.Context, q hub.CapabilityQuery) ([]hub.CapabilityCount, error) {
+func (s *Service) Capabilities(ctx context.Context, q core.CapabilityQuery) ([]core.CapabilityCount, error) {
 	return s.store.CountCapabilities(ctx, q)
 }
 
 // Quality returns the metadata score of a server.
-func (s *Service) Quality(ctx context.Context, ref string) (*hub.Server, hub.Quality, error) {
+func (s *Service) Quality(ctx context.Context, ref string) (*core.Server, core.Quality, error) {
 	srv, versions, err := s.Versions(ctx, ref)
 	if err != nil {
-		return nil, hub.Quality{}, err
+		return nil, core.Quality{}, err
 	}
 
 	latest, err := s.store.VersionByID(ctx, srv.Latest.VersionID)
 	if err != nil {
-		return nil, hub.Quality{}, err
+		return nil, core.Quality{}, err
 	}
 
 	now := s.now()
 
 	recent, err := s.store.InstallsByDay(ctx, srv.ID, now.AddDate(0, 0, -60))
 	if err != nil {
-		return nil, hub.Quality{}, err
+		return nil, core.Quality{}, err
 	}
 
-	return srv, hub.Assess(srv, latest, versions, recent, now), nil
+	return srv, core.Assess(srv, latest, versions, recent, now), nil
 }
 
 // InstallsByDay returns the installs of a server from this hub on each of the last days, without days that have none.
-func (s *Service) InstallsByDay(ctx context.Context, serverID string, days int) ([]hub.DayCount, error) {
+func (s *Service) InstallsByDay(ctx context.Context, serverID string, days int) ([]core.DayCount, error) {
 	return s.store.InstallsByDay(ctx, serverID, s.now().AddDate(0, 0, -days))
 }
 
 // Trending returns the most installed servers of the last days, at most limit.
-func (s *Service) Trending(ctx context.Context, days, limit int) ([]*hub.Server, error) {
+func (s *Service) Trending(ctx context.Context, days, limit int) ([]*core.Server, error) {
 	counts, err := s.store.Trending(ctx, s.now().AddDate(0, 0, -days), limit)
 	if err != nil || len(counts) == 0 {
 		return nil, err
@@ -198,15 +198,15 @@ func (s *Service) Trending(ctx context.Context, days, limit int) ([]*hub.Server,
 }
 
 // byIDs returns servers in the order of ids, without deleted ones.
-func (s *Service) byIDs(ctx context.Context, ids []string) ([]*hub.Server, error) {
+func (s *Service) byIDs(ctx context.Context, ids []string) ([]*core.Server, error) {
 	found, err := s.store.ServersByID(ctx, ids)
 	if err != nil {
 		return nil, err
 	}
 
-	slices.SortFunc(found, func(a, b *hub.Server) int { return slices.Index(ids, a.ID) - slices.Index(ids, b.ID) })
+	slices.SortFunc(found, func(a, b *core.Server) int { return slices.Index(ids, a.ID) - slices.Index(ids, b.ID) })
 
-	return slices.DeleteFunc(found, func(s *hub.Server) bool { return s.Latest.Version == "" }), nil
+	return slices.DeleteFunc(found, func(s *core.Server) bool { return s.Latest.Version == "" }), nil
 }
 
 // Counts returns the number of visible servers and versions.
@@ -215,8 +215,8 @@ func (s *Service) Counts(ctx context.Context) (servers, versions int64, err erro
 }
 
 // PageByDate returns all versions of a server in the form of the official API, newest publication first.
-func (s *Service) PageByDate(ctx context.Context, name hub.Name, includeDeleted bool) ([]hub.CatalogRow, error) {
-	rows, err := s.Page(ctx, hub.CatalogQuery{Limit: maxVersions, Name: name, IncludeDeleted: includeDeleted})
+func (s *Service) PageByDate(ctx context.Context, name core.Name, includeDeleted bool) ([]core.CatalogRow, error) {
+	rows, err := s.Page(ctx, core.CatalogQuery{Limit: maxVersions, Name: name, IncludeDeleted: includeDeleted})
 	if err != nil || len(rows) < 2 {
 		return rows, err
 	}
@@ -236,7 +236,7 @@ func (s *Service) PageByDate(ctx context.Context, name hub.Name, includeDeleted 
 		place[v.Version] = i
 	}
 
-	slices.SortStableFunc(rows, func(a, b hub.CatalogRow) int { return place[a.Version] - place[b.Version] })
+	slices.SortStableFunc(rows, func(a, b core.CatalogRow) int { return place[a.Version] - place[b.Version] })
 
 	return rows, nil
 }

@@ -3,7 +3,7 @@ package registry
 import (
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // RecallMark starts the message of a version that is yanked because an advisory about malware, or the hub that it is mirrored
@@ -11,27 +11,27 @@ import (
 const RecallMark = "Recalled as malware by "
 
 // Recalled reports whether the hub must not hand out or run a version.
-func Recalled(v *hub.Version) bool {
-	return v.State == hub.Quarantined || v.State == hub.Yanked && strings.HasPrefix(v.Message, RecallMark)
+func Recalled(v *core.Version) bool {
+	return v.State == core.Quarantined || v.State == core.Yanked && strings.HasPrefix(v.Message, RecallMark)
 }
 
 // RefuseRecalled fails with Forbidden and the reason for a recalled version.
-func RefuseRecalled(v *hub.Version) error {
+func RefuseRecalled(v *core.Version) error {
 	if !Recalled(v) {
 		return nil
 	}
 
-	return hub.Errorf(hub.Forbidden, "%s is %s%s", label(v.Name, v.Version), v.State, because(v.Message)).WithHint("choose another version")
+	return core.Errorf(core.Forbidden, "%s is %s%s", label(v.Name, v.Version), v.State, because(v.Message)).WithHint("choose another version")
 }
 
 // keepsRecall refuses a change by a maintainer that would end a recall, or imitate one.
-func keepsRecall(actor hub.Actor, v *hub.Version, c Change) error {
+func keepsRecall(actor core.Actor, v *core.Version, c Change) error {
 	switch {
 	case actor.Admin():
-	case Recalled(v) && c.To != hub.Unpublished:
-		return hub.Errorf(hub.Forbidden, "%s can't be changed%s", label(v.Name, v.Version), because(v.Message)).WithHint("if the advisory is wrong, withdraw it")
+	case Recalled(v) && c.To != core.Unpublished:
+		return core.Errorf(core.Forbidden, "%s can't be changed%s", label(v.Name, v.Version), because(v.Message)).WithHint("if the advisory is wrong, withdraw it")
 	case strings.HasPrefix(c.Message, RecallMark):
-		return hub.Errorf(hub.Invalid, "only the hub writes messages that start with %q", RecallMark).WithHint("to recall a version, publish an advisory about malware")
+		return core.Errorf(core.Invalid, "only the hub writes messages that start with %q", RecallMark).WithHint("to recall a version, publish an advisory about malware")
 	}
 
 	return nil

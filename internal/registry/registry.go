@@ -10,44 +10,44 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Store is the transactional store of the registry.
 type Store interface {
-	hub.Servers
-	hub.Statistics
-	hub.Feedback
-	hub.Versions
-	hub.Removals
-	hub.Bundles
-	hub.Catalog
-	hub.Capabilities
-	hub.Accounts
-	hub.Namespaces
-	hub.Events
-	hub.Jobs
-	hub.Replays
-	hub.Settings
-	hub.Records
-	hub.Members
-	hub.Ownership
-	hub.Oversight
-	hub.Renames
-	hub.Succession
+	core.Servers
+	core.Statistics
+	core.Feedback
+	core.Versions
+	core.Removals
+	core.Bundles
+	core.Catalog
+	core.Capabilities
+	core.Accounts
+	core.Namespaces
+	core.Events
+	core.Jobs
+	core.Replays
+	core.Settings
+	core.Records
+	core.Members
+	core.Ownership
+	core.Oversight
+	core.Renames
+	core.Succession
 }
 
 // Config configures a Service.
 type Config struct {
 	Store    Store
-	Blobs    hub.Blobs
+	Blobs    core.Blobs
 	Log      *slog.Logger
 	Now      func() time.Time
 	Worker   string // name of this process in leases; unique among the hubs on one database
 	MaxBytes int64  // maximum size of a bundle, in bytes
 	BaseURL  string // of the site, for links in messages
 
-	Visibility hub.Visibility // of new servers, unless their owner chose another; "" for public
+	Visibility core.Visibility // of new servers, unless their owner chose another; "" for public
 }
 
 // DefaultMaxBundle is the default maximum size of bundles: 64 MiB, the limit of mcpm.
@@ -56,17 +56,17 @@ const DefaultMaxBundle = 64 << 20
 // Service is the registry.
 type Service struct {
 	store      Store
-	blobs      hub.Blobs
+	blobs      core.Blobs
 	log        *slog.Logger
 	now        func() time.Time
 	worker     string
 	baseURL    string
-	visibility hub.Visibility
+	visibility core.Visibility
 	people     People
 	maxBytes   int64
 	stages     []Stage
 	conditions []Condition
-	notifier   hub.Notifier
+	notifier   core.Notifier
 	wake       chan struct{} // a job was stored
 	local      atomic.Uint64 // incremented by each write of this process
 	seen       atomic.Int64  // the latest event seen, from any process
@@ -94,10 +94,10 @@ func New(c Config) *Service {
 }
 
 // SetNotifier makes the registry send email. Call it before the first request.
-func (s *Service) SetNotifier(n hub.Notifier) { s.notifier = n }
+func (s *Service) SetNotifier(n core.Notifier) { s.notifier = n }
 
 // Notify tells everyone who has a permission for a server or namespace.
-func (s *Service) Notify(ctx context.Context, p hub.Permission, target string, n hub.Notice) {
+func (s *Service) Notify(ctx context.Context, p core.Permission, target string, n core.Notice) {
 	if s.notifier == nil {
 		return
 	}
@@ -131,38 +131,38 @@ func (s *Service) wakeWorker() {
 }
 
 // event returns a new event of an actor.
-func (s *Service) event(actor hub.Actor, action, subject, name string) hub.Event {
-	return hub.Event{At: s.now(), Actor: actor.AccountID, ActorName: actor.Name, Action: action,
+func (s *Service) event(actor core.Actor, action, subject, name string) core.Event {
+	return core.Event{At: s.now(), Actor: actor.AccountID, ActorName: actor.Name, Action: action,
 		Subject: subject, Name: name, RequestID: actor.RequestID}
 }
 
 // label formats a version for messages: "@acme/db 1.2.0".
-func label(n hub.Name, version string) string { return n.String() + " " + version }
+func label(n core.Name, version string) string { return n.String() + " " + version }
 
 // hasOwner returns an error if the namespace of a new server has no owner. Only administrators can get this far, most
 // likely through a typo. Otherwise, whoever registers that name later would get the server.
-func (s *Service) hasOwner(ctx context.Context, actor hub.Actor, name hub.Name) error {
+func (s *Service) hasOwner(ctx context.Context, actor core.Actor, name core.Name) error {
 	if !actor.Admin() || actor.Owns(name.Scope()) {
 		return nil
 	}
 
 	_, err := s.store.Namespace(ctx, strings.ToLower(name.Scope()))
-	if hub.KindOf(err) != hub.NotFound {
+	if core.KindOf(err) != core.NotFound {
 		return err
 	}
 
-	return hub.Errorf(hub.Forbidden, "%s can't be published: the namespace %q does not exist on this hub", name, name.Scope()).
+	return core.Errorf(core.Forbidden, "%s can't be published: the namespace %q does not exist on this hub", name, name.Scope()).
 		WithHint("check the spelling, or assign it to an account on the server: mcphub admin namespace %s ACCOUNT", name.Scope())
 }
 
 // ClaimNamespace assigns a scope to an account, in addition to its other scopes, and approves its name. It fails with Forbidden unless the
 // actor is an administrator, and with Exists if another account owns the scope.
-func (s *Service) ClaimNamespace(ctx context.Context, actor hub.Actor, scope, account string) error {
+func (s *Service) ClaimNamespace(ctx context.Context, actor core.Actor, scope, account string) error {
 	if !actor.Admin() {
-		return hub.Errorf(hub.Forbidden, "only administrators can assign namespaces").WithHint("ask an administrator of this hub")
+		return core.Errorf(core.Forbidden, "only administrators can assign namespaces").WithHint("ask an administrator of this hub")
 	}
 
-	scope, err := hub.ParseScope(scope)
+	scope, err := core.ParseScope(scope)
 	if err != nil {
 		return err
 	}
@@ -172,12 +172,12 @@ func (s *Service) ClaimNamespace(ctx context.Context, actor hub.Actor, scope, ac
 		return err
 	}
 
-	err = s.store.ClaimNamespace(ctx, hub.Namespace{Scope: scope, AccountID: acc.ID, ClaimedBy: actor.AccountID, CreatedAt: s.now()},
-		s.event(actor, hub.ActionNamespaceClaimed, scope, scope))
-	if hub.KindOf(err) == hub.Exists {
+	err = s.store.ClaimNamespace(ctx, core.Namespace{Scope: scope, AccountID: acc.ID, ClaimedBy: actor.AccountID, CreatedAt: s.now()},
+		s.event(actor, core.ActionNamespaceClaimed, scope, scope))
+	if core.KindOf(err) == core.Exists {
 		have, lost := s.store.Namespace(ctx, scope)
 		if lost != nil || have.AccountID != acc.ID {
-			return hub.Errorf(hub.Exists, "%v", err).
+			return core.Errorf(core.Exists, "%v", err).
 				WithHint("to hand it over with its servers: mcphub admin namespace %s %s --move; to let both publish, use --share instead", scope, acc.Name)
 		}
 	} else if err != nil {

@@ -5,10 +5,10 @@ import (
 	"encoding/json"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
-// CurrentName returns what a namespace or a server is called today; see hub.Renames. Callers check permissions for the result.
+// CurrentName returns what a namespace or a server is called today; see core.Renames. Callers check permissions for the result.
 func (s *Service) CurrentName(ctx context.Context, name string) (string, error) {
 	current, err := s.store.CurrentNames(ctx, name)
 	if err != nil {
@@ -18,7 +18,7 @@ func (s *Service) CurrentName(ctx context.Context, name string) (string, error) 
 	return current[0], nil
 }
 
-// FormerNames returns the names that lead to a namespace or a server; see hub.Renames.
+// FormerNames returns the names that lead to a namespace or a server; see core.Renames.
 func (s *Service) FormerNames(ctx context.Context, name string) ([]string, error) {
 	return s.store.FormerNames(ctx, name)
 }
@@ -32,7 +32,7 @@ func (s *Service) WithSameOwner(ctx context.Context, name string) (string, error
 		return "", err
 	}
 
-	if hub.Name(current[0]).Scope() == current[1] {
+	if core.Name(current[0]).Scope() == current[1] {
 		return current[0], nil
 	}
 
@@ -41,7 +41,7 @@ func (s *Service) WithSameOwner(ctx context.Context, name string) (string, error
 
 // CurrentScope parses a namespace, and returns what it is called today.
 func (s *Service) CurrentScope(ctx context.Context, scope string) (string, error) {
-	scope, err := hub.ParseScope(scope)
+	scope, err := core.ParseScope(scope)
 	if err != nil {
 		return "", err
 	}
@@ -51,15 +51,15 @@ func (s *Service) CurrentScope(ctx context.Context, scope string) (string, error
 
 // followRename lets a manifest with a former name publish to its server. The manifest keeps its name, as those of earlier
 // versions do. Those who may not publish there learn nothing.
-func (s *Service) followRename(ctx context.Context, actor hub.Actor, v *hub.Version) error {
+func (s *Service) followRename(ctx context.Context, actor core.Actor, v *core.Version) error {
 	current, err := s.CurrentName(ctx, string(v.Name))
-	if err != nil || hub.Name(current).Claim() == v.Name.Claim() || !actor.May(hub.MayStage, current) {
+	if err != nil || core.Name(current).Claim() == v.Name.Claim() || !actor.May(core.MayStage, current) {
 		return err
 	}
 
-	if _, err := s.store.Server(hub.SeeingAll(ctx), string(v.Name)); hub.KindOf(err) == hub.NotFound { // nothing would lead from its name to it
-		return hub.Errorf(hub.Conflict, "%s was renamed to %s", shownTarget(v.Name.Scope()), shownTarget(hub.Name(current).Scope())).
-			WithHint("name the new server %s", hub.Name(current))
+	if _, err := s.store.Server(core.SeeingAll(ctx), string(v.Name)); core.KindOf(err) == core.NotFound { // nothing would lead from its name to it
+		return core.Errorf(core.Conflict, "%s was renamed to %s", shownTarget(v.Name.Scope()), shownTarget(core.Name(current).Scope())).
+			WithHint("name the new server %s", core.Name(current))
 	} else if err != nil {
 		return err
 	}
@@ -69,8 +69,8 @@ func (s *Service) followRename(ctx context.Context, actor hub.Actor, v *hub.Vers
 		return err
 	}
 
-	members["name"] = hub.JSON(current)
-	v.Name, v.ServerJSON = hub.Name(current), hub.JSON(members)
+	members["name"] = core.JSON(current)
+	v.Name, v.ServerJSON = core.Name(current), core.JSON(members)
 
 	return nil
 }

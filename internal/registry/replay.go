@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // How long responses are stored by Idempotency-Key, and when an unfinished request counts as failed.
@@ -16,9 +16,9 @@ const (
 // Once runs a function once per Idempotency-Key of a client: the same request with the same key gets the stored
 // response. An unfinished request runs again, with again set. It fails with Invalid if the key was used for another
 // request. Rejections are not stored, so that a corrected request can reuse the key.
-func (s *Service) Once(ctx context.Context, actor hub.Actor, key, digest string, do func(again bool) (status int, body []byte, err error)) (int, []byte, error) {
+func (s *Service) Once(ctx context.Context, actor core.Actor, key, digest string, do func(again bool) (status int, body []byte, err error)) (int, []byte, error) {
 	now := s.now()
-	r := hub.Replay{Key: actor.AccountID + " " + key, Digest: digest, CreatedAt: now}
+	r := core.Replay{Key: actor.AccountID + " " + key, Digest: digest, CreatedAt: now}
 
 	old, err := s.store.BeginReplay(ctx, r, now.Add(-replayStale))
 	if err != nil {
@@ -26,7 +26,7 @@ func (s *Service) Once(ctx context.Context, actor hub.Actor, key, digest string,
 	}
 
 	if old != nil && old.Digest != digest {
-		return 0, nil, hub.Errorf(hub.Invalid, "the Idempotency-Key %q was already used for another request", key).WithHint("use a new key for each publish")
+		return 0, nil, core.Errorf(core.Invalid, "the Idempotency-Key %q was already used for another request", key).WithHint("use a new key for each publish")
 	}
 
 	if old != nil && old.Done {
@@ -36,7 +36,7 @@ func (s *Service) Once(ctx context.Context, actor hub.Actor, key, digest string,
 	r.Status, r.Body, err = do(old != nil)
 	end := context.WithoutCancel(ctx)
 
-	if k := hub.KindOf(err); err != nil && (k == "" || k == hub.Unavailable) {
+	if k := core.KindOf(err); err != nil && (k == "" || k == core.Unavailable) {
 		return 0, nil, err // it may have succeeded, so the next request with this key must know
 	}
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/bundle"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 )
 
 // Causes of errors for users who must first prove again who they are.
@@ -24,16 +24,16 @@ var errRejected = errors.New("rejected")
 
 // Review is a version that waits for approval.
 type Review struct {
-	Version *hub.Version
+	Version *core.Version
 	Hold    Hold
 	Origin  Origin
 }
 
 // ForAdmin reports whether the next approval by the actor is that of the name.
-func (r *Review) ForAdmin(actor hub.Actor) bool { return r.Hold.Resembles != "" && actor.Admin() }
+func (r *Review) ForAdmin(actor core.Actor) bool { return r.Hold.Resembles != "" && actor.Admin() }
 
 // Reviews returns the versions in review that the actor may maintain, the oldest first.
-func (s *Service) Reviews(ctx context.Context, actor hub.Actor) ([]*Review, error) {
+func (s *Service) Reviews(ctx context.Context, actor core.Actor) ([]*Review, error) {
 	rows, err := s.holds().List(ctx, "")
 	if err != nil {
 		return nil, err
@@ -43,7 +43,7 @@ func (s *Service) Reviews(ctx context.Context, actor hub.Actor) ([]*Review, erro
 
 	for _, row := range rows {
 		r, err := s.reviewOf(ctx, actor, row)
-		if hub.KindOf(err) == hub.NotFound {
+		if core.KindOf(err) == core.NotFound {
 			continue
 		}
 
@@ -58,12 +58,12 @@ func (s *Service) Reviews(ctx context.Context, actor hub.Actor) ([]*Review, erro
 }
 
 // Review returns a version in review by its ID. It fails with NotFound unless the actor may maintain its server.
-func (s *Service) Review(ctx context.Context, actor hub.Actor, id string) (*Review, error) {
+func (s *Service) Review(ctx context.Context, actor core.Actor, id string) (*Review, error) {
 	r, _, err := s.review(ctx, actor, id)
 	return r, err
 }
 
-func (s *Service) review(ctx context.Context, actor hub.Actor, id string) (*Review, *hub.Row[Hold], error) {
+func (s *Service) review(ctx context.Context, actor core.Actor, id string) (*Review, *core.Row[Hold], error) {
 	var r *Review
 
 	row, err := s.holds().Get(ctx, id)
@@ -71,7 +71,7 @@ func (s *Service) review(ctx context.Context, actor hub.Actor, id string) (*Revi
 		r, err = s.reviewOf(ctx, actor, row)
 	}
 
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return nil, nil, noReview()
 	}
 
@@ -79,17 +79,17 @@ func (s *Service) review(ctx context.Context, actor hub.Actor, id string) (*Revi
 }
 
 func noReview() error {
-	return hub.Errorf(hub.NotFound, "this version does not wait for your approval").
+	return core.Errorf(core.NotFound, "this version does not wait for your approval").
 		WithHint("it may be approved or rejected already, or you are not a maintainer of its server")
 }
 
-func (s *Service) reviewOf(ctx context.Context, actor hub.Actor, row *hub.Row[Hold]) (*Review, error) {
+func (s *Service) reviewOf(ctx context.Context, actor core.Actor, row *core.Row[Hold]) (*Review, error) {
 	v, err := s.store.VersionByID(ctx, row.Key)
 	if err != nil {
 		return nil, err
 	}
 
-	if v.State != hub.InReview || !actor.May(hub.MayMaintain, string(v.Name)) {
+	if v.State != core.InReview || !actor.May(core.MayMaintain, string(v.Name)) {
 		return nil, noReview()
 	}
 
@@ -99,41 +99,41 @@ func (s *Service) reviewOf(ctx context.Context, actor hub.Actor, row *hub.Row[Ho
 }
 
 // confirmed fails unless the user has just proved who they are. path is the page on which they can.
-func (s *Service) confirmed(actor hub.Actor, least hub.Factor, path string) error {
+func (s *Service) confirmed(actor core.Actor, least core.Factor, path string) error {
 	switch {
 	case actor.Confirmed(least, s.now()):
 		return nil
-	case least == hub.PasskeyFactor:
-		return hub.Errorf(hub.Forbidden, "this action requires confirmation with a passkey").WithHint("open %s%s", s.baseURL, path).WithCause(ErrConfirmPasskey)
+	case least == core.PasskeyFactor:
+		return core.Errorf(core.Forbidden, "this action requires confirmation with a passkey").WithHint("open %s%s", s.baseURL, path).WithCause(ErrConfirmPasskey)
 	}
 
-	return hub.Errorf(hub.Forbidden, "this action requires a recent sign-in").WithHint("open %s%s", s.baseURL, path).WithCause(ErrConfirm)
+	return core.Errorf(core.Forbidden, "this action requires a recent sign-in").WithHint("open %s%s", s.baseURL, path).WithCause(ErrConfirm)
 }
 
 // Approve gives one approval to a version in review: an administrator's for its name, or a maintainer's, with a passkey,
 // for its content. The version is published when it has all that it needs.
-func (s *Service) Approve(ctx context.Context, actor hub.Actor, id string) (*hub.Version, error) {
+func (s *Service) Approve(ctx context.Context, actor core.Actor, id string) (*core.Version, error) {
 	r, row, err := s.review(ctx, actor, id)
 	if err != nil {
 		return nil, err
 	}
 
 	v := r.Version
-	if err := s.Authorize(ctx, actor, hub.MayMaintain, string(v.Name)); err != nil {
+	if err := s.Authorize(ctx, actor, core.MayMaintain, string(v.Name)); err != nil {
 		return nil, err
 	}
 
-	action, factor := "version.approved", hub.PasskeyFactor
+	action, factor := "version.approved", core.PasskeyFactor
 
 	switch {
 	case r.ForAdmin(actor):
-		action, factor, row.Value.Resembles = ActionNameApproved, hub.OneFactor, ""
+		action, factor, row.Value.Resembles = ActionNameApproved, core.OneFactor, ""
 	case r.Hold.Staged:
 		row.Value.Staged, row.Value.ApprovedBy = false, actor.AccountID
 	case r.Hold.Flagged != "":
-		return nil, hub.Errorf(hub.Forbidden, "%s is held: %s", label(v.Name, v.Version), r.Hold.Flagged).WithHint("a scan or a moderator must release it")
+		return nil, core.Errorf(core.Forbidden, "%s is held: %s", label(v.Name, v.Version), r.Hold.Flagged).WithHint("a scan or a moderator must release it")
 	default:
-		return nil, hub.Errorf(hub.Forbidden, "only an administrator can approve the name %s", v.Name).WithHint("the administrators have been notified")
+		return nil, core.Errorf(core.Forbidden, "only an administrator can approve the name %s", v.Name).WithHint("the administrators have been notified")
 	}
 
 	if err := s.confirmed(actor, factor, ReviewPath(id)); err != nil {
@@ -146,7 +146,7 @@ func (s *Service) Approve(ctx context.Context, actor hub.Actor, id string) (*hub
 
 	if row.Value.waits() {
 		ev := s.event(actor, action, v.ServerID, label(v.Name, v.Version))
-		ev.Before, ev.After = hub.JSON(r.Hold), hub.JSON(row.Value)
+		ev.Before, ev.After = core.JSON(r.Hold), core.JSON(row.Value)
 
 		return v, s.holds().Save(ctx, row, ev)
 	}
@@ -155,12 +155,12 @@ func (s *Service) Approve(ctx context.Context, actor hub.Actor, id string) (*hub
 }
 
 // renewApproval makes a version wait for a maintainer again if the one who approved it no longer is one.
-func (s *Service) renewApproval(ctx context.Context, v *hub.Version, h *Hold) error {
+func (s *Service) renewApproval(ctx context.Context, v *core.Version, h *Hold) error {
 	if h.ApprovedBy == "" {
 		return nil
 	}
 
-	gone, err := lapsed(s.Entitled(ctx, h.ApprovedBy, hub.MayMaintain, string(v.Name)))
+	gone, err := lapsed(s.Entitled(ctx, h.ApprovedBy, core.MayMaintain, string(v.Name)))
 	if gone {
 		h.Staged, h.ApprovedBy = true, ""
 	}
@@ -169,16 +169,16 @@ func (s *Service) renewApproval(ctx context.Context, v *hub.Version, h *Hold) er
 }
 
 // release publishes an approved version. The checks run again, since an image can be deleted while a version waits.
-func (s *Service) release(ctx context.Context, actor hub.Actor, r *Review) (*hub.Version, error) {
+func (s *Service) release(ctx context.Context, actor core.Actor, r *Review) (*core.Version, error) {
 	if verdict, err := s.uploaderLapsed(ctx, r.Version); err != nil {
 		return nil, err
 	} else if verdict != nil {
 		message := short("rejected because " + verdict.Message)
-		if _, err := s.decide(ctx, actor, r, hub.Transition{Message: message, Steps: []hub.Step{{To: hub.Rejected, Reason: message}}}); err != nil {
+		if _, err := s.decide(ctx, actor, r, core.Transition{Message: message, Steps: []core.Step{{To: core.Rejected, Reason: message}}}); err != nil {
 			return nil, err
 		}
 
-		return nil, hub.Errorf(hub.Conflict, "%s was %s", label(r.Version.Name, r.Version.Version), message).WithHint("%s", verdict.Hint).WithCause(errRejected)
+		return nil, core.Errorf(core.Conflict, "%s was %s", label(r.Version.Name, r.Version.Version), message).WithHint("%s", verdict.Hint).WithCause(errRejected)
 	}
 
 	work := &Work{Version: r.Version}
@@ -189,7 +189,7 @@ func (s *Service) release(ctx context.Context, actor hub.Actor, r *Review) (*hub
 	}
 
 	if verdict != nil {
-		return nil, hub.Errorf(hub.Conflict, "%s no longer passes the checks: %s", label(r.Version.Name, r.Version.Version), verdict.Message).
+		return nil, core.Errorf(core.Conflict, "%s no longer passes the checks: %s", label(r.Version.Name, r.Version.Version), verdict.Message).
 			WithHint("reject it, and upload it again")
 	}
 
@@ -198,17 +198,17 @@ func (s *Service) release(ctx context.Context, actor hub.Actor, r *Review) (*hub
 		return nil, err
 	}
 
-	return s.decide(ctx, actor, r, hub.Transition{Server: srv, Steps: []hub.Step{{To: hub.Published, Reason: "approved by " + actor.Name}}})
+	return s.decide(ctx, actor, r, core.Transition{Server: srv, Steps: []core.Step{{To: core.Published, Reason: "approved by " + actor.Name}}})
 }
 
 // Reject rejects a version in review. Its number can be used again.
-func (s *Service) Reject(ctx context.Context, actor hub.Actor, id, reason string) (*hub.Version, error) {
+func (s *Service) Reject(ctx context.Context, actor core.Actor, id, reason string) (*core.Version, error) {
 	r, err := s.Review(ctx, actor, id)
 	if err != nil {
 		return nil, err
 	}
 
-	if err := s.Authorize(ctx, actor, hub.MayMaintain, string(r.Version.Name)); err != nil {
+	if err := s.Authorize(ctx, actor, core.MayMaintain, string(r.Version.Name)); err != nil {
 		return nil, err
 	}
 
@@ -216,15 +216,15 @@ func (s *Service) Reject(ctx context.Context, actor hub.Actor, id, reason string
 		return nil, err
 	}
 
-	message := short("rejected by " + actor.Name + because(strings.TrimSpace(hub.Plain(reason))))
+	message := short("rejected by " + actor.Name + because(strings.TrimSpace(core.Plain(reason))))
 
-	return s.decide(ctx, actor, r, hub.Transition{Message: message, Steps: []hub.Step{{To: hub.Rejected, Reason: message}}})
+	return s.decide(ctx, actor, r, core.Transition{Message: message, Steps: []core.Step{{To: core.Rejected, Reason: message}}})
 }
 
 // decide ends a review. Of two decisions at the same time, one fails with Conflict.
-func (s *Service) decide(ctx context.Context, actor hub.Actor, r *Review, t hub.Transition) (*hub.Version, error) {
+func (s *Service) decide(ctx context.Context, actor core.Actor, r *Review, t core.Transition) (*core.Version, error) {
 	what := label(r.Version.Name, r.Version.Version)
-	t.VersionID, t.From, t.Event = r.Version.ID, hub.InReview, s.event(actor, "", r.Version.ID, what)
+	t.VersionID, t.From, t.Event = r.Version.ID, core.InReview, s.event(actor, "", r.Version.ID, what)
 
 	v, err := s.store.Transition(ctx, t)
 	if err != nil {
@@ -235,15 +235,15 @@ func (s *Service) decide(ctx context.Context, actor hub.Actor, r *Review, t hub.
 
 	s.Changed()
 	s.afterChecks(ctx, v, r.Origin, &r.Hold)
-	s.Notify(ctx, hub.MayMaintain, string(v.Name), hub.Notice{Subject: fmt.Sprintf("%s was %s", what, v.State), Text: what + " was " + t.Steps[0].Reason + "."})
+	s.Notify(ctx, core.MayMaintain, string(v.Name), core.Notice{Subject: fmt.Sprintf("%s was %s", what, v.State), Text: what + " was " + t.Steps[0].Reason + "."})
 
 	return v, nil
 }
 
 // Baseline returns the version that users get today instead of one in review, or nil for a first version.
-func (s *Service) Baseline(ctx context.Context, r *Review) (*hub.Version, error) {
+func (s *Service) Baseline(ctx context.Context, r *Review) (*core.Version, error) {
 	v, err := s.store.Version(ctx, r.Version.ServerID, "latest", false)
-	if hub.KindOf(err) == hub.NotFound || err == nil && v.State == hub.Unpublished {
+	if core.KindOf(err) == core.NotFound || err == nil && v.State == core.Unpublished {
 		return nil, nil
 	}
 
@@ -257,7 +257,7 @@ type File struct {
 }
 
 // Files returns the files of a version, which may be nil, by path. The caller checks who may see them.
-func (s *Service) Files(ctx context.Context, v *hub.Version) (map[string]File, error) {
+func (s *Service) Files(ctx context.Context, v *core.Version) (map[string]File, error) {
 	files := map[string]File{}
 	if v == nil || v.Bundle == nil {
 		return files, nil

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // maxShares is the number of people and teams with which one server or namespace can be shared.
@@ -13,14 +13,14 @@ const maxShares = 500
 
 // shared is a server or namespace that the actor manages.
 type shared struct {
-	key     string // see hub.Share.Target
+	key     string // see core.Share.Target
 	name    string
 	ownerID string
 }
 
-func (s *Service) shared(ctx context.Context, actor hub.Actor, target string) (shared, error) {
+func (s *Service) shared(ctx context.Context, actor core.Actor, target string) (shared, error) {
 	if !strings.Contains(target, "/") {
-		n, err := s.ManagedNamespace(ctx, actor, hub.MayManage, target)
+		n, err := s.ManagedNamespace(ctx, actor, core.MayManage, target)
 		if err != nil {
 			return shared{}, err
 		}
@@ -28,7 +28,7 @@ func (s *Service) shared(ctx context.Context, actor hub.Actor, target string) (s
 		return shared{n.Scope, shownTarget(n.Scope), n.AccountID}, nil
 	}
 
-	srv, err := s.Managed(ctx, actor, hub.MayManage, target)
+	srv, err := s.Managed(ctx, actor, core.MayManage, target)
 	if err != nil {
 		return shared{}, err
 	}
@@ -42,7 +42,7 @@ func (s *Service) shared(ctx context.Context, actor hub.Actor, target string) (s
 }
 
 // Shares returns with whom a namespace or a server is shared.
-func (s *Service) Shares(ctx context.Context, actor hub.Actor, target string) ([]hub.Share, error) {
+func (s *Service) Shares(ctx context.Context, actor core.Actor, target string) ([]core.Share, error) {
 	t, err := s.shared(ctx, actor, target)
 	if err != nil {
 		return nil, err
@@ -52,8 +52,8 @@ func (s *Service) Shares(ctx context.Context, actor hub.Actor, target string) ([
 }
 
 // OutsideShares returns to an owner what an organization shares with people who are not its members.
-func (s *Service) OutsideShares(ctx context.Context, actor hub.Actor, org *Organization) ([]hub.OutsideShare, error) {
-	if err := permitted(actor, hub.MayManage, org.Name); err != nil {
+func (s *Service) OutsideShares(ctx context.Context, actor core.Actor, org *Organization) ([]core.OutsideShare, error) {
+	if err := permitted(actor, core.MayManage, org.Name); err != nil {
 		return nil, err
 	}
 
@@ -62,14 +62,14 @@ func (s *Service) OutsideShares(ctx context.Context, actor hub.Actor, org *Organ
 
 // Share gives a person ("ada") or a team of the owner ("acme/backend") a role for a namespace or a server. Without a role, it
 // takes it away.
-func (s *Service) Share(ctx context.Context, actor hub.Actor, target, holder string, role hub.MemberRole) error {
+func (s *Service) Share(ctx context.Context, actor core.Actor, target, holder string, role core.MemberRole) error {
 	t, err := s.shared(ctx, actor, target)
 	if err != nil {
 		return err
 	}
 
-	if role == hub.Owner {
-		return hub.Errorf(hub.Invalid, "the role owner can't be shared").WithHint("transfer %s to an organization, which can have several owners", t.name)
+	if role == core.Owner {
+		return core.Errorf(core.Invalid, "the role owner can't be shared").WithHint("transfer %s to an organization, which can have several owners", t.name)
 	}
 
 	if err := checkRole(role); err != nil && role != "" {
@@ -88,12 +88,12 @@ func (s *Service) Share(ctx context.Context, actor hub.Actor, target, holder str
 		return err
 	}
 
-	var before hub.MemberRole
+	var before core.MemberRole
 
-	if i := slices.IndexFunc(have, func(h hub.Share) bool { return h.HolderID == id }); i >= 0 {
+	if i := slices.IndexFunc(have, func(h core.Share) bool { return h.HolderID == id }); i >= 0 {
 		before = have[i].Role
 	} else if len(have) >= maxShares {
-		return hub.Errorf(hub.Conflict, "%s is shared %d times, which is the limit", t.name, len(have)).WithHint("share it with a team")
+		return core.Errorf(core.Conflict, "%s is shared %d times, which is the limit", t.name, len(have)).WithHint("share it with a team")
 	}
 
 	// Sharing again makes the actor the giver, and removing reaches a share that is no longer in force.
@@ -101,7 +101,7 @@ func (s *Service) Share(ctx context.Context, actor hub.Actor, target, holder str
 		return nil
 	}
 
-	if err := s.store.SetShare(ctx, hub.Share{Target: t.key, HolderID: id, Role: role}, s.change(actor, "share.updated", t.key, t.name+": "+holder, "role", before, role)); err != nil {
+	if err := s.store.SetShare(ctx, core.Share{Target: t.key, HolderID: id, Role: role}, s.change(actor, "share.updated", t.key, t.name+": "+holder, "role", before, role)); err != nil {
 		return err
 	}
 
@@ -114,7 +114,7 @@ func (s *Service) Share(ctx context.Context, actor hub.Actor, target, holder str
 		text = actor.Name + " took away the access of " + holder + " to " + t.name + "."
 	}
 
-	s.Notify(ctx, hub.MayManage, strings.TrimPrefix(t.name, "@"), hub.Notice{Subject: "Access to " + t.name + " has changed", Text: text})
+	s.Notify(ctx, core.MayManage, strings.TrimPrefix(t.name, "@"), core.Notice{Subject: "Access to " + t.name + " has changed", Text: text})
 
 	return nil
 }
@@ -127,16 +127,16 @@ func (s *Service) holderID(ctx context.Context, t shared, holder string) (string
 		return "", err
 	}
 
-	if !isTeam && acc.Role != hub.RoleOrganization {
+	if !isTeam && acc.Role != core.RoleOrganization {
 		return acc.ID, nil
 	}
 
 	if !isTeam || acc.ID != t.ownerID { // the teams of others are not public
-		return "", hub.Errorf(hub.Invalid, "%s can be shared with people, and with teams of its own organization", t.name).
+		return "", core.Errorf(core.Invalid, "%s can be shared with people, and with teams of its own organization", t.name).
 			WithHint("use a username, or ORGANIZATION/TEAM")
 	}
 
-	row, err := s.teams().Get(ctx, hub.TeamID(acc.ID, team))
+	row, err := s.teams().Get(ctx, core.TeamID(acc.ID, team))
 	if err != nil {
 		return "", err
 	}

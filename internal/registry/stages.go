@@ -8,23 +8,23 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/bundle"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/missing"
 )
 
 // Stage is a check before publishing; see AddStage.
 type Stage struct {
-	Name  string    // "structure", ...
-	State hub.State // state of the version while the stage runs
+	Name  string     // "structure", ...
+	State core.State // state of the version while the stage runs
 	Check func(ctx context.Context, w *Work) error
 	Time  time.Duration // that it may take, if that is more than seconds
 }
 
 // Work is the input of a stage, which may add to it.
 type Work struct {
-	Version  *hub.Version
+	Version  *core.Version
 	Manifest *manifest.Manifest // from the request, or else set by the structure stage
 	Flag     string             // set by a stage: why the version must wait in review
 	archive  *bundle.Info       // set by the structure stage if there is a bundle
@@ -34,9 +34,9 @@ type Work struct {
 // message. Errors without a kind, such as a lost database connection, cause a retry and never count as passed.
 func (s *Service) publishStages() []Stage {
 	return []Stage{
-		{Name: "structure", State: hub.Validating, Check: s.checkStructure},
-		{Name: "capabilities", State: hub.Validating, Check: checkCapabilities},
-		{Name: "artifact digests", State: hub.Scanning, Check: s.checkArtifacts},
+		{Name: "structure", State: core.Validating, Check: s.checkStructure},
+		{Name: "capabilities", State: core.Validating, Check: checkCapabilities},
+		{Name: "artifact digests", State: core.Scanning, Check: s.checkArtifacts},
 	}
 }
 
@@ -65,7 +65,7 @@ func (s *Service) checkStructure(ctx context.Context, w *Work) error {
 	}
 
 	w.Manifest = m
-	if w.Version.Format == hub.FormatMCP {
+	if w.Version.Format == core.FormatMCP {
 		issues = append(issues, m.Validate(manifest.ForPublish)...)
 	}
 
@@ -103,7 +103,7 @@ func (s *Service) checkStructure(ctx context.Context, w *Work) error {
 // complete rejects a server that needs files or modules that its users would not have. Packages of a server.json
 // include theirs.
 func complete(w *Work, files *missing.Files) error {
-	if w.Version.Format != hub.FormatMCP {
+	if w.Version.Format != core.FormatMCP {
 		return nil
 	}
 
@@ -113,16 +113,16 @@ func complete(w *Work, files *missing.Files) error {
 // sameManifest checks that the mcp.json in the bundle is the published one, so that users get what the hub shows.
 func sameManifest(w *Work, inside []byte) error {
 	if len(inside) == 0 {
-		return hub.Errorf(hub.Invalid, "the bundle has no mcp.json at its root").WithHint("pack it with mcpm publish")
+		return core.Errorf(core.Invalid, "the bundle has no mcp.json at its root").WithHint("pack it with mcpm publish")
 	}
 
 	m, _, err := manifest.Parse(inside)
 	if err != nil {
-		return hub.Errorf(hub.Invalid, "cannot read the mcp.json in the bundle: %v", err)
+		return core.Errorf(core.Invalid, "cannot read the mcp.json in the bundle: %v", err)
 	}
 
 	if d := digest.SHA256(m.Canonical()); d != w.Version.ManifestDigest {
-		return hub.Errorf(hub.Invalid, "the mcp.json in the bundle (%s) differs from the published one (%s)", d, w.Version.ManifestDigest).
+		return core.Errorf(core.Invalid, "the mcp.json in the bundle (%s) differs from the published one (%s)", d, w.Version.ManifestDigest).
 			WithHint("run mcpm publish to pack and publish in one step")
 	}
 
@@ -133,7 +133,7 @@ func sameManifest(w *Work, inside []byte) error {
 func checkCapabilities(_ context.Context, w *Work) error {
 	declared := manifest.CapabilitiesOf(w.Manifest)
 	if len(declared) != len(w.Version.Capabilities) {
-		return hub.Errorf(hub.Invalid, "the manifest declares %d capabilities, but %d were stored", len(declared), len(w.Version.Capabilities))
+		return core.Errorf(core.Invalid, "the manifest declares %d capabilities, but %d were stored", len(declared), len(w.Version.Capabilities))
 	}
 
 	seen := map[string]bool{}
@@ -141,7 +141,7 @@ func checkCapabilities(_ context.Context, w *Work) error {
 	for _, c := range declared {
 		key := string(c.Type) + " " + c.Name
 		if seen[key] {
-			return hub.Errorf(hub.Invalid, "%s %q is declared twice", c.Type, c.Name).WithHint("remove one of them")
+			return core.Errorf(core.Invalid, "%s %q is declared twice", c.Type, c.Name).WithHint("remove one of them")
 		}
 
 		seen[key] = true
@@ -153,8 +153,8 @@ func checkCapabilities(_ context.Context, w *Work) error {
 		}
 
 		for _, tool := range spec.Capabilities.Tools {
-			if !slices.ContainsFunc(declared, func(c hub.Capability) bool { return c.Type == hub.Tool && c.Name == tool.Name }) {
-				return hub.Errorf(hub.Invalid, "servers.%s declares tool %q, which is not among the capabilities of the version", key, tool.Name)
+			if !slices.ContainsFunc(declared, func(c core.Capability) bool { return c.Type == core.Tool && c.Name == tool.Name }) {
+				return core.Errorf(core.Invalid, "servers.%s declares tool %q, which is not among the capabilities of the version", key, tool.Name)
 			}
 		}
 	}
@@ -184,7 +184,7 @@ func (s *Service) checkArtifacts(ctx context.Context, w *Work) error {
 	}
 
 	if n != b.Size || h.SHA256() != b.Digest || h.SRI512() != b.Integrity {
-		return hub.Errorf(hub.Integrity, "the stored bundle has %d bytes and digest %s, but the upload had %d bytes and digest %s", n, h.SHA256(), b.Size, b.Digest).
+		return core.Errorf(core.Integrity, "the stored bundle has %d bytes and digest %s, but the upload had %d bytes and digest %s", n, h.SHA256(), b.Size, b.Digest).
 			WithHint("publish the version again; if the problem persists, check the hub's storage")
 	}
 

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Actions in the event log.
@@ -21,11 +21,11 @@ const maxHeld = 100
 
 // Hold is why a version waits for a person.
 type Hold struct {
-	Namespace string   `json:"namespace"`
-	By        string   `json:"by"`                  // name of the account or job that uploaded it
-	Staged    bool     `json:"staged,omitempty"`    // a maintainer must approve the version
-	Resembles hub.Name `json:"resembles,omitempty"` // an administrator must approve the name
-	Flagged   string   `json:"flagged,omitempty"`   // why a scan or a moderator must let it pass
+	Namespace string    `json:"namespace"`
+	By        string    `json:"by"`                  // name of the account or job that uploaded it
+	Staged    bool      `json:"staged,omitempty"`    // a maintainer must approve the version
+	Resembles core.Name `json:"resembles,omitempty"` // an administrator must approve the name
+	Flagged   string    `json:"flagged,omitempty"`   // why a scan or a moderator must let it pass
 
 	ApprovedBy string `json:"approvedBy,omitempty"` // ID of the maintainer who approved it while it waited for something else
 }
@@ -34,21 +34,21 @@ func (h Hold) waits() bool { return h.Staged || h.Resembles != "" || h.Flagged !
 
 // Origin is what the hub knows about the upload of a version.
 type Origin struct {
-	Build *hub.Build `json:"build,omitempty"`
-	Tag   string     `json:"tag,omitempty"`
+	Build *core.Build `json:"build,omitempty"`
+	Tag   string      `json:"tag,omitempty"`
 }
 
 // holds and origins have the ID of the version as key, and no owner: a transfer deletes the records of a
 // server, which must not release a version or erase who built it.
-func (s *Service) holds() hub.Table[Hold] { return hub.Table[Hold]{Store: s.store, Kind: "review"} }
+func (s *Service) holds() core.Table[Hold] { return core.Table[Hold]{Store: s.store, Kind: "review"} }
 
-func (s *Service) origins() hub.Table[Origin] {
-	return hub.Table[Origin]{Store: s.store, Kind: "version origin"}
+func (s *Service) origins() core.Table[Origin] {
+	return core.Table[Origin]{Store: s.store, Kind: "version origin"}
 }
 
 // stagingRules has a row for each namespace that requires staging.
-func (s *Service) stagingRules() hub.Table[struct{}] {
-	return hub.Table[struct{}]{Store: s.store, Kind: "staging rule"}
+func (s *Service) stagingRules() core.Table[struct{}] {
+	return core.Table[struct{}]{Store: s.store, Kind: "staging rule"}
 }
 
 // RuleKey returns the key under which the rules of a namespace are stored. A scope changes its name with its account, so it is
@@ -59,7 +59,7 @@ func (s *Service) RuleKey(ctx context.Context, namespace string) (string, error)
 	}
 
 	n, err := s.store.Namespace(ctx, namespace)
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return namespace, nil
 	}
 
@@ -81,7 +81,7 @@ func (s *Service) StagingRequired(ctx context.Context, namespace string) (bool, 
 	}
 
 	_, err = s.stagingRules().Get(ctx, key)
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return false, nil
 	}
 
@@ -90,13 +90,13 @@ func (s *Service) StagingRequired(ctx context.Context, namespace string) (bool, 
 
 // RequireStaging sets whether all versions in a namespace need approval. Turning it off takes a passkey, like the
 // approvals that it would avoid.
-func (s *Service) RequireStaging(ctx context.Context, actor hub.Actor, namespace string, required bool) error {
+func (s *Service) RequireStaging(ctx context.Context, actor core.Actor, namespace string, required bool) error {
 	namespace, err := s.CurrentScope(ctx, namespace)
 	if err != nil {
 		return err
 	}
 
-	if err := s.Authorize(ctx, actor, hub.MayManage, namespace); err != nil {
+	if err := s.Authorize(ctx, actor, core.MayManage, namespace); err != nil {
 		return err
 	}
 
@@ -106,7 +106,7 @@ func (s *Service) RequireStaging(ctx context.Context, actor hub.Actor, namespace
 	}
 
 	rule, err := s.stagingRules().Get(ctx, key)
-	if err != nil && hub.KindOf(err) != hub.NotFound {
+	if err != nil && core.KindOf(err) != core.NotFound {
 		return err
 	}
 
@@ -115,13 +115,13 @@ func (s *Service) RequireStaging(ctx context.Context, actor hub.Actor, namespace
 	}
 
 	ev := actor.Event(ActionStagingChanged, namespace, shownTarget(namespace))
-	ev.Before, ev.After = hub.JSON(map[string]bool{"required": !required}), hub.JSON(map[string]bool{"required": required})
+	ev.Before, ev.After = core.JSON(map[string]bool{"required": !required}), core.JSON(map[string]bool{"required": required})
 
 	if required {
-		return s.stagingRules().Save(ctx, &hub.Row[struct{}]{Key: key}, ev)
+		return s.stagingRules().Save(ctx, &core.Row[struct{}]{Key: key}, ev)
 	}
 
-	if err := s.confirmed(actor, hub.PasskeyFactor, "/account/publishing"); err != nil {
+	if err := s.confirmed(actor, core.PasskeyFactor, "/account/publishing"); err != nil {
 		return err
 	}
 
@@ -129,15 +129,15 @@ func (s *Service) RequireStaging(ctx context.Context, actor hub.Actor, namespace
 		return err
 	}
 
-	s.Notify(ctx, hub.MayManage, namespace, hub.Notice{Subject: shownTarget(namespace) + " no longer requires approval",
+	s.Notify(ctx, core.MayManage, namespace, core.Notice{Subject: shownTarget(namespace) + " no longer requires approval",
 		Text: fmt.Sprintf("%s turned off required staging for %s.\n\n%s/account/publishing", actor.Name, shownTarget(namespace), s.baseURL)})
 
 	return nil
 }
 
 // holdFor returns why a new version must wait, or nil. old is the server, or nil for a new one.
-func (s *Service) holdFor(ctx context.Context, actor hub.Actor, name hub.Name, old *hub.Server, stage bool) (*Hold, error) {
-	h := &Hold{Namespace: strings.ToLower(name.Scope()), By: actor.Name, Staged: stage || !actor.May(hub.MayPublish, string(name))}
+func (s *Service) holdFor(ctx context.Context, actor core.Actor, name core.Name, old *core.Server, stage bool) (*Hold, error) {
+	h := &Hold{Namespace: strings.ToLower(name.Scope()), By: actor.Name, Staged: stage || !actor.May(core.MayPublish, string(name))}
 
 	var err error
 	if !h.Staged {
@@ -147,7 +147,7 @@ func (s *Service) holdFor(ctx context.Context, actor hub.Actor, name hub.Name, o
 	}
 
 	if !h.Staged { // conditions can differ between staging and publishing
-		if err := s.Authorize(ctx, actor, hub.MayPublish, string(name)); err != nil {
+		if err := s.Authorize(ctx, actor, core.MayPublish, string(name)); err != nil {
 			return nil, err
 		}
 	}
@@ -179,8 +179,8 @@ func (s *Service) queueHasRoom(ctx context.Context, namespace string) error {
 		}
 	}
 
-	if waiting >= maxHeld || len(rows) >= hub.MaxRecords {
-		return hub.Errorf(hub.Conflict, "too many versions wait for approval (%d in %s)", waiting, shownTarget(namespace)).
+	if waiting >= maxHeld || len(rows) >= core.MaxRecords {
+		return core.Errorf(core.Conflict, "too many versions wait for approval (%d in %s)", waiting, shownTarget(namespace)).
 			WithHint("approve or reject some at %s/account/approvals", s.baseURL)
 	}
 
@@ -188,30 +188,30 @@ func (s *Service) queueHasRoom(ctx context.Context, namespace string) error {
 }
 
 // lastStep returns the step of a version that passed all checks. The hold may be nil.
-func (h *Hold) lastStep() hub.Step {
+func (h *Hold) lastStep() core.Step {
 	switch {
 	case h == nil:
-		return hub.Step{To: hub.Published, Reason: "passed all checks"}
+		return core.Step{To: core.Published, Reason: "passed all checks"}
 	case h.Flagged != "":
-		return hub.Step{To: hub.InReview, Reason: h.Flagged}
+		return core.Step{To: core.InReview, Reason: h.Flagged}
 	case h.Resembles != "":
-		return hub.Step{To: hub.InReview, Reason: "the name resembles that of a popular server or a known maker"}
+		return core.Step{To: core.InReview, Reason: "the name resembles that of a popular server or a known maker"}
 	}
 
-	return hub.Step{To: hub.InReview, Reason: "staged for approval"}
+	return core.Step{To: core.InReview, Reason: "staged for approval"}
 }
 
 // noteSubmission stores the origin and the hold of a version. It runs before the version is stored, so that a worker never
 // finds a version without its hold. undo deletes both again.
-func (s *Service) noteSubmission(ctx context.Context, v *hub.Version, origin Origin, hold *Hold) (undo func(), err error) {
-	var changes []hub.RecordChange
+func (s *Service) noteSubmission(ctx context.Context, v *core.Version, origin Origin, hold *Hold) (undo func(), err error) {
+	var changes []core.RecordChange
 
 	if origin != (Origin{}) {
-		changes = append(changes, s.origins().Saving(&hub.Row[Origin]{Key: v.ID, Value: origin}))
+		changes = append(changes, s.origins().Saving(&core.Row[Origin]{Key: v.ID, Value: origin}))
 	}
 
 	if hold != nil {
-		changes = append(changes, s.holds().Saving(&hub.Row[Hold]{Key: v.ID, Value: *hold}))
+		changes = append(changes, s.holds().Saving(&core.Row[Hold]{Key: v.ID, Value: *hold}))
 	}
 
 	if len(changes) == 0 {
@@ -223,18 +223,18 @@ func (s *Service) noteSubmission(ctx context.Context, v *hub.Version, origin Ori
 			changes[i].Delete, changes[i].Revision = true, 1
 		}
 
-		if err := s.store.WriteRecords(context.WithoutCancel(ctx), hub.Event{}, changes...); err != nil {
+		if err := s.store.WriteRecords(context.WithoutCancel(ctx), core.Event{}, changes...); err != nil {
 			s.log.ErrorContext(ctx, "could not delete the records of a failed upload", "version", v.ID, "error", err)
 		}
-	}, s.store.WriteRecords(ctx, hub.Event{}, changes...)
+	}, s.store.WriteRecords(ctx, core.Event{}, changes...)
 }
 
 // Submission returns the origin of a version, and its hold or nil. The caller checks who may see them.
-func (s *Service) Submission(ctx context.Context, v *hub.Version) (origin Origin, hold *Hold, err error) {
+func (s *Service) Submission(ctx context.Context, v *core.Version) (origin Origin, hold *Hold, err error) {
 	switch row, err := s.origins().Get(ctx, v.ID); {
 	case err == nil:
 		origin = row.Value
-	case hub.KindOf(err) != hub.NotFound:
+	case core.KindOf(err) != core.NotFound:
 		return origin, nil, err
 	}
 
@@ -245,7 +245,7 @@ func (s *Service) Submission(ctx context.Context, v *hub.Version) (origin Origin
 	switch row, err := s.holds().Get(ctx, v.ID); {
 	case err == nil:
 		hold = &row.Value
-	case hub.KindOf(err) != hub.NotFound:
+	case core.KindOf(err) != core.NotFound:
 		return origin, nil, err
 	}
 
@@ -254,21 +254,21 @@ func (s *Service) Submission(ctx context.Context, v *hub.Version) (origin Origin
 
 // afterChecks does what follows when a version is in review, published, or rejected. That state is stored, so it only logs
 // errors.
-func (s *Service) afterChecks(ctx context.Context, v *hub.Version, origin Origin, hold *Hold) {
+func (s *Service) afterChecks(ctx context.Context, v *core.Version, origin Origin, hold *Hold) {
 	var err error
 
 	switch {
-	case v.State == hub.InReview:
+	case v.State == core.InReview:
 		err = s.askForReview(ctx, v, hold)
 	case hold != nil:
-		_, err = s.holds().Take(ctx, v.ID, hub.Event{})
+		_, err = s.holds().Take(ctx, v.ID, core.Event{})
 	}
 
 	if err != nil {
 		s.log.ErrorContext(ctx, "could not update the queue of approvals", "version", v.ID, "error", err)
 	}
 
-	if v.State != hub.Published || origin.Tag == "" {
+	if v.State != core.Published || origin.Tag == "" {
 		return
 	}
 
@@ -277,7 +277,7 @@ func (s *Service) afterChecks(ctx context.Context, v *hub.Version, origin Origin
 	}
 }
 
-func (s *Service) tagPublished(ctx context.Context, v *hub.Version, tag string) error {
+func (s *Service) tagPublished(ctx context.Context, v *core.Version, tag string) error {
 	srv, err := s.store.Server(ctx, v.ServerID)
 	if err != nil {
 		return err
@@ -287,7 +287,7 @@ func (s *Service) tagPublished(ctx context.Context, v *hub.Version, tag string) 
 	maps.Copy(tags, srv.DistTags)
 	tags[tag] = v.Version
 
-	ev := s.event(hub.System(""), hub.ActionServerUpdated, srv.ID, srv.Name.String())
+	ev := s.event(core.System(""), core.ActionServerUpdated, srv.ID, srv.Name.String())
 	ev.Reason = "dist-tag " + tag + " -> " + v.Version
 
 	defer s.Changed()
@@ -296,11 +296,11 @@ func (s *Service) tagPublished(ctx context.Context, v *hub.Version, tag string) 
 }
 
 // askForReview notifies those who can approve a version.
-func (s *Service) askForReview(ctx context.Context, v *hub.Version, hold *Hold) error {
+func (s *Service) askForReview(ctx context.Context, v *core.Version, hold *Hold) error {
 	what, link := label(v.Name, v.Version), s.baseURL+ReviewPath(v.ID)
 
 	if hold.Staged {
-		s.Notify(ctx, hub.MayMaintain, string(v.Name), hub.Notice{Subject: what + " needs approval",
+		s.Notify(ctx, core.MayMaintain, string(v.Name), core.Notice{Subject: what + " needs approval",
 			Text: fmt.Sprintf("%s uploaded %s. Review the changes, then approve or reject it:\n\n%s", hold.By, what, link)})
 	}
 
@@ -311,8 +311,8 @@ func (s *Service) askForReview(ctx context.Context, v *hub.Version, hold *Hold) 
 	accounts, err := s.store.Accounts(ctx)
 
 	for _, a := range accounts {
-		if a.Role == hub.RoleAdmin && !a.Disabled {
-			s.notifier.Notify(ctx, a.ID, hub.Notice{Subject: v.Name.String() + " needs a name review",
+		if a.Role == core.RoleAdmin && !a.Disabled {
+			s.notifier.Notify(ctx, a.ID, core.Notice{Subject: v.Name.String() + " needs a name review",
 				Text: fmt.Sprintf("%s uploaded %s, whose name resembles %s. Approve or reject it:\n\n%s", hold.By, what, hold.Resembles, link)})
 		}
 	}

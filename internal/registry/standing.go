@@ -7,25 +7,25 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Entitled fails with Forbidden unless the holder of an ID still has a permission for a target. All that takes effect later than it
 // was started asks here: offers, queued and staged versions, approvals, and trusted publishers. The error does not name the person.
-func (s *Service) Entitled(ctx context.Context, id string, p hub.Permission, target string) error {
-	if s.people == nil || id == hub.System("").AccountID || id == "anonymous" {
+func (s *Service) Entitled(ctx context.Context, id string, p core.Permission, target string) error {
+	if s.people == nil || id == core.System("").AccountID || id == "anonymous" {
 		return nil
 	}
 
-	ctx = hub.SeeingAll(ctx)
+	ctx = core.SeeingAll(ctx)
 
-	if strings.HasPrefix(id, hub.GuestPrefix) {
-		return s.people.GuestInForce(ctx, id, []hub.Grant{{Target: target, Role: hub.Publisher}})
+	if strings.HasPrefix(id, core.GuestPrefix) {
+		return s.people.GuestInForce(ctx, id, []core.Grant{{Target: target, Role: core.Publisher}})
 	}
 
 	actor, err := s.people.ActorOf(ctx, id)
-	if hub.KindOf(err) == hub.Unauthenticated {
-		return hub.Errorf(hub.Forbidden, "the account is disabled or was deleted")
+	if core.KindOf(err) == core.Unauthenticated {
+		return core.Errorf(core.Forbidden, "the account is disabled or was deleted")
 	}
 
 	if err != nil {
@@ -33,12 +33,12 @@ func (s *Service) Entitled(ctx context.Context, id string, p hub.Permission, tar
 	}
 
 	if !actor.May(p, target) {
-		return hub.Errorf(hub.Forbidden, "the account no longer has the role %s", rolesWith(p))
+		return core.Errorf(core.Forbidden, "the account no longer has the role %s", rolesWith(p))
 	}
 
 	err = s.Authorize(context.WithValue(ctx, uploadKey{}, ""), actor, p, target)
-	if hub.KindOf(err) == hub.Forbidden { // its message is for the person, and may have the reason of a ban
-		return hub.Errorf(hub.Forbidden, "the account is banned, or has no verified email address").WithCause(err)
+	if core.KindOf(err) == core.Forbidden { // its message is for the person, and may have the reason of a ban
+		return core.Errorf(core.Forbidden, "the account is banned, or has no verified email address").WithCause(err)
 	}
 
 	return err
@@ -46,7 +46,7 @@ func (s *Service) Entitled(ctx context.Context, id string, p hub.Permission, tar
 
 // lapsed turns the result of Entitled into whether the right has ended.
 func lapsed(err error) (bool, error) {
-	if hub.KindOf(err) == hub.Forbidden {
+	if core.KindOf(err) == core.Forbidden {
 		return true, nil
 	}
 
@@ -56,12 +56,12 @@ func lapsed(err error) (bool, error) {
 // FormerActor returns the ID of the account that had a name at a time, for records that only have the name. It returns an ID that
 // no account has if that account is gone.
 func (s *Service) FormerActor(ctx context.Context, name string, at time.Time) (string, error) {
-	if name == hub.System("").Name {
-		return hub.System("").AccountID, nil
+	if name == core.System("").Name {
+		return core.System("").AccountID, nil
 	}
 
 	acc, err := s.accountNamed(ctx, name)
-	if hub.KindOf(err) == hub.NotFound || err == nil && acc.CreatedAt.After(at) {
+	if core.KindOf(err) == core.NotFound || err == nil && acc.CreatedAt.After(at) {
 		return "deleted", nil
 	}
 
@@ -73,13 +73,13 @@ func (s *Service) FormerActor(ctx context.Context, name string, at time.Time) (s
 }
 
 // uploaderLapsed returns the verdict on a stored version whose uploader may no longer upload it, or nil.
-func (s *Service) uploaderLapsed(ctx context.Context, v *hub.Version) (*hub.Error, error) {
-	err := s.Entitled(ctx, v.PublishedBy, hub.MayStage, string(v.Name))
-	if hub.KindOf(err) != hub.Forbidden {
+func (s *Service) uploaderLapsed(ctx context.Context, v *core.Version) (*core.Error, error) {
+	err := s.Entitled(ctx, v.PublishedBy, core.MayStage, string(v.Name))
+	if core.KindOf(err) != core.Forbidden {
 		return nil, err
 	}
 
-	return hub.Errorf(hub.Conflict, "its uploader can no longer publish %s: %v", v.Name, err).WithHint("upload it again with another account"), nil
+	return core.Errorf(core.Conflict, "its uploader can no longer publish %s: %v", v.Name, err).WithHint("upload it again with another account"), nil
 }
 
 // WarnOfAccess logs access that may have outlived its reason, and what has no one left to manage it.
@@ -108,7 +108,7 @@ func (s *Service) WarnOfAccess(ctx context.Context) error {
 	}
 
 	for _, acc := range accounts {
-		if acc.Role == hub.RoleOrganization {
+		if acc.Role == core.RoleOrganization {
 			if err := s.warnOfOrganization(ctx, acc); err != nil {
 				return err
 			}
@@ -118,8 +118,8 @@ func (s *Service) WarnOfAccess(ctx context.Context) error {
 	return nil
 }
 
-func (s *Service) warnOfOrganization(ctx context.Context, org *hub.Account) error {
-	owners, err := s.store.HoldersOf(ctx, hub.MayManage, org.Name)
+func (s *Service) warnOfOrganization(ctx context.Context, org *core.Account) error {
+	owners, err := s.store.HoldersOf(ctx, core.MayManage, org.Name)
 	if err != nil {
 		return err
 	}
@@ -139,10 +139,10 @@ func (s *Service) warnOfOrganization(ctx context.Context, org *hub.Account) erro
 }
 
 // warnOfLateMembers logs the members who accepted an invitation after its sender had stopped being an owner.
-func (s *Service) warnOfLateMembers(ctx context.Context, org *hub.Account) error {
-	var events []hub.Event
+func (s *Service) warnOfLateMembers(ctx context.Context, org *core.Account) error {
+	var events []core.Event
 
-	for q := (hub.EventQuery{OfAccount: org.ID, Limit: MaxEvents}); ; {
+	for q := (core.EventQuery{OfAccount: org.ID, Limit: MaxEvents}); ; {
 		page, err := s.store.SearchEvents(ctx, q)
 		if err != nil {
 			return err
@@ -170,7 +170,7 @@ func (s *Service) warnOfLateMembers(ctx context.Context, org *hub.Account) error
 
 // lateJoins returns the name of the inviter by the ID of each member who joined late, and whose role no one has set since. The
 // events are those of an organization, the newest first. They name people as they were called then.
-func lateJoins(events []hub.Event) map[string]string {
+func lateJoins(events []core.Event) map[string]string {
 	type invitation struct {
 		by, to, role string
 		expires      time.Time
@@ -195,7 +195,7 @@ func lateJoins(events []hub.Event) map[string]string {
 			delete(late, ids[member])
 
 			for _, i := range open {
-				i.void = i.void || i.by == member && after.Role != string(hub.Owner)
+				i.void = i.void || i.by == member && after.Role != string(core.Owner)
 			}
 		case "member.added":
 			ids[member] = ev.Actor

@@ -4,15 +4,15 @@ import (
 	"context"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
 // formerPeople are accounts that have lost all their roles.
 type formerPeople struct{ registry.People }
 
-func (formerPeople) ActorOf(_ context.Context, id string) (hub.Actor, error) {
-	return hub.Actor{AccountID: id, Scopes: hub.Scopes}, nil
+func (formerPeople) ActorOf(_ context.Context, id string) (core.Actor, error) {
+	return core.Actor{AccountID: id, Scopes: core.Scopes}, nil
 }
 
 func TestQueuedVersionOfAFormerPublisher(t *testing.T) {
@@ -21,5 +21,5 @@ func TestQueuedVersionOfAFormerPublisher(t *testing.T) {
 
 	f.SetPeople(formerPeople{})
 	f.run(f.Service)
-	f.await("the version is rejected", func() bool { return f.state(v.ID) == hub.Rejected })
+	f.await("the version is rejected", func() bool { return f.state(v.ID) == core.Rejected })
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const (
@@ -94,7 +94,7 @@ type SyncReport struct {
 // Sync imports the changes of another registry since the last sync, including deleted versions. Once a day, or if full
 // is set, it reads the whole list and removes versions that are no longer listed. If interrupted, it keeps what it
 // imported, and the next sync continues after the last complete page.
-func (s *Service) Sync(ctx context.Context, actor hub.Actor, m *catalogs.Mirror, base string, full bool) (*SyncReport, error) {
+func (s *Service) Sync(ctx context.Context, actor core.Actor, m *catalogs.Mirror, base string, full bool) (*SyncReport, error) {
 	key := "mirror." + base
 
 	lists, err := s.Lists(ctx, actor)
@@ -185,7 +185,7 @@ func (s *Service) mirrorState(ctx context.Context, key string, lists *Lists) (*m
 		err = json.Unmarshal(data, st)
 	}
 
-	if err != nil && hub.KindOf(err) != hub.NotFound {
+	if err != nil && core.KindOf(err) != core.NotFound {
 		return nil, err
 	}
 

@@ -8,8 +8,8 @@ import (
 
 	"github.com/mcphub/mcphub/internal/bundle"
 	"github.com/mcphub/mcphub/internal/catalogs"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
@@ -39,9 +39,9 @@ func (c *copier) complete(ctx context.Context, entries []catalogs.Entry) error {
 		case err == nil:
 		case errors.Is(err, catalogs.ErrServerError):
 			e.Refused, c.retry = err.Error(), true
-		case hub.KindOf(err) == "" || hub.KindOf(err) == hub.Unavailable:
+		case core.KindOf(err) == "" || core.KindOf(err) == core.Unavailable:
 			return err
-		case hub.KindOf(err) == hub.NotFound && !listed.State.Resolvable(): // unpublished or quarantined there
+		case core.KindOf(err) == core.NotFound && !listed.State.Resolvable(): // unpublished or quarantined there
 			*e.Version = listed
 		default:
 			e.Refused = err.Error()
@@ -66,22 +66,22 @@ func (c *copier) completeOne(ctx context.Context, e *catalogs.Entry) error {
 	}
 
 	if old != nil && old.Bundle != nil {
-		return hub.Errorf(hub.Exists, "%s already exists with different content", label(old.Name, old.Version))
+		return core.Errorf(core.Exists, "%s already exists with different content", label(old.Name, old.Version))
 	}
 
 	return c.copyBundle(ctx, e)
 }
 
 // storedVersion returns the version with the same name and number on this hub, or nil.
-func (c *copier) storedVersion(ctx context.Context, v *hub.Version) (*hub.Version, error) {
-	var old *hub.Version
+func (c *copier) storedVersion(ctx context.Context, v *core.Version) (*core.Version, error) {
+	var old *core.Version
 
 	srv, err := c.store.Server(ctx, string(v.Name))
 	if err == nil {
 		old, err = c.store.Version(ctx, srv.ID, v.Version, true)
 	}
 
-	if hub.KindOf(err) == hub.NotFound || err == nil && (old.Name != v.Name || old.Version != v.Version) {
+	if core.KindOf(err) == core.NotFound || err == nil && (old.Name != v.Name || old.Version != v.Version) {
 		return nil, nil
 	}
 
@@ -90,7 +90,7 @@ func (c *copier) storedVersion(ctx context.Context, v *hub.Version) (*hub.Versio
 
 // isCopy reports whether a stored version is the listed one, and nothing can be added to it. One that starts without
 // its bundle stays as it is, because lockfiles have its digest.
-func isCopy(old *hub.Version, e *catalogs.Entry) bool {
+func isCopy(old *core.Version, e *catalogs.Entry) bool {
 	switch {
 	case !old.Mirrored || !bytes.Equal(old.ServerJSON, e.Version.ServerJSON):
 		return false
@@ -102,7 +102,7 @@ func isCopy(old *hub.Version, e *catalogs.Entry) bool {
 }
 
 // reuse gives an entry the stored content, so that only its state is imported. It copies a lost bundle again.
-func (c *copier) reuse(ctx context.Context, e *catalogs.Entry, old *hub.Version) error {
+func (c *copier) reuse(ctx context.Context, e *catalogs.Entry, old *core.Version) error {
 	m, _, err := manifest.Parse(old.Manifest)
 	if err != nil {
 		return err
@@ -127,11 +127,11 @@ func (c *copier) copyBundle(ctx context.Context, e *catalogs.Entry) error {
 
 	info, err := bundle.Walk(bytes.NewReader(data), bundle.DefaultLimits, func(bundle.Entry, io.Reader) error { return nil })
 	if err != nil {
-		return hub.Errorf(hub.Invalid, "invalid bundle: %v", err)
+		return core.Errorf(core.Invalid, "invalid bundle: %v", err)
 	}
 
 	if inside, _, err := manifest.Parse(info.Manifest); err != nil || digest.SHA256(inside.Canonical()) != e.Version.ManifestDigest {
-		return hub.Errorf(hub.Integrity, "the mcp.json in the bundle differs from the published one")
+		return core.Errorf(core.Integrity, "the mcp.json in the bundle differs from the published one")
 	}
 
 	sum, size, err := c.blobs.Write(ctx, bytes.NewReader(data), c.maxBytes)
@@ -139,7 +139,7 @@ func (c *copier) copyBundle(ctx context.Context, e *catalogs.Entry) error {
 		return err
 	}
 
-	e.Version.Bundle = &hub.Bundle{Digest: sum, Integrity: digest.SRI512(data), Size: size, Files: info.Files}
+	e.Version.Bundle = &core.Bundle{Digest: sum, Integrity: digest.SRI512(data), Size: size, Files: info.Files}
 	c.bundles++
 
 	return nil

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/catalogs"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/registry"
 )
@@ -46,7 +46,7 @@ func (o *otherHub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch r.URL.EscapedPath() {
 	case "/v0.1/servers":
 		fmt.Fprintf(w, `{"servers": [{"server": {"name": "acme/weather", "version": "1.0.0", "description": "Tells the weather of a city."},
-			"_meta": {%q: {"mirrored": %t, "bundle": %q}}}]}`, hub.HubKey, o.listed == "", o.listed)
+			"_meta": {%q: {"mirrored": %t, "bundle": %q}}}]}`, core.HubKey, o.listed == "", o.listed)
 	case "/api/v1/servers/@acme%2Fweather/versions/1.0.0":
 		m, _, _ := manifest.Parse([]byte(o.manifest))
 		_ = json.NewEncoder(w).Encode(map[string]any{"manifest": json.RawMessage(m.Canonical()), "manifestDigest": digest.SHA256(m.Canonical()), "readme": "# Weather"})
@@ -144,7 +144,7 @@ func TestSyncRefusesBadBundles(t *testing.T) {
 		spoil(o)
 
 		r := o.sync(t, f, false)
-		if _, err := f.Server(t.Context(), "@acme/weather"); r.Refused != 1 || !strings.Contains(r.Entries[0].Reason, want) || hub.KindOf(err) != hub.NotFound {
+		if _, err := f.Server(t.Context(), "@acme/weather"); r.Refused != 1 || !strings.Contains(r.Entries[0].Reason, want) || core.KindOf(err) != core.NotFound {
 			t.Errorf("%s: %+v, %v", want, r, err)
 		}
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
@@ -166,7 +166,7 @@ func TestRemovedStaysRemoved(t *testing.T) {
 	u.set("io.github.far/bb", "1.0.0", "active", day)
 	u.full(t, f)
 	_, err := f.Remove(t.Context(), acme, "io.github.far/aa", "", "")
-	refused(t, "not an administrator", err, hub.Forbidden, "only administrators can remove other people's servers")
+	refused(t, "not an administrator", err, core.Forbidden, "only administrators can remove other people's servers")
 	_, err = f.Remove(t.Context(), admin, "io.github.far/aa", "", "not allowed here")
 	must(t, err)
 	u.set("io.github.far/aa", "1.1.0", "active", day.Add(time.Hour))
@@ -184,7 +184,7 @@ func TestRemovedStaysRemoved(t *testing.T) {
 	}
 
 	_, err = f.Allow(t.Context(), admin, "io.github.far/bb")
-	refused(t, "never removed", err, hub.Conflict, "io.github.far/bb was not removed from this hub")
+	refused(t, "never removed", err, core.Conflict, "io.github.far/bb was not removed from this hub")
 	_, err = f.Allow(t.Context(), admin, "io.github.far/aa")
 	must(t, err)
 	u.set("io.github.far/aa", "1.2.0", "active", day.Add(2*time.Hour))
@@ -205,14 +205,14 @@ func TestAllowOwn(t *testing.T) {
 		ids[version] = f.publish("@acme/notes", version).ID
 	}
 
-	change := func(actor hub.Actor, version string, to hub.State, why string) {
+	change := func(actor core.Actor, version string, to core.State, why string) {
 		t.Helper()
 		_, err := f.ChangeState(t.Context(), actor, "@acme/notes", version, registry.Change{To: to, Message: why})
 		must(t, err)
 	}
-	change(acme, "1.0.0", hub.Yanked, "loses notes")
-	change(acme, "1.1.0", hub.Deprecated, "use 1.3")
-	change(admin, "1.2.0", hub.Quarantined, "under review")
+	change(acme, "1.0.0", core.Yanked, "loses notes")
+	change(acme, "1.1.0", core.Deprecated, "use 1.3")
+	change(admin, "1.2.0", core.Quarantined, "under review")
 	_, err := f.Remove(t.Context(), admin, "@acme/notes", "1.3.0", "not allowed here")
 	must(t, err)
 	_, err = f.Remove(t.Context(), admin, "@acme/notes", "", "nor the others")
@@ -225,12 +225,12 @@ func TestAllowOwn(t *testing.T) {
 		t.Errorf("allowed %v", allowed)
 	}
 
-	for version, want := range map[string]hub.State{"1.0.0": hub.Yanked, "1.1.0": hub.Deprecated, "1.2.0": hub.Quarantined, "1.3.0": hub.Published} {
+	for version, want := range map[string]core.State{"1.0.0": core.Yanked, "1.1.0": core.Deprecated, "1.2.0": core.Quarantined, "1.3.0": core.Published} {
 		if got := f.state(ids[version]); got != want {
 			t.Errorf("%s is %s, want %s", version, got, want)
 		}
 	}
 
 	_, err = f.Allow(t.Context(), admin, "@acme/notes")
-	refused(t, "nothing is removed", err, hub.Conflict, "@acme/notes was not removed from this hub")
+	refused(t, "nothing is removed", err, core.Conflict, "@acme/notes was not removed from this hub")
 }

@@ -4,15 +4,15 @@ import (
 	"context"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // teams has the name of each team by its ID.
-func (s *Service) teams() hub.Table[string] { return hub.Table[string]{Store: s.store, Kind: "team"} }
+func (s *Service) teams() core.Table[string] { return core.Table[string]{Store: s.store, Kind: "team"} }
 
 // CreateTeam creates an empty team.
-func (s *Service) CreateTeam(ctx context.Context, actor hub.Actor, org, team string) error {
-	o, err := s.Organization(ctx, actor, hub.MayManage, org)
+func (s *Service) CreateTeam(ctx context.Context, actor core.Actor, org, team string) error {
+	o, err := s.Organization(ctx, actor, core.MayManage, org)
 	if err != nil {
 		return err
 	}
@@ -20,35 +20,35 @@ func (s *Service) CreateTeam(ctx context.Context, actor hub.Actor, org, team str
 	return s.createTeam(ctx, actor, o, team)
 }
 
-func (s *Service) createTeam(ctx context.Context, actor hub.Actor, o *Organization, team string) error {
-	if name, err := hub.ParseAccountName(team, true); err != nil || name != team {
-		return hub.Errorf(hub.Invalid, "invalid team name %.60q: use 2 to %d characters from a-z, 0-9 and single hyphens", team, hub.MaxScope)
+func (s *Service) createTeam(ctx context.Context, actor core.Actor, o *Organization, team string) error {
+	if name, err := core.ParseAccountName(team, true); err != nil || name != team {
+		return core.Errorf(core.Invalid, "invalid team name %.60q: use 2 to %d characters from a-z, 0-9 and single hyphens", team, core.MaxScope)
 	}
 
 	if len(o.Teams) >= maxTeams {
-		return hub.Errorf(hub.Conflict, "%s has %d teams, which is the limit", o.Name, len(o.Teams)).WithHint("delete one first")
+		return core.Errorf(core.Conflict, "%s has %d teams, which is the limit", o.Name, len(o.Teams)).WithHint("delete one first")
 	}
 
-	return s.teams().Save(ctx, &hub.Row[string]{Key: hub.TeamID(o.ID, team), Owner: o.ID, Value: team}, s.event(actor, "team.created", o.ID, o.Name+"/"+team))
+	return s.teams().Save(ctx, &core.Row[string]{Key: core.TeamID(o.ID, team), Owner: o.ID, Value: team}, s.event(actor, "team.created", o.ID, o.Name+"/"+team))
 }
 
 // team returns a team of an organization that the actor manages.
-func (s *Service) team(ctx context.Context, actor hub.Actor, org, team string) (*Organization, *hub.Row[string], error) {
-	o, err := s.Organization(ctx, actor, hub.MayManage, org)
+func (s *Service) team(ctx context.Context, actor core.Actor, org, team string) (*Organization, *core.Row[string], error) {
+	o, err := s.Organization(ctx, actor, core.MayManage, org)
 	if err != nil {
 		return nil, nil, err
 	}
 
-	row, err := s.teams().Get(ctx, hub.TeamID(o.ID, team))
-	if hub.KindOf(err) == hub.NotFound {
-		return nil, nil, hub.Errorf(hub.NotFound, "%s has no team %.60q", o.Name, team)
+	row, err := s.teams().Get(ctx, core.TeamID(o.ID, team))
+	if core.KindOf(err) == core.NotFound {
+		return nil, nil, core.Errorf(core.NotFound, "%s has no team %.60q", o.Name, team)
 	}
 
 	return o, row, err
 }
 
 // DeleteTeam deletes a team, and ends what is shared with it.
-func (s *Service) DeleteTeam(ctx context.Context, actor hub.Actor, org, team string) error {
+func (s *Service) DeleteTeam(ctx context.Context, actor core.Actor, org, team string) error {
 	o, row, err := s.team(ctx, actor, org, team)
 	if err != nil {
 		return err
@@ -58,7 +58,7 @@ func (s *Service) DeleteTeam(ctx context.Context, actor hub.Actor, org, team str
 }
 
 // SetTeamMember adds a member of the organization to a team, or removes them from it.
-func (s *Service) SetTeamMember(ctx context.Context, actor hub.Actor, org, team, member string, in bool) error {
+func (s *Service) SetTeamMember(ctx context.Context, actor core.Actor, org, team, member string, in bool) error {
 	o, row, err := s.team(ctx, actor, org, team)
 	if err != nil {
 		return err
@@ -75,18 +75,18 @@ func (s *Service) SetTeamMember(ctx context.Context, actor hub.Actor, org, team,
 	}
 
 	// Saving the team fails if it was deleted in the meantime.
-	return s.store.SetMember(ctx, hub.Member{GroupID: row.Key, AccountID: m.AccountID}, s.event(actor, "team.joined", o.ID, name), s.teams().Saving(row))
+	return s.store.SetMember(ctx, core.Member{GroupID: row.Key, AccountID: m.AccountID}, s.event(actor, "team.joined", o.ID, name), s.teams().Saving(row))
 }
 
 // Affiliate makes the memberships that an identity provider gave an account equal to want. It leaves alone those that people
 // made, and the last owner of an organization. It creates missing teams, but no organizations.
-func (s *Service) Affiliate(ctx context.Context, accountID, source string, want []hub.Affiliation) error {
+func (s *Service) Affiliate(ctx context.Context, accountID, source string, want []core.Affiliation) error {
 	acc, err := s.store.Account(ctx, accountID)
 	if err != nil {
 		return err
 	}
 
-	actor := hub.System("provider " + source)
+	actor := core.System("provider " + source)
 
 	groups, err := s.wantedGroups(ctx, actor, want)
 	if err != nil {
@@ -118,7 +118,7 @@ func (s *Service) Affiliate(ctx context.Context, accountID, source string, want 
 	}
 
 	for id, m := range groups {
-		if slices.ContainsFunc(have, func(h hub.Member) bool { return h.GroupID == id && (h.Source != source || h.Role == m.Role) }) {
+		if slices.ContainsFunc(have, func(h core.Member) bool { return h.GroupID == id && (h.Source != source || h.Role == m.Role) }) {
 			continue
 		}
 
@@ -133,7 +133,7 @@ func (s *Service) Affiliate(ctx context.Context, accountID, source string, want 
 
 // fatal reports whether an error ends Affiliate. The last owner of an organization can still sign in.
 func (s *Service) fatal(ctx context.Context, err error) bool {
-	if hub.KindOf(err) == hub.Conflict {
+	if core.KindOf(err) == core.Conflict {
 		s.log.WarnContext(ctx, "a group of the identity provider was not applied", "error", err)
 		return false
 	}
@@ -141,10 +141,10 @@ func (s *Service) fatal(ctx context.Context, err error) bool {
 	return err != nil
 }
 
-func (s *Service) affiliated(actor hub.Actor, acc *hub.Account, m hub.Member, how string) hub.Event {
+func (s *Service) affiliated(actor core.Actor, acc *core.Account, m core.Member, how string) core.Event {
 	ev := s.event(actor, "member."+how, m.OrganizationID(), m.Organization+": "+acc.Name)
 
-	state := hub.JSON(map[string]string{"role": string(m.Role), "team": m.Team()})
+	state := core.JSON(map[string]string{"role": string(m.Role), "team": m.Team()})
 	if how == "removed" {
 		ev.Before = state
 	} else {
@@ -155,10 +155,10 @@ func (s *Service) affiliated(actor hub.Actor, acc *hub.Account, m hub.Member, ho
 }
 
 // wantedGroups returns a member for each organization and team by its ID. Of several roles, the strongest counts.
-func (s *Service) wantedGroups(ctx context.Context, actor hub.Actor, want []hub.Affiliation) (map[string]hub.Member, error) {
-	groups := map[string]hub.Member{}
-	rank := func(r hub.MemberRole) int {
-		return slices.Index([]hub.MemberRole{hub.Reader, hub.Auditor, hub.Publisher, hub.Maintainer, hub.Owner}, r)
+func (s *Service) wantedGroups(ctx context.Context, actor core.Actor, want []core.Affiliation) (map[string]core.Member, error) {
+	groups := map[string]core.Member{}
+	rank := func(r core.MemberRole) int {
+		return slices.Index([]core.MemberRole{core.Reader, core.Auditor, core.Publisher, core.Maintainer, core.Owner}, r)
 	}
 
 	for _, a := range want {
@@ -168,7 +168,7 @@ func (s *Service) wantedGroups(ctx context.Context, actor hub.Actor, want []hub.
 		}
 
 		o, err := s.organization(ctx, name)
-		if hub.KindOf(err) == hub.NotFound {
+		if core.KindOf(err) == core.NotFound {
 			s.log.WarnContext(ctx, "a group of the identity provider maps to an organization that does not exist", "organization", a.Organization)
 			continue
 		}
@@ -177,21 +177,21 @@ func (s *Service) wantedGroups(ctx context.Context, actor hub.Actor, want []hub.
 			return nil, err
 		}
 
-		role := slices.MaxFunc([]hub.MemberRole{hub.Reader, groups[o.ID].Role, a.Role}, func(a, b hub.MemberRole) int { return rank(a) - rank(b) })
-		groups[o.ID] = hub.Member{GroupID: o.ID, Role: role, Organization: o.Name}
+		role := slices.MaxFunc([]core.MemberRole{core.Reader, groups[o.ID].Role, a.Role}, func(a, b core.MemberRole) int { return rank(a) - rank(b) })
+		groups[o.ID] = core.Member{GroupID: o.ID, Role: role, Organization: o.Name}
 
 		if a.Team == "" {
 			continue
 		}
 
 		if !slices.ContainsFunc(o.Teams, func(t Team) bool { return t.Name == a.Team }) {
-			if err := s.createTeam(ctx, actor, o, a.Team); err != nil && hub.KindOf(err) != hub.Exists {
+			if err := s.createTeam(ctx, actor, o, a.Team); err != nil && core.KindOf(err) != core.Exists {
 				return nil, err
 			}
 		}
 
-		id := hub.TeamID(o.ID, a.Team)
-		groups[id] = hub.Member{GroupID: id, Organization: o.Name}
+		id := core.TeamID(o.ID, a.Team)
+		groups[id] = core.Member{GroupID: id, Organization: o.Name}
 	}
 
 	return groups, nil

@@ -3,19 +3,19 @@ package registry
 import (
 	"errors"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
-// asError returns the hub.Error in the chain of err, which must have one.
-func asError(err error) *hub.Error {
-	var e *hub.Error
+// asError returns the core.Error in the chain of err, which must have one.
+func asError(err error) *core.Error {
+	var e *core.Error
 	errors.As(err, &e)
 
 	return e
 }
 
 // where formats an issue: "servers.db.transport: ...".
-func where(i hub.Issue) string {
+func where(i core.Issue) string {
 	if i.Path == "" {
 		return i.Message
 	}

@@ -5,16 +5,16 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // reservedFor is how long others cannot take a name that was given up, at least.
 const reservedFor = 365 * 24 * time.Hour
 
 // Managed returns a server of this hub for which the actor has a permission, even before its first version is published.
-func (s *Service) Managed(ctx context.Context, actor hub.Actor, p hub.Permission, ref string) (*hub.Server, error) {
+func (s *Service) Managed(ctx context.Context, actor core.Actor, p core.Permission, ref string) (*core.Server, error) {
 	srv, err := s.store.Server(ctx, strings.TrimPrefix(ref, "@"))
-	if hub.KindOf(err) == hub.NotFound || err == nil && srv.Latest.Version == "" && !actor.May(hub.MayRead, string(srv.Name)) {
+	if core.KindOf(err) == core.NotFound || err == nil && srv.Latest.Version == "" && !actor.May(core.MayRead, string(srv.Name)) {
 		return nil, notFound(ref)
 	}
 
@@ -27,7 +27,7 @@ func (s *Service) Managed(ctx context.Context, actor hub.Actor, p hub.Permission
 	}
 
 	if srv.Mirrored() {
-		return nil, hub.Errorf(hub.Conflict, "%s is mirrored from %s, so it can't be managed on this hub", srv.Name, srv.Origin)
+		return nil, core.Errorf(core.Conflict, "%s is mirrored from %s, so it can't be managed on this hub", srv.Name, srv.Origin)
 	}
 
 	return srv, nil
@@ -35,13 +35,13 @@ func (s *Service) Managed(ctx context.Context, actor hub.Actor, p hub.Permission
 
 // MoveServer renames a server, or transfers it to another namespace. The old name keeps leading to it. If the actor cannot
 // manage the new namespace, it returns an offer to its owner instead.
-func (s *Service) MoveServer(ctx context.Context, actor hub.Actor, ref, name string) (*Offer, error) {
-	srv, err := s.Managed(ctx, actor, hub.MayManage, ref)
+func (s *Service) MoveServer(ctx context.Context, actor core.Actor, ref, name string) (*Offer, error) {
+	srv, err := s.Managed(ctx, actor, core.MayManage, ref)
 	if err != nil {
 		return nil, err
 	}
 
-	to, err := hub.ParseName(strings.TrimSpace(name))
+	to, err := core.ParseName(strings.TrimSpace(name))
 	if err != nil {
 		return nil, err
 	}
@@ -51,8 +51,8 @@ func (s *Service) MoveServer(ctx context.Context, actor hub.Actor, ref, name str
 		return nil, err
 	}
 
-	if to = hub.Name(scope + "/" + to.Base()); to == srv.Name {
-		return nil, hub.Errorf(hub.Conflict, "%s has this name already", to)
+	if to = core.Name(scope + "/" + to.Base()); to == srv.Name {
+		return nil, core.Errorf(core.Conflict, "%s has this name already", to)
 	}
 
 	from, err := s.store.Namespace(ctx, strings.ToLower(srv.Name.Scope()))
@@ -75,10 +75,10 @@ func (s *Service) MoveServer(ctx context.Context, actor hub.Actor, ref, name str
 }
 
 // ownerOf returns the person or organization that has a namespace.
-func (s *Service) ownerOf(ctx context.Context, scope string) (*hub.Account, error) {
+func (s *Service) ownerOf(ctx context.Context, scope string) (*core.Account, error) {
 	n, err := s.store.Namespace(ctx, strings.ToLower(scope))
-	if hub.KindOf(err) == hub.NotFound || err == nil && n.Reserved() {
-		return nil, hub.Errorf(hub.NotFound, "the namespace %.130q has no owner on this hub", scope).WithHint("check the spelling")
+	if core.KindOf(err) == core.NotFound || err == nil && n.Reserved() {
+		return nil, core.Errorf(core.NotFound, "the namespace %.130q has no owner on this hub", scope).WithHint("check the spelling")
 	}
 
 	if err != nil {
@@ -89,8 +89,8 @@ func (s *Service) ownerOf(ctx context.Context, scope string) (*hub.Account, erro
 }
 
 // MoveNamespace transfers a namespace with its servers to a person or organization, or offers it like MoveServer.
-func (s *Service) MoveNamespace(ctx context.Context, actor hub.Actor, scope, recipient string) (*Offer, error) {
-	n, err := s.ManagedNamespace(ctx, actor, hub.MayManage, scope)
+func (s *Service) MoveNamespace(ctx context.Context, actor core.Actor, scope, recipient string) (*Offer, error) {
+	n, err := s.ManagedNamespace(ctx, actor, core.MayManage, scope)
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +101,7 @@ func (s *Service) MoveNamespace(ctx context.Context, actor hub.Actor, scope, rec
 			return nil, err
 		}
 
-		return nil, hub.Errorf(hub.Conflict, "@%s is the name of its owner, so it can't be transferred", n.Scope).
+		return nil, core.Errorf(core.Conflict, "@%s is the name of its owner, so it can't be transferred", n.Scope).
 			WithHint("transfer its servers instead; an administrator can transfer it if the account is disabled")
 	}
 
@@ -111,17 +111,17 @@ func (s *Service) MoveNamespace(ctx context.Context, actor hub.Actor, scope, rec
 	}
 
 	if to.ID == n.AccountID {
-		return nil, hub.Errorf(hub.Conflict, "%s belongs to %s already", shownTarget(n.Scope), to.Name)
+		return nil, core.Errorf(core.Conflict, "%s belongs to %s already", shownTarget(n.Scope), to.Name)
 	}
 
 	return s.transfer(ctx, actor, &Offer{Kind: OfferNamespace, What: n.Scope, FromID: n.AccountID, ToID: to.ID, To: to.Name}, to.Name)
 }
 
 // ManagedNamespace returns a namespace for which the actor has a permission.
-func (s *Service) ManagedNamespace(ctx context.Context, actor hub.Actor, p hub.Permission, scope string) (*hub.Namespace, error) {
-	parsed, err := hub.ParseScope(scope)
+func (s *Service) ManagedNamespace(ctx context.Context, actor core.Actor, p core.Permission, scope string) (*core.Namespace, error) {
+	parsed, err := core.ParseScope(scope)
 	if err != nil {
-		return nil, hub.Errorf(hub.NotFound, "namespace %.80q not found", scope).WithHint("examples: acme, io.github.acme").WithCause(err)
+		return nil, core.Errorf(core.NotFound, "namespace %.80q not found", scope).WithHint("examples: acme, io.github.acme").WithCause(err)
 	}
 
 	if parsed, err = s.CurrentName(ctx, parsed); err != nil {
@@ -136,12 +136,12 @@ func (s *Service) ManagedNamespace(ctx context.Context, actor hub.Actor, p hub.P
 }
 
 // transfer completes an offer at once if the actor also manages the namespace of its recipient.
-func (s *Service) transfer(ctx context.Context, actor hub.Actor, o *Offer, theirs string) (*Offer, error) {
+func (s *Service) transfer(ctx context.Context, actor core.Actor, o *Offer, theirs string) (*Offer, error) {
 	if err := s.mayLeaveStaging(ctx, actor, o); err != nil {
 		return nil, err
 	}
 
-	if actor.May(hub.MayManage, theirs) {
+	if actor.May(core.MayManage, theirs) {
 		return nil, s.completeTransfer(ctx, actor, o)
 	}
 
@@ -149,16 +149,16 @@ func (s *Service) transfer(ctx context.Context, actor hub.Actor, o *Offer, their
 		return nil, err
 	}
 
-	s.Notify(ctx, hub.MayManage, theirs, hub.Notice{Subject: actor.Name + " wants to transfer " + shownTarget(o.What) + " to " + o.To,
+	s.Notify(ctx, core.MayManage, theirs, core.Notice{Subject: actor.Name + " wants to transfer " + shownTarget(o.What) + " to " + o.To,
 		Text: "Accept or decline within a week:\n\n" + s.baseURL + OffersPath})
 
 	return o, nil
 }
 
 // mayLeaveStaging demands a passkey to move something out of a namespace that requires staging, since its users would follow.
-func (s *Service) mayLeaveStaging(ctx context.Context, actor hub.Actor, o *Offer) error {
+func (s *Service) mayLeaveStaging(ctx context.Context, actor core.Actor, o *Offer) error {
 	scope, _, _ := strings.Cut(o.What, "/")
-	if strings.EqualFold(scope, o.NewName.Scope()) || actor.AccountID == hub.System("").AccountID { // commands on the server have no passkey
+	if strings.EqualFold(scope, o.NewName.Scope()) || actor.AccountID == core.System("").AccountID { // commands on the server have no passkey
 		return nil
 	}
 
@@ -167,13 +167,13 @@ func (s *Service) mayLeaveStaging(ctx context.Context, actor hub.Actor, o *Offer
 		return err
 	}
 
-	return s.confirmed(actor, hub.PasskeyFactor, "/manage/"+o.What)
+	return s.confirmed(actor, core.PasskeyFactor, "/manage/"+o.What)
 }
 
-func (s *Service) completeTransfer(ctx context.Context, actor hub.Actor, o *Offer, used ...hub.RecordChange) error {
-	ctx = hub.SeeingAll(ctx) // the recipient could not see a private server so far
+func (s *Service) completeTransfer(ctx context.Context, actor core.Actor, o *Offer, used ...core.RecordChange) error {
+	ctx = core.SeeingAll(ctx) // the recipient could not see a private server so far
 
-	before, err := s.store.HoldersOf(ctx, hub.MayManage, o.What)
+	before, err := s.store.HoldersOf(ctx, core.MayManage, o.What)
 	if err != nil {
 		return err
 	}
@@ -205,8 +205,8 @@ func (s *Service) completeTransfer(ctx context.Context, actor hub.Actor, o *Offe
 	return nil
 }
 
-func (s *Service) moveServer(ctx context.Context, actor hub.Actor, o *Offer, used []hub.RecordChange) error {
-	from := hub.Name(o.What)
+func (s *Service) moveServer(ctx context.Context, actor core.Actor, o *Offer, used []core.RecordChange) error {
+	from := core.Name(o.What)
 
 	for scope, want := range map[string]string{from.Scope(): o.FromID, o.NewName.Scope(): o.ToID} {
 		n, err := s.store.Namespace(ctx, strings.ToLower(scope))
@@ -215,11 +215,11 @@ func (s *Service) moveServer(ctx context.Context, actor hub.Actor, o *Offer, use
 		}
 
 		if n.AccountID != want {
-			return hub.Errorf(hub.Conflict, "%s has another owner now", shownTarget(scope)).WithHint("ask for another offer")
+			return core.Errorf(core.Conflict, "%s has another owner now", shownTarget(scope)).WithHint("ask for another offer")
 		}
 	}
 
-	if err := s.conditionsMet(ctx, actor, hub.MayManage, string(o.NewName)); err != nil {
+	if err := s.conditionsMet(ctx, actor, core.MayManage, string(o.NewName)); err != nil {
 		return err
 	}
 
@@ -228,43 +228,43 @@ func (s *Service) moveServer(ctx context.Context, actor hub.Actor, o *Offer, use
 		return err
 	}
 
-	ev := s.change(actor, hub.ActionServerRenamed, srv.ID, o.NewName.String(), "name", from.String(), o.NewName.String())
+	ev := s.change(actor, core.ActionServerRenamed, srv.ID, o.NewName.String(), "name", from.String(), o.NewName.String())
 
 	return s.store.MoveServer(ctx, from, o.NewName, ev, used...)
 }
 
 // ownAccount returns the actor's account, or an organization that they manage.
-func (s *Service) ownAccount(ctx context.Context, actor hub.Actor, name string) (*hub.Account, error) {
+func (s *Service) ownAccount(ctx context.Context, actor core.Actor, name string) (*core.Account, error) {
 	name, err := s.CurrentName(ctx, plainName(name))
 	if err != nil {
 		return nil, err
 	}
 
-	if err := s.Authorize(ctx, actor, hub.MayManage, name); err != nil {
+	if err := s.Authorize(ctx, actor, core.MayManage, name); err != nil {
 		return nil, err
 	}
 
 	if !actor.InPerson() && !actor.Admin() {
-		return nil, hub.Errorf(hub.Forbidden, "API keys and applications can't rename or delete accounts").WithHint("sign in to the site")
+		return nil, core.Errorf(core.Forbidden, "API keys and applications can't rename or delete accounts").WithHint("sign in to the site")
 	}
 
 	return s.accountNamed(ctx, name)
 }
 
 // RenameAccount renames a person or organization and its servers. Their old names keep leading to them.
-func (s *Service) RenameAccount(ctx context.Context, actor hub.Actor, old, name string) error {
+func (s *Service) RenameAccount(ctx context.Context, actor core.Actor, old, name string) error {
 	acc, err := s.ownAccount(ctx, actor, old)
 	if err != nil {
 		return err
 	}
 
-	if name, err = hub.ParseAccountName(name, actor.Admin()); err != nil || name == acc.Name {
+	if name, err = core.ParseAccountName(name, actor.Admin()); err != nil || name == acc.Name {
 		return err
 	}
 
-	recent := hub.Table[string]{Store: s.store, Kind: "rename"}
-	if _, err := recent.Get(ctx, acc.ID); hub.KindOf(err) != hub.NotFound && !actor.Admin() { // each old name stays reserved
-		return hub.Errorf(hub.Conflict, "%s was renamed less than a day ago", acc.Name).WithHint("try again tomorrow, or ask an administrator").WithCause(err)
+	recent := core.Table[string]{Store: s.store, Kind: "rename"}
+	if _, err := recent.Get(ctx, acc.ID); core.KindOf(err) != core.NotFound && !actor.Admin() { // each old name stays reserved
+		return core.Errorf(core.Conflict, "%s was renamed less than a day ago", acc.Name).WithHint("try again tomorrow, or ask an administrator").WithCause(err)
 	}
 
 	if err := s.checkRename(ctx, actor, acc, name); err != nil {
@@ -276,14 +276,14 @@ func (s *Service) RenameAccount(ctx context.Context, actor hub.Actor, old, name 
 	}
 
 	s.Changed()
-	s.Notify(ctx, hub.MayManage, name, hub.Notice{Subject: acc.Name + " is now " + name, Text: actor.Name + " renamed " + acc.Name + " to " + name + "."})
+	s.Notify(ctx, core.MayManage, name, core.Notice{Subject: acc.Name + " is now " + name, Text: actor.Name + " renamed " + acc.Name + " to " + name + "."})
 
 	if err := s.nameTaken(ctx, actor, name, acc.ID); err != nil {
 		return err
 	}
 
-	err = recent.Save(ctx, &hub.Row[string]{Key: acc.ID, Owner: acc.ID, Value: acc.Name, ExpiresAt: s.now().Add(24 * time.Hour)}, hub.Event{})
-	if hub.KindOf(err) == hub.Exists {
+	err = recent.Save(ctx, &core.Row[string]{Key: acc.ID, Owner: acc.ID, Value: acc.Name, ExpiresAt: s.now().Add(24 * time.Hour)}, core.Event{})
+	if core.KindOf(err) == core.Exists {
 		return nil
 	}
 
@@ -291,17 +291,17 @@ func (s *Service) RenameAccount(ctx context.Context, actor hub.Actor, old, name 
 }
 
 // DeleteAccount deletes a person or organization. Published versions stay available.
-func (s *Service) DeleteAccount(ctx context.Context, actor hub.Actor, name string) error {
+func (s *Service) DeleteAccount(ctx context.Context, actor core.Actor, name string) error {
 	acc, err := s.ownAccount(ctx, actor, name)
 	if err != nil {
 		return err
 	}
 
-	if acc.Role == hub.RoleAdmin {
-		return hub.Errorf(hub.Conflict, "%s is an administrator", acc.Name).WithHint("let another administrator take this role away first")
+	if acc.Role == core.RoleAdmin {
+		return core.Errorf(core.Conflict, "%s is an administrator", acc.Name).WithHint("let another administrator take this role away first")
 	}
 
-	owners, err := s.store.HoldersOf(ctx, hub.MayManage, acc.Name)
+	owners, err := s.store.HoldersOf(ctx, core.MayManage, acc.Name)
 	if err != nil {
 		return err
 	}
@@ -312,7 +312,7 @@ func (s *Service) DeleteAccount(ctx context.Context, actor hub.Actor, name strin
 
 	s.Changed()
 
-	notice := hub.Notice{Subject: acc.Name + " was deleted", Text: actor.Name + " deleted " + acc.Name + ". Its published versions stay available."}
+	notice := core.Notice{Subject: acc.Name + " was deleted", Text: actor.Name + " deleted " + acc.Name + ". Its published versions stay available."}
 	if s.notifier != nil && acc.Email != "" {
 		s.notifier.Mail(ctx, acc.Email, notice)
 		return nil

@@ -5,19 +5,19 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 )
 
 // noTwin refuses a version that differs from an existing one only in its build metadata. To SemVer they are equal, so no
 // range and no update would ever choose the second one.
-func (s *Service) noTwin(ctx context.Context, d *draft, old *hub.Server) error {
+func (s *Service) noTwin(ctx context.Context, d *draft, old *core.Server) error {
 	number := d.version.Version
 	if old == nil || !strings.Contains(number+old.Latest.Version, "+") {
 		return nil
 	}
 
-	wanted, err := hub.ParseVersion(number)
+	wanted, err := core.ParseVersion(number)
 	if err != nil { // the official format also allows others
 		return nil
 	}
@@ -28,8 +28,8 @@ func (s *Service) noTwin(ctx context.Context, d *draft, old *hub.Server) error {
 	}
 
 	for _, v := range versions {
-		if have, err := hub.ParseVersion(v.Version); err == nil && v.Version != number && have.Compare(wanted) == 0 {
-			return hub.Errorf(hub.Exists, "%s is the same version as %s, which is already %s: the part after + does not count", label(v.Name, number), v.Version, v.State).
+		if have, err := core.ParseVersion(v.Version); err == nil && v.Version != number && have.Compare(wanted) == 0 {
+			return core.Errorf(core.Exists, "%s is the same version as %s, which is already %s: the part after + does not count", label(v.Name, number), v.Version, v.State).
 				WithHint("choose a higher version number")
 		}
 	}
@@ -39,8 +39,8 @@ func (s *Service) noTwin(ctx context.Context, d *draft, old *hub.Server) error {
 
 // WarnOfUnseen logs the versions with an invisible character, which earlier releases accepted.
 func (s *Service) WarnOfUnseen(ctx context.Context) error {
-	for q := (hub.CatalogQuery{Limit: 100}); ; {
-		rows, err := s.store.Page(hub.SeeingAll(ctx), q)
+	for q := (core.CatalogQuery{Limit: 100}); ; {
+		rows, err := s.store.Page(core.SeeingAll(ctx), q)
 		if err != nil || len(rows) == 0 {
 			return err
 		}

@@ -3,7 +3,7 @@ package registry
 import (
 	"context"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 type uploadKey struct{}
@@ -15,7 +15,7 @@ func Uploading(ctx context.Context) string {
 }
 
 // CredentialOf returns how an actor signed in, in the words of the hub's statements.
-func CredentialOf(actor hub.Actor) string {
+func CredentialOf(actor core.Actor) string {
 	switch {
 	case actor.Build != nil:
 		return "ci"
@@ -25,9 +25,9 @@ func CredentialOf(actor hub.Actor) string {
 		return "key"
 	case actor.SessionID == "":
 		return "unknown"
-	case actor.Login.Factor == hub.PasskeyFactor:
+	case actor.Login.Factor == core.PasskeyFactor:
 		return "passkey"
-	case actor.Login.Factor == hub.SecondFactor:
+	case actor.Login.Factor == core.SecondFactor:
 		return "mfa"
 	}
 
@@ -35,9 +35,9 @@ func CredentialOf(actor hub.Actor) string {
 }
 
 // uploadEvent returns the event of an upload. It records the credential, which the hub certifies later.
-func (s *Service) uploadEvent(actor hub.Actor, v *hub.Version) hub.Event {
-	ev := s.event(actor, hub.ActionVersionSubmitted, v.ID, label(v.Name, v.Version))
-	ev.After = hub.JSON(map[string]any{"versionId": v.ID, "version": v.Version, "state": hub.Submitted, "credential": CredentialOf(actor)})
+func (s *Service) uploadEvent(actor core.Actor, v *core.Version) core.Event {
+	ev := s.event(actor, core.ActionVersionSubmitted, v.ID, label(v.Name, v.Version))
+	ev.After = core.JSON(map[string]any{"versionId": v.ID, "version": v.Version, "state": core.Submitted, "credential": CredentialOf(actor)})
 
 	return ev
 }

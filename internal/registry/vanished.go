@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // fewVanished is the number of versions that may disappear at once, however short the list is.
@@ -24,7 +24,7 @@ func (l listed) add(e *catalogs.Entry) {
 	l[label(e.Server.Name, e.Version.Version)] = true
 }
 
-func (l listed) has(v *hub.Version) bool {
+func (l listed) has(v *core.Version) bool {
 	return l[label(v.Name, v.Version)] || l[v.Name.String()] || l[string(v.Name)]
 }
 
@@ -38,7 +38,7 @@ type vanishing struct {
 
 // removeVanished yanks the versions of a registry that its list no longer has. If most versions are missing or the list
 // is empty, the list is probably wrong: it removes nothing and reports the number of missing versions.
-func (s *Service) removeVanished(ctx context.Context, actor hub.Actor, w vanishing, total *SyncReport) error {
+func (s *Service) removeVanished(ctx context.Context, actor core.Actor, w vanishing, total *SyncReport) error {
 	gone, stay, err := s.vanished(ctx, w)
 	if err != nil || len(gone) == 0 {
 		return err
@@ -52,8 +52,8 @@ func (s *Service) removeVanished(ctx context.Context, actor hub.Actor, w vanishi
 	defer s.Changed()
 
 	for _, g := range gone {
-		g.version.State, g.version.Message, g.version.Replacement = hub.Yanked, "no longer listed by "+w.origin, ""
-		ev := s.event(actor, hub.ActionOf(hub.Yanked), g.version.ID, label(g.version.Name, g.version.Version))
+		g.version.State, g.version.Message, g.version.Replacement = core.Yanked, "no longer listed by "+w.origin, ""
+		ev := s.event(actor, core.ActionOf(core.Yanked), g.version.ID, label(g.version.Name, g.version.Version))
 
 		ev.Reason = g.version.Message
 		if _, err := s.store.Import(ctx, g.server, g.version, ev); err != nil {
@@ -67,13 +67,13 @@ func (s *Service) removeVanished(ctx context.Context, actor hub.Actor, w vanishi
 }
 
 type goneVersion struct {
-	server  *hub.Server
-	version *hub.Version
+	server  *core.Server
+	version *core.Version
 }
 
 // vanished returns the installable versions from a registry that its list lacks, and the number of those that it has.
 func (s *Service) vanished(ctx context.Context, w vanishing) (gone []goneVersion, stay int, err error) {
-	err = s.eachMirrored(ctx, func(srv *hub.Server) error {
+	err = s.eachMirrored(ctx, func(srv *core.Server) error {
 		if srv.Origin != w.origin {
 			return nil
 		}
@@ -110,10 +110,10 @@ func (s *Service) vanished(ctx context.Context, w vanishing) (gone []goneVersion
 }
 
 // eachMirrored calls fn for each imported server, by name, until it fails.
-func (s *Service) eachMirrored(ctx context.Context, fn func(*hub.Server) error) error {
+func (s *Service) eachMirrored(ctx context.Context, fn func(*core.Server) error) error {
 	mirrored := true
 
-	q := hub.ServerQuery{Sort: hub.SortName, Limit: 100, Mirrored: &mirrored}
+	q := core.ServerQuery{Sort: core.SortName, Limit: 100, Mirrored: &mirrored}
 	for {
 		page, err := s.store.List(ctx, q)
 		if err != nil {
@@ -130,14 +130,14 @@ func (s *Service) eachMirrored(ctx context.Context, fn func(*hub.Server) error) 
 			return nil
 		}
 
-		q.After = &hub.ServerAfter{Name: page[len(page)-1].Name}
+		q.After = &core.ServerAfter{Name: page[len(page)-1].Name}
 	}
 }
 
 // cameFrom reports whether the last import of a version was from origin. Another version of the same server may come
 // from a file.
-func (s *Service) cameFrom(ctx context.Context, v *hub.Version, origin string) (bool, error) {
-	events, err := s.store.EventsOf(ctx, v.ServerID, hub.NoLimit)
+func (s *Service) cameFrom(ctx context.Context, v *core.Version, origin string) (bool, error) {
+	events, err := s.store.EventsOf(ctx, v.ServerID, core.NoLimit)
 	if err != nil {
 		return false, err
 	}

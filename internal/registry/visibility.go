@@ -11,25 +11,25 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // admit checks and completes the server to which a version is published. A server has its visibility from its first moment.
-func (s *Service) admit(ctx context.Context, actor hub.Actor, srv *hub.Server, asked hub.Visibility) error {
-	if _, err := hub.ParseVisibility(string(asked)); err != nil && asked != "" {
+func (s *Service) admit(ctx context.Context, actor core.Actor, srv *core.Server, asked core.Visibility) error {
+	if _, err := core.ParseVisibility(string(asked)); err != nil && asked != "" {
 		return err
 	}
 
 	if srv.UpdatedAt.IsZero() || asked != "" {
-		switch old, err := s.store.Server(hub.SeeingAll(ctx), string(srv.Name)); {
-		case hub.KindOf(err) == hub.NotFound:
+		switch old, err := s.store.Server(core.SeeingAll(ctx), string(srv.Name)); {
+		case core.KindOf(err) == core.NotFound:
 			return s.admitNew(ctx, actor, srv, asked)
 		case err != nil:
 			return err
 		case old.Name != srv.Name:
-			return hub.Errorf(hub.Exists, "the name %s is reserved, because a server had it before", srv.Name).WithHint("choose another name")
+			return core.Errorf(core.Exists, "the name %s is reserved, because a server had it before", srv.Name).WithHint("choose another name")
 		case asked != "" && asked != old.Visibility():
-			return hub.Errorf(hub.Conflict, "%s is %s, not %s", srv.Name, old.Visibility(), asked).
+			return core.Errorf(core.Conflict, "%s is %s, not %s", srv.Name, old.Visibility(), asked).
 				WithHint("an owner can change that at %s/manage/%s", s.baseURL, string(srv.Name))
 		}
 	}
@@ -37,7 +37,7 @@ func (s *Service) admit(ctx context.Context, actor hub.Actor, srv *hub.Server, a
 	return nil
 }
 
-func (s *Service) admitNew(ctx context.Context, actor hub.Actor, srv *hub.Server, asked hub.Visibility) error {
+func (s *Service) admitNew(ctx context.Context, actor core.Actor, srv *core.Server, asked core.Visibility) error {
 	if err := s.hasOwner(ctx, actor, srv.Name); err != nil {
 		return err
 	}
@@ -47,8 +47,8 @@ func (s *Service) admitNew(ctx context.Context, actor hub.Actor, srv *hub.Server
 		return err
 	}
 
-	if wider := asked == hub.Public || asked == hub.Internal && usual == hub.Private; wider && asked != usual && !actor.RolesAllow(hub.MayManage, string(srv.Name)) {
-		return hub.Errorf(hub.Forbidden, "new servers in %s are %s; only an owner can make one %s", shownTarget(srv.Name.Scope()), usual, asked).
+	if wider := asked == core.Public || asked == core.Internal && usual == core.Private; wider && asked != usual && !actor.RolesAllow(core.MayManage, string(srv.Name)) {
+		return core.Errorf(core.Forbidden, "new servers in %s are %s; only an owner can make one %s", shownTarget(srv.Name.Scope()), usual, asked).
 			WithHint("publish it without --access")
 	}
 
@@ -58,42 +58,42 @@ func (s *Service) admitNew(ctx context.Context, actor hub.Actor, srv *hub.Server
 }
 
 // defaults has the visibility of new servers by namespace.
-func (s *Service) defaults() hub.Table[hub.Visibility] {
-	return hub.Table[hub.Visibility]{Store: s.store, Kind: "default visibility"}
+func (s *Service) defaults() core.Table[core.Visibility] {
+	return core.Table[core.Visibility]{Store: s.store, Kind: "default visibility"}
 }
 
 // DefaultVisibility returns the visibility of new servers in a namespace.
-func (s *Service) DefaultVisibility(ctx context.Context, scope string) (hub.Visibility, error) {
+func (s *Service) DefaultVisibility(ctx context.Context, scope string) (core.Visibility, error) {
 	n, err := s.store.Namespace(ctx, strings.ToLower(scope))
 	if err == nil {
-		var row *hub.Row[hub.Visibility]
+		var row *core.Row[core.Visibility]
 		if row, err = s.defaults().Get(ctx, n.AccountID); err == nil {
 			return row.Value, nil
 		}
 	}
 
-	if hub.KindOf(err) == hub.NotFound {
-		return cmp.Or(s.visibility, hub.Public), nil
+	if core.KindOf(err) == core.NotFound {
+		return cmp.Or(s.visibility, core.Public), nil
 	}
 
 	return "", err
 }
 
 // SetDefaultVisibility sets the visibility of new servers in all namespaces of a person or organization.
-func (s *Service) SetDefaultVisibility(ctx context.Context, actor hub.Actor, scope, visibility string) error {
-	n, err := s.ManagedNamespace(ctx, actor, hub.MayManage, scope)
+func (s *Service) SetDefaultVisibility(ctx context.Context, actor core.Actor, scope, visibility string) error {
+	n, err := s.ManagedNamespace(ctx, actor, core.MayManage, scope)
 	if err != nil {
 		return err
 	}
 
-	v, err := hub.ParseVisibility(visibility)
+	v, err := core.ParseVisibility(visibility)
 	if err != nil {
 		return err
 	}
 
 	row, err := s.defaults().Get(ctx, n.AccountID)
-	if hub.KindOf(err) == hub.NotFound {
-		row, err = &hub.Row[hub.Visibility]{Key: n.AccountID, Owner: n.AccountID}, nil
+	if core.KindOf(err) == core.NotFound {
+		row, err = &core.Row[core.Visibility]{Key: n.AccountID, Owner: n.AccountID}, nil
 	}
 
 	if err != nil {
@@ -107,23 +107,23 @@ func (s *Service) SetDefaultVisibility(ctx context.Context, actor hub.Actor, sco
 }
 
 // SetVisibility changes who can see a server.
-func (s *Service) SetVisibility(ctx context.Context, actor hub.Actor, ref, visibility string) error {
-	srv, err := s.Managed(ctx, actor, hub.MayManage, ref)
+func (s *Service) SetVisibility(ctx context.Context, actor core.Actor, ref, visibility string) error {
+	srv, err := s.Managed(ctx, actor, core.MayManage, ref)
 	if err != nil {
 		return err
 	}
 
-	v, err := hub.ParseVisibility(visibility)
+	v, err := core.ParseVisibility(visibility)
 	if err != nil || v == srv.Visibility() {
 		return err
 	}
 
-	if err := s.store.SetVisibility(ctx, srv.ID, v, s.change(actor, hub.ActionServerUpdated, srv.ID, srv.Name.String(), "visibility", srv.Visibility(), v)); err != nil {
+	if err := s.store.SetVisibility(ctx, srv.ID, v, s.change(actor, core.ActionServerUpdated, srv.ID, srv.Name.String(), "visibility", srv.Visibility(), v)); err != nil {
 		return err
 	}
 
 	s.Changed()
-	s.Notify(ctx, hub.MayManage, string(srv.Name), hub.Notice{Subject: srv.Name.String() + " is now " + visibility,
+	s.Notify(ctx, core.MayManage, string(srv.Name), core.Notice{Subject: srv.Name.String() + " is now " + visibility,
 		Text: actor.Name + " changed its visibility from " + string(srv.Visibility()) + " to " + visibility + "."})
 
 	return nil
@@ -141,12 +141,12 @@ type RegistryURL struct {
 
 // registryURLs has the setting of each organization, from whose secret those of its members are derived. registrySecrets has
 // "ORGANIZATION ACCOUNT" by the hash of each of those, or only the organization for a secret that all members share.
-func (s *Service) registryURLs() hub.Table[RegistryURL] {
-	return hub.Table[RegistryURL]{Store: s.store, Kind: "registry URL"}
+func (s *Service) registryURLs() core.Table[RegistryURL] {
+	return core.Table[RegistryURL]{Store: s.store, Kind: "registry URL"}
 }
 
-func (s *Service) registrySecrets() hub.Table[string] {
-	return hub.Table[string]{Store: s.store, Kind: "registry secret"}
+func (s *Service) registrySecrets() core.Table[string] {
+	return core.Table[string]{Store: s.store, Kind: "registry secret"}
 }
 
 func hashOf(secret string) string {
@@ -158,18 +158,18 @@ func hashOf(secret string) string {
 func (s *Service) URLOf(r RegistryURL) string { return s.baseURL + RegistryURLPrefix + r.Secret }
 
 // RegistryURL returns the registry URL of an organization to its members. It has no secret if there is none.
-func (s *Service) RegistryURL(ctx context.Context, actor hub.Actor, org string) (RegistryURL, error) {
-	o, err := s.Organization(ctx, actor, hub.MayRead, org)
+func (s *Service) RegistryURL(ctx context.Context, actor core.Actor, org string) (RegistryURL, error) {
+	o, err := s.Organization(ctx, actor, core.MayRead, org)
 	if err != nil {
 		return RegistryURL{}, err
 	}
 
-	if !actor.InPerson() && !actor.May(hub.MayManage, o.Name) { // it would outlast their own access
-		return RegistryURL{}, hub.Errorf(hub.Forbidden, "API keys and applications can't read the registry URL").WithHint("sign in to the site")
+	if !actor.InPerson() && !actor.May(core.MayManage, o.Name) { // it would outlast their own access
+		return RegistryURL{}, core.Errorf(core.Forbidden, "API keys and applications can't read the registry URL").WithHint("sign in to the site")
 	}
 
 	row, err := s.registryURLs().Get(ctx, o.ID)
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return RegistryURL{}, nil
 	}
 
@@ -181,15 +181,15 @@ func (s *Service) RegistryURL(ctx context.Context, actor hub.Actor, org string) 
 }
 
 // sharedURL returns the record of a secret that all members of an organization know, or nil. Only earlier releases created them.
-func (s *Service) sharedURL(ctx context.Context, orgID string) (*hub.Row[string], error) {
-	var shared *hub.Row[string]
+func (s *Service) sharedURL(ctx context.Context, orgID string) (*core.Row[string], error) {
+	var shared *core.Row[string]
 
 	row, err := s.registryURLs().Get(ctx, orgID)
 	if err == nil {
 		shared, err = s.registrySecrets().Get(ctx, hashOf(row.Value.Secret))
 	}
 
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return nil, nil
 	}
 
@@ -198,7 +198,7 @@ func (s *Service) sharedURL(ctx context.Context, orgID string) (*hub.Row[string]
 
 // secretOf returns the secret of one person for an organization's URL. It depends on when they joined, so that a URL that has ended
 // does not work again when they return.
-func (s *Service) secretOf(ctx context.Context, row *hub.Row[RegistryURL], accountID string) (string, error) {
+func (s *Service) secretOf(ctx context.Context, row *core.Row[RegistryURL], accountID string) (string, error) {
 	memberships, err := s.store.MembershipsOf(ctx, accountID)
 
 	mac := hmac.New(sha256.New, []byte(row.Value.Secret))
@@ -214,7 +214,7 @@ func (s *Service) secretOf(ctx context.Context, row *hub.Row[RegistryURL], accou
 }
 
 // personalURL returns the actor's own URL, which ends with their access.
-func (s *Service) personalURL(ctx context.Context, actor hub.Actor, row *hub.Row[RegistryURL]) (RegistryURL, error) {
+func (s *Service) personalURL(ctx context.Context, actor core.Actor, row *core.Row[RegistryURL]) (RegistryURL, error) {
 	if shared, err := s.sharedURL(ctx, row.Key); shared != nil || err != nil {
 		return row.Value, err
 	}
@@ -227,11 +227,11 @@ func (s *Service) personalURL(ctx context.Context, actor hub.Actor, row *hub.Row
 	own := RegistryURL{Secret: secret, Listing: row.Value.Listing}
 
 	_, err = s.registrySecrets().Get(ctx, hashOf(own.Secret))
-	if hub.KindOf(err) == hub.NotFound {
-		err = s.registrySecrets().Save(ctx, &hub.Row[string]{Key: hashOf(own.Secret), Owner: row.Key, Value: row.Key + " " + actor.AccountID}, hub.Event{})
+	if core.KindOf(err) == core.NotFound {
+		err = s.registrySecrets().Save(ctx, &core.Row[string]{Key: hashOf(own.Secret), Owner: row.Key, Value: row.Key + " " + actor.AccountID}, core.Event{})
 	}
 
-	if hub.KindOf(err) == hub.Exists {
+	if core.KindOf(err) == core.Exists {
 		return own, nil
 	}
 
@@ -239,15 +239,15 @@ func (s *Service) personalURL(ctx context.Context, actor hub.Actor, row *hub.Row
 }
 
 // SetRegistryURL creates the registry URL of an organization, or changes it. With renew, the old URL stops working.
-func (s *Service) SetRegistryURL(ctx context.Context, actor hub.Actor, org string, listing, renew bool) (RegistryURL, error) {
-	o, err := s.Organization(ctx, actor, hub.MayManage, org)
+func (s *Service) SetRegistryURL(ctx context.Context, actor core.Actor, org string, listing, renew bool) (RegistryURL, error) {
+	o, err := s.Organization(ctx, actor, core.MayManage, org)
 	if err != nil {
 		return RegistryURL{}, err
 	}
 
 	row, err := s.registryURLs().Get(ctx, o.ID)
-	if hub.KindOf(err) == hub.NotFound {
-		row, renew, err = &hub.Row[RegistryURL]{Key: o.ID, Owner: o.ID}, true, nil
+	if core.KindOf(err) == core.NotFound {
+		row, renew, err = &core.Row[RegistryURL]{Key: o.ID, Owner: o.ID}, true, nil
 	}
 
 	if err != nil {
@@ -257,7 +257,7 @@ func (s *Service) SetRegistryURL(ctx context.Context, actor hub.Actor, org strin
 	ev := s.change(actor, "registry-url.updated", o.ID, o.Name, "listing", row.Value.Listing, listing)
 	row.Value.Listing = listing
 
-	var changes []hub.RecordChange
+	var changes []core.RecordChange
 
 	if renew {
 		old, err := s.registrySecrets().List(ctx, o.ID)
@@ -280,11 +280,11 @@ func (s *Service) SetRegistryURL(ctx context.Context, actor hub.Actor, org strin
 }
 
 // ViewerOfURL returns what the registry URL with a secret can see, and whether it may list it.
-func (s *Service) ViewerOfURL(ctx context.Context, secret string) (v hub.Viewer, listing bool, err error) {
-	unknown := hub.Errorf(hub.NotFound, "this registry URL does not exist, or has ended").WithHint("copy yours from the settings of your organization")
+func (s *Service) ViewerOfURL(ctx context.Context, secret string) (v core.Viewer, listing bool, err error) {
+	unknown := core.Errorf(core.NotFound, "this registry URL does not exist, or has ended").WithHint("copy yours from the settings of your organization")
 
 	org, err := s.registrySecrets().Get(ctx, hashOf(secret))
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return v, false, unknown
 	}
 
@@ -315,11 +315,11 @@ func (s *Service) ViewerOfURL(ctx context.Context, secret string) (v hub.Viewer,
 	}
 
 	actor, err := s.people.ActorOf(ctx, holder)
-	if err != nil && hub.KindOf(err) != hub.Unauthenticated {
-		return hub.Viewer{}, false, err
+	if err != nil && core.KindOf(err) != core.Unauthenticated {
+		return core.Viewer{}, false, err
 	}
 
-	if v.Namespaces = slices.DeleteFunc(v.Namespaces, func(n string) bool { return !actor.May(hub.MayRead, n) }); len(v.Namespaces) == 0 {
+	if v.Namespaces = slices.DeleteFunc(v.Namespaces, func(n string) bool { return !actor.May(core.MayRead, n) }); len(v.Namespaces) == 0 {
 		return v, false, unknown
 	}
 

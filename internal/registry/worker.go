@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // How often a worker checks for jobs and events of other processes.
@@ -62,11 +62,11 @@ func (s *Service) work(ctx context.Context) {
 			continue
 		}
 
-		if hub.KindOf(err) != hub.NotFound {
+		if core.KindOf(err) != core.NotFound {
 			s.holdsLost.Store(true) // the claim may be stored even if the response was lost
 		}
 
-		if failure.changed(err) && hub.KindOf(err) != hub.NotFound && ctx.Err() == nil {
+		if failure.changed(err) && core.KindOf(err) != core.NotFound && ctx.Err() == nil {
 			s.log.Error("could not claim a job", "error", err)
 		}
 
@@ -80,25 +80,25 @@ func (s *Service) work(ctx context.Context) {
 
 // claim leases the next job. A shutdown does not interrupt it, because the database could store an interrupted claim after
 // the leases were released, and the job would wait until its lease ends.
-func (s *Service) claim(ctx context.Context) (*hub.Job, error) {
+func (s *Service) claim(ctx context.Context) (*core.Job, error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
 
 	now := s.now()
 
-	return s.store.ClaimJob(ctx, s.worker, []string{hub.JobPublish}, now, now.Add(s.lease()))
+	return s.store.ClaimJob(ctx, s.worker, []string{core.JobPublish}, now, now.Add(s.lease()))
 }
 
-func (s *Service) runJob(ctx context.Context, job *hub.Job) {
+func (s *Service) runJob(ctx context.Context, job *core.Job) {
 	defer func() {
 		if p := recover(); p != nil {
 			s.log.Error("job panicked", "job", job.ID, "panic", p)
-			s.giveBack(ctx, job, hub.Errorf(hub.Unavailable, "the worker crashed: %v", p))
+			s.giveBack(ctx, job, core.Errorf(core.Unavailable, "the worker crashed: %v", p))
 		}
 	}()
 
 	v, err := s.store.VersionByID(ctx, job.Subject)
-	if hub.KindOf(err) == hub.NotFound || (err == nil && !v.State.Pending()) {
+	if core.KindOf(err) == core.NotFound || (err == nil && !v.State.Pending()) {
 		if err := s.store.CompleteJob(ctx, job.ID, s.worker); err != nil {
 			s.log.Error("could not complete an empty job", "job", job.ID, "error", err)
 		}

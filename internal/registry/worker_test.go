@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // jobs returns waiting, leased and parked jobs.
@@ -37,16 +37,16 @@ func TestBundleIsPublishedByAJob(t *testing.T) {
 	f := newFixture(t)
 
 	v := f.submitBundle("1.0.0")
-	if v.State != hub.Submitted || f.jobs() != "1 waiting, 0 leased, 0 parked" {
+	if v.State != core.Submitted || f.jobs() != "1 waiting, 0 leased, 0 parked" {
 		t.Fatalf("before: %s, %s", v.State, f.jobs())
 	}
 
-	if _, err := f.Server(t.Context(), "@acme/weather"); hub.KindOf(err) != hub.NotFound {
+	if _, err := f.Server(t.Context(), "@acme/weather"); core.KindOf(err) != core.NotFound {
 		t.Errorf("what was only submitted is seen: %v", err)
 	}
 
 	f.run(f.Service)
-	f.await("it is published", func() bool { return f.state(v.ID) == hub.Published })
+	f.await("it is published", func() bool { return f.state(v.ID) == core.Published })
 	done, events, err := f.Stages(t.Context(), acme, "@acme/weather", "1.0.0")
 	must(t, err)
 
@@ -81,7 +81,7 @@ func TestRetryAndPark(t *testing.T) {
 		f.kick()
 		f.await(fmt.Sprintf("attempt %d is given back", attempt), func() bool { return f.tries() == attempt && f.jobs() == want })
 
-		if got := f.state(v.ID); got != hub.Submitted {
+		if got := f.state(v.ID); got != core.Submitted {
 			t.Fatalf("after attempt %d it is %s", attempt, got)
 		}
 
@@ -100,7 +100,7 @@ func TestRetryAndPark(t *testing.T) {
 	f.clock.add(24 * time.Hour)
 	f.idle()
 
-	if f.jobs() != "0 waiting, 0 leased, 1 parked" || f.state(v.ID) != hub.Submitted {
+	if f.jobs() != "0 waiting, 0 leased, 1 parked" || f.state(v.ID) != core.Submitted {
 		t.Errorf("a parked job ran: %s", f.jobs())
 	}
 }
@@ -115,14 +115,14 @@ func (f *fixture) tries() int {
 // TestRetrySucceeds: a version is published when a failed check works again.
 func TestRetrySucceeds(t *testing.T) {
 	f := newFixture(t)
-	f.blobs.breaks(func() error { return hub.Errorf(hub.Unavailable, "the bucket does not answer") })
+	f.blobs.breaks(func() error { return core.Errorf(core.Unavailable, "the bucket does not answer") })
 	v := f.submitBundle("1.0.0")
 	f.run(f.Service)
 	f.await("it failed once", func() bool { return f.tries() == 1 && f.jobs() == "1 waiting, 0 leased, 0 parked" })
 	f.blobs.breaks(nil)
 	f.clock.add(time.Second)
 	f.kick()
-	f.await("it is published", func() bool { return f.state(v.ID) == hub.Published })
+	f.await("it is published", func() bool { return f.state(v.ID) == core.Published })
 }
 
 // TestLostClaim: if the response to a claim was lost, the job does not have to wait until the lease ends.
@@ -131,7 +131,7 @@ func TestLostClaim(t *testing.T) {
 	f.store.loses.Store(true)
 	v := f.submitBundle("1.0.0")
 	f.run(f.Service)
-	f.await("it is published, though no time has passed", func() bool { return f.state(v.ID) == hub.Published })
+	f.await("it is published, though no time has passed", func() bool { return f.state(v.ID) == core.Published })
 }
 
 // TestShutdownDuringClaim: a job that was claimed while the hub stops is finished, and loses none of its attempts.
@@ -145,7 +145,7 @@ func TestShutdownDuringClaim(t *testing.T) {
 	f.store.claimed = cancel
 	f.Run(ctx, true)
 
-	if got := f.state(v.ID); got != hub.Published {
+	if got := f.state(v.ID); got != core.Published {
 		t.Errorf("the version is %s; jobs: %s", got, f.jobs())
 	}
 }
@@ -159,15 +159,15 @@ func TestPanic(t *testing.T) {
 	f.await("it is given back", func() bool { return f.tries() == 1 && f.jobs() == "1 waiting, 0 leased, 0 parked" })
 	f.blobs.breaks(nil)
 	good := f.submitBundle("1.1.0")
-	f.await("the next one is published", func() bool { return f.state(good.ID) == hub.Published })
+	f.await("the next one is published", func() bool { return f.state(good.ID) == core.Published })
 
-	if f.state(bad.ID) != hub.Submitted {
+	if f.state(bad.ID) != core.Submitted {
 		t.Errorf("what panicked is %s", f.state(bad.ID))
 	}
 
 	f.clock.add(time.Second)
 	f.kick()
-	f.await("the first one too", func() bool { return f.state(bad.ID) == hub.Published })
+	f.await("the first one too", func() bool { return f.state(bad.ID) == core.Published })
 }
 
 // TestMissingBlob: a worker without the bundle, for example without the shared storage, rejects nothing. The version is
@@ -184,7 +184,7 @@ func TestMissingBlob(t *testing.T) {
 	f.run(f.Service)
 	f.await("the job is given back", func() bool { return f.jobs() == "1 waiting, 0 leased, 0 parked" && f.store.claims.Load() > 1 })
 
-	if got := f.state(v.ID); got != hub.Submitted {
+	if got := f.state(v.ID); got != core.Submitted {
 		t.Fatalf("it is %s", got)
 	}
 
@@ -192,43 +192,43 @@ func TestMissingBlob(t *testing.T) {
 	must(t, err)
 	f.clock.add(time.Minute)
 	f.kick()
-	f.await("it is published", func() bool { return f.state(v.ID) == hub.Published })
+	f.await("it is published", func() bool { return f.state(v.ID) == core.Published })
 }
 
 // TestDeadWorker: the job of a worker that died continues when its lease has ended.
 func TestDeadWorker(t *testing.T) {
 	f := newFixture(t)
 	v := f.submitBundle("1.0.0")
-	_, err := f.store.Store.ClaimJob(t.Context(), "dead", []string{hub.JobPublish}, f.clock.now(), f.clock.now().Add(2*time.Minute))
+	_, err := f.store.Store.ClaimJob(t.Context(), "dead", []string{core.JobPublish}, f.clock.now(), f.clock.now().Add(2*time.Minute))
 	must(t, err)
 	f.run(f.Service)
 	f.idle()
 
-	if f.state(v.ID) != hub.Submitted || f.jobs() != "0 waiting, 1 leased, 0 parked" {
+	if f.state(v.ID) != core.Submitted || f.jobs() != "0 waiting, 1 leased, 0 parked" {
 		t.Errorf("a job under a lease was taken: %s, %s", f.state(v.ID), f.jobs())
 	}
 
 	f.clock.add(2*time.Minute - time.Millisecond)
 	f.idle()
 
-	if f.state(v.ID) != hub.Submitted {
+	if f.state(v.ID) != core.Submitted {
 		t.Error("taken before the lease ended")
 	}
 
 	f.clock.add(time.Millisecond)
 	f.kick()
-	f.await("it is taken over", func() bool { return f.state(v.ID) == hub.Published })
+	f.await("it is taken over", func() bool { return f.state(v.ID) == core.Published })
 }
 
 // TestReclaim: a process that restarts with the same name does not wait for its own lease.
 func TestReclaim(t *testing.T) {
 	f := newFixture(t)
 	v := f.submitBundle("1.0.0")
-	_, err := f.store.Store.ClaimJob(t.Context(), "test", []string{hub.JobPublish}, f.clock.now(), f.clock.now().Add(time.Hour))
+	_, err := f.store.Store.ClaimJob(t.Context(), "test", []string{core.JobPublish}, f.clock.now(), f.clock.now().Add(time.Hour))
 	must(t, err)
 	must(t, f.Reclaim(t.Context()))
 	f.run(f.Service)
-	f.await("it is published", func() bool { return f.state(v.ID) == hub.Published })
+	f.await("it is published", func() bool { return f.state(v.ID) == core.Published })
 }
 
 // TestWebRole: a process without jobs leaves them to others.
@@ -239,7 +239,7 @@ func TestWebRole(t *testing.T) {
 	f.await("it notices what happened", func() bool { _, seen := f.Generation(); return seen > 0 })
 	stop()
 
-	if f.store.claims.Load() != 0 || f.state(v.ID) != hub.Submitted {
+	if f.store.claims.Load() != 0 || f.state(v.ID) != core.Submitted {
 		t.Errorf("%d looks for jobs, and it is %s", f.store.claims.Load(), f.state(v.ID))
 	}
 }

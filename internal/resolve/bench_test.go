@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/resolve"
 )
 
@@ -69,7 +69,7 @@ func BenchmarkResolve(b *testing.B) {
 	var all, top []resolve.Root
 
 	for p := range 1000 {
-		root := resolve.Root{Name: hub.Name(fmt.Sprintf("p/p%04d", p)), Range: "*", From: "your project"}
+		root := resolve.Root{Name: core.Name(fmt.Sprintf("p/p%04d", p)), Range: "*", From: "your project"}
 
 		all = append(all, root)
 		if p%100 == 0 {

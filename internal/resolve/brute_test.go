@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/resolve"
 )
 
@@ -16,23 +16,23 @@ import (
 // the best version, and returns the first set in which everything fits.
 type brute struct {
 	shelf  *shelf
-	locked map[hub.Name]string
+	locked map[core.Name]string
 	lowest bool
-	chosen map[hub.Name]string
-	queue  []hub.Name
-	wants  map[hub.Name][]string
+	chosen map[core.Name]string
+	queue  []core.Name
+	wants  map[core.Name][]string
 	steps  int
 }
 
-func (b *brute) candidates(name hub.Name) []string {
+func (b *brute) candidates(name core.Name) []string {
 	o := b.shelf.offers[name]
 	tier := func(v resolve.Version) int {
 		t := 0
-		if hub.Prerelease(v.Version) {
+		if core.Prerelease(v.Version) {
 			t += 2
 		}
 
-		if v.State == hub.Deprecated {
+		if v.State == core.Deprecated {
 			t++
 		}
 
@@ -47,7 +47,7 @@ func (b *brute) candidates(name hub.Name) []string {
 			return d
 		}
 
-		c := hub.CompareVersions(x.Version, x.PublishedAt, y.Version, y.PublishedAt)
+		c := core.CompareVersions(x.Version, x.PublishedAt, y.Version, y.PublishedAt)
 		if !b.lowest {
 			c = -c
 		}
@@ -69,7 +69,7 @@ func (b *brute) candidates(name hub.Name) []string {
 	}
 
 	for _, v := range vs { // a locked yanked version comes last, unless it is preferred
-		if b.lowest && b.locked[name] == v.Version && v.State == hub.Yanked {
+		if b.lowest && b.locked[name] == v.Version && v.State == core.Yanked {
 			out = append(out, v.Version)
 		}
 	}
@@ -77,7 +77,7 @@ func (b *brute) candidates(name hub.Name) []string {
 	return out
 }
 
-func (b *brute) fits(name hub.Name, version string) bool {
+func (b *brute) fits(name core.Name, version string) bool {
 	for _, w := range b.wants[name] {
 		r, err := resolve.ParseRange(w)
 		if err != nil || !r.Fits(version, nil) {
@@ -108,7 +108,7 @@ func (b *brute) run(level int) bool {
 		n, ok := len(b.queue), true
 
 		for _, d := range slices.Sorted(maps.Keys(deps)) {
-			dep := hub.Name(d)
+			dep := core.Name(d)
 
 			b.wants[dep] = append(b.wants[dep], deps[d])
 			if !slices.Contains(b.queue, dep) {
@@ -126,7 +126,7 @@ func (b *brute) run(level int) bool {
 
 		b.queue = b.queue[:n]
 		for d := range deps {
-			b.wants[hub.Name(d)] = b.wants[hub.Name(d)][:len(b.wants[hub.Name(d)])-1]
+			b.wants[core.Name(d)] = b.wants[core.Name(d)][:len(b.wants[core.Name(d)])-1]
 		}
 
 		delete(b.chosen, name)
@@ -195,12 +195,12 @@ func TestAgainstBruteForce(t *testing.T) {
 		r := rand.New(rand.NewPCG(uint64(seed), 7))
 		text := graph(r)
 		stock := newShelf(t, text)
-		b := &brute{shelf: stock, locked: map[hub.Name]string{}, lowest: seed%3 == 2, chosen: map[hub.Name]string{}, wants: map[hub.Name][]string{}}
+		b := &brute{shelf: stock, locked: map[core.Name]string{}, lowest: seed%3 == 2, chosen: map[core.Name]string{}, wants: map[core.Name][]string{}}
 
 		var roots []resolve.Root
 
 		for p := range 1 + r.IntN(2) {
-			root := resolve.Root{Name: hub.Name(fmt.Sprintf("p/p%d", p)), Range: []string{"*", "^1", "^2.0.0", ">=1"}[r.IntN(4)], From: "your project"}
+			root := resolve.Root{Name: core.Name(fmt.Sprintf("p/p%d", p)), Range: []string{"*", "^1", "^2.0.0", ">=1"}[r.IntN(4)], From: "your project"}
 			roots = append(roots, root)
 			b.wants[root.Name] = []string{root.Range}
 		}
@@ -239,21 +239,21 @@ func TestAgainstBruteForce(t *testing.T) {
 			continue
 		}
 
-		if want != (err == nil) || err != nil && hub.KindOf(err) != hub.Conflict {
+		if want != (err == nil) || err != nil && core.KindOf(err) != core.Conflict {
 			t.Fatalf("seed %d: solver says %v, trying everything says %v\n%s", seed, detail(err), b.chosen, text)
 		}
 
 		if err != nil {
 			refused++
 
-			checkAdvice(t, seed, solver, roots, b.locked, err.(*hub.Error))
+			checkAdvice(t, seed, solver, roots, b.locked, err.(*core.Error))
 
 			continue
 		}
 
 		solved++
 
-		have := map[hub.Name]string{}
+		have := map[core.Name]string{}
 		for _, c := range got {
 			have[c.Name] = c.Version
 		}
@@ -269,7 +269,7 @@ func TestAgainstBruteForce(t *testing.T) {
 }
 
 // checkAdvice runs all "mcpm install" commands in a hint.
-func checkAdvice(t *testing.T, seed int, s resolve.Solver, roots []resolve.Root, locked map[hub.Name]string, e *hub.Error) {
+func checkAdvice(t *testing.T, seed int, s resolve.Solver, roots []resolve.Root, locked map[core.Name]string, e *core.Error) {
 	t.Helper()
 
 	if len(e.Issues) == 0 || e.Hint == "" {
@@ -308,7 +308,7 @@ func checkAdvice(t *testing.T, seed int, s resolve.Solver, roots []resolve.Root,
 
 // detail returns the complete text of an error.
 func detail(err error) string {
-	e, ok := err.(*hub.Error)
+	e, ok := err.(*core.Error)
 	if !ok {
 		return fmt.Sprint(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/resolve"
 	"github.com/rogpeppe/go-internal/txtar"
 )
@@ -36,9 +36,9 @@ func TestConflicts(t *testing.T) {
 			_, err = solver.Resolve(t.Context(), roots, locked)
 
 			got := "solved\n"
-			if e, ok := err.(*hub.Error); ok {
+			if e, ok := err.(*core.Error); ok {
 				got = string(e.Kind) + "\n" + detail(err) + "\n"
-				if e.Kind == hub.Conflict {
+				if e.Kind == core.Conflict {
 					checkAdvice(t, 0, solver, roots, locked, e)
 				}
 			} else if err != nil {
@@ -62,14 +62,14 @@ func TestConflicts(t *testing.T) {
 }
 
 // project parses the first section of a file.
-func project(t *testing.T, text string) (resolve.Solver, []resolve.Root, map[hub.Name]string) {
+func project(t *testing.T, text string) (resolve.Solver, []resolve.Root, map[core.Name]string) {
 	t.Helper()
 
-	s := resolve.Solver{Overrides: map[hub.Name]string{}, Env: resolve.Environment{Engines: map[string]string{}}}
+	s := resolve.Solver{Overrides: map[core.Name]string{}, Env: resolve.Environment{Engines: map[string]string{}}}
 
 	var roots []resolve.Root
 
-	locked := map[hub.Name]string{}
+	locked := map[core.Name]string{}
 
 	for line := range strings.Lines(text) {
 		f := strings.Fields(line)
@@ -79,7 +79,7 @@ func project(t *testing.T, text string) (resolve.Solver, []resolve.Root, map[hub
 
 		rest := strings.Join(f[2:], " ")
 
-		name := hub.Name(f[1])
+		name := core.Name(f[1])
 		switch f[0] {
 		case "dep":
 			roots = append(roots, resolve.Root{Name: name, Range: rest, From: "your project"})
@@ -88,7 +88,7 @@ func project(t *testing.T, text string) (resolve.Solver, []resolve.Root, map[hub
 		case "typed":
 			roots = append(roots, resolve.Root{Name: name, Range: rest})
 		case "alias":
-			roots = append(roots, resolve.Root{Name: hub.Name(f[2]), Alias: f[1], Range: strings.Join(f[3:], " "), From: "your project"})
+			roots = append(roots, resolve.Root{Name: core.Name(f[2]), Alias: f[1], Range: strings.Join(f[3:], " "), From: "your project"})
 		case "lock":
 			locked[name] = rest
 		case "override":

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/resolve/pubgrub"
 )
 
@@ -42,7 +42,7 @@ func (f *failed) explain(ctx context.Context) error {
 	t.measure()
 	subject := facts[t.subject]
 
-	e := hub.Errorf(hub.Conflict, "no compatible version of %s", f.called(subject.dep))
+	e := core.Errorf(core.Conflict, "no compatible version of %s", f.called(subject.dep))
 	if plain := t.tell(); plain {
 		if rng := strings.TrimSpace(subject.rng[0]); rng != "" && rng != "latest" {
 			e.Message = fmt.Sprintf("no version of %s matches %q", f.called(subject.dep), clip(rng))
@@ -55,7 +55,7 @@ func (f *failed) explain(ctx context.Context) error {
 	}
 
 	for _, line := range t.lines {
-		e.Issues = append(e.Issues, hub.Issue{Message: line, Severity: hub.SeverityError})
+		e.Issues = append(e.Issues, core.Issue{Message: line, Severity: core.SeverityError})
 	}
 
 	return e.WithHint("%s", f.advice(ctx, facts, t.subject))
@@ -88,7 +88,7 @@ func publisher(f *failed, facts []fact) error {
 		return nil
 	}
 
-	return hub.Errorf(found.err.Kind, "%s %s", f.versions(found.pkg, found.set), found.text).WithHint("%s", found.err.Hint)
+	return core.Errorf(found.err.Kind, "%s %s", f.versions(found.pkg, found.set), found.text).WithHint("%s", found.err.Hint)
 }
 
 // measure computes the distance of each package from the project, and selects the subject: the requirement that the
@@ -285,7 +285,7 @@ func (t *story) conclude(c *pubgrub.Clause) {
 
 	switch {
 	case len(need) == 0:
-		line = "so " + cannot(hub.List(not)) + " be used"
+		line = "so " + cannot(core.List(not)) + " be used"
 		if len(not) > 1 {
 			line += " together"
 		}

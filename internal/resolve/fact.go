@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/resolve/pubgrub"
 )
 
@@ -22,7 +22,7 @@ type fact struct {
 	root     int         // rootFact: its index
 	text     string      // barredFact: reason, after the name
 	cure     string      // barredFact: what the machine would need
-	err      *hub.Error  // barredFact: kind and hint, if the publisher made the mistake
+	err      *core.Error // barredFact: kind and hint, if the publisher made the mistake
 }
 
 type factKind int

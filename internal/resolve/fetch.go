@@ -5,7 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // parallel is the number of concurrent requests.
@@ -18,12 +18,12 @@ type fetcher struct {
 	slots    chan struct{}
 
 	mu     sync.Mutex
-	offers map[hub.Name]*answer[*Offer]
+	offers map[core.Name]*answer[*Offer]
 	needs  map[version]*answer[Needs]
 }
 
 type version struct {
-	name    hub.Name
+	name    core.Name
 	version string
 }
 
@@ -34,7 +34,7 @@ type answer[T any] struct {
 }
 
 func newFetcher(p Provider) *fetcher {
-	return &fetcher{provider: p, slots: make(chan struct{}, parallel), offers: map[hub.Name]*answer[*Offer]{}, needs: map[version]*answer[Needs]{}}
+	return &fetcher{provider: p, slots: make(chan struct{}, parallel), offers: map[core.Name]*answer[*Offer]{}, needs: map[version]*answer[Needs]{}}
 }
 
 // get calls ask once per key. It does not cache errors of canceled contexts.
@@ -68,17 +68,17 @@ func get[K comparable, T any](ctx context.Context, f *fetcher, in map[K]*answer[
 	return a.value, a.err
 }
 
-func (f *fetcher) offer(ctx context.Context, name hub.Name) (*Offer, error) {
+func (f *fetcher) offer(ctx context.Context, name core.Name) (*Offer, error) {
 	return get(ctx, f, f.offers, name, func() (*Offer, error) { return f.provider.Offer(ctx, name) })
 }
 
-func (f *fetcher) needsOf(ctx context.Context, name hub.Name, v string) (Needs, error) {
+func (f *fetcher) needsOf(ctx context.Context, name core.Name, v string) (Needs, error) {
 	return get(ctx, f, f.needs, version{name, v}, func() (Needs, error) { return f.provider.Needs(ctx, name, v) })
 }
 
 // aheadOffers prefetches the offers of servers.
-func (f *fetcher) aheadOffers(ctx context.Context, names []hub.Name) {
-	ahead(names, func(n hub.Name) { _, _ = f.offer(ctx, n) })
+func (f *fetcher) aheadOffers(ctx context.Context, names []core.Name) {
+	ahead(names, func(n core.Name) { _, _ = f.offer(ctx, n) })
 }
 
 // aheadNeeds prefetches the requirements of versions.

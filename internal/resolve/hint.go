@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // maxHints is the maximum number of suggestions, and maxTried the number of requirements that are changed to find them.
@@ -70,7 +70,7 @@ func (f *failed) beside(ctx context.Context, root int) string {
 		return ""
 	}
 
-	return fmt.Sprintf("to install both: mcpm install%s %s@%s%s@%s", r.Flag, changed.Alias, hub.AliasPrefix, r.Name, r.Range)
+	return fmt.Sprintf("to install both: mcpm install%s %s@%s%s@%s", r.Flag, changed.Alias, core.AliasPrefix, r.Name, r.Range)
 }
 
 // change looks for another version of a root requirement that resolves the conflict.
@@ -87,7 +87,7 @@ func (f *failed) change(ctx context.Context, root int, subject bool) string {
 	c, _ := s.Find(r.ID())
 
 	ranges := []string{c.Version}
-	if _, err := hub.ParseVersion(c.Version); err == nil && !strings.Contains(c.Version, "+") {
+	if _, err := core.ParseVersion(c.Version); err == nil && !strings.Contains(c.Version, "+") {
 		ranges = []string{"^" + c.Version, c.Version}
 	}
 
@@ -127,7 +127,7 @@ func (f *failed) with(root int, r Root) *question {
 // command returns the command with a changed requirement and everything else that the user typed.
 func (f *failed) command(root int, changed Root) string {
 	if changed.Alias != "" {
-		return fmt.Sprintf("add %q: %q to mcp.json", changed.Alias, hub.AliasPrefix+changed.Name.String()+"@"+changed.Range)
+		return fmt.Sprintf("add %q: %q to mcp.json", changed.Alias, core.AliasPrefix+changed.Name.String()+"@"+changed.Range)
 	}
 
 	words := []string{"mcpm install"}
@@ -221,7 +221,7 @@ func (f *failed) otherwise(ctx context.Context, facts []fact, roots []int) []str
 
 		q.Env = Environment{}
 		if _, bad, err := q.solve(ctx); bad == nil && err == nil {
-			return []string{"it works " + hub.List(cures)}
+			return []string{"it works " + core.List(cures)}
 		}
 	}
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/resolve"
 )
 
@@ -22,7 +22,7 @@ func TestMembers(t *testing.T) {
 	for seed := range 600 {
 		r := rand.New(rand.NewPCG(uint64(seed), 11))
 		stock := newShelf(t, graph(r))
-		of := map[hub.Name][]string{}
+		of := map[core.Name][]string{}
 
 		var members []resolve.Root
 
@@ -32,7 +32,7 @@ func TestMembers(t *testing.T) {
 					continue
 				}
 
-				root := resolve.Root{Name: hub.Name(fmt.Sprintf("p/p%d", p)), Range: ranges[r.IntN(len(ranges))], From: fmt.Sprintf("@acme/m%d", m), Dev: r.IntN(3) == 0}
+				root := resolve.Root{Name: core.Name(fmt.Sprintf("p/p%d", p)), Range: ranges[r.IntN(len(ranges))], From: fmt.Sprintf("@acme/m%d", m), Dev: r.IntN(3) == 0}
 				members = append(members, root)
 				of[root.Name] = append(of[root.Name], root.Range)
 			}
@@ -51,7 +51,7 @@ func TestMembers(t *testing.T) {
 			one = append(one, m)
 		}
 
-		locked := map[hub.Name]string{}
+		locked := map[core.Name]string{}
 		if seed%2 == 0 {
 			locked["p/p0"], locked["p/p1"] = "1.1.0", "1.0.0"
 		}
@@ -67,7 +67,7 @@ func TestMembers(t *testing.T) {
 		if err != nil {
 			refused++
 
-			if hub.KindOf(err) == hub.Conflict && strings.Contains(fmt.Sprint(errorLines(err)), "your project") {
+			if core.KindOf(err) == core.Conflict && strings.Contains(fmt.Sprint(errorLines(err)), "your project") {
 				t.Errorf("seed %d: %v", seed, errorLines(err))
 			}
 
@@ -88,7 +88,7 @@ func TestMembers(t *testing.T) {
 
 func errorLines(err error) []string {
 	var (
-		e   *hub.Error
+		e   *core.Error
 		out []string
 	)
 

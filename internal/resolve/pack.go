@@ -6,15 +6,15 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/resolve/pubgrub"
 )
 
 // pack is a package in the search: a server with its name or alias. Its versions are in the order in which they are
 // tried; version i is bit i+1 of a set.
 type pack struct {
-	id       hub.Name
-	spec     hub.Spec // without the range
+	id       core.Name
+	spec     core.Spec // without the range
 	offer    *Offer
 	versions []*Version
 	read     []semver
@@ -24,7 +24,7 @@ type pack struct {
 	sets     map[string]pubgrub.Set // by range
 	tags     map[string]string
 	notes    map[int][]string
-	deps     map[int]map[hub.Name]string // of checked versions
+	deps     map[int]map[core.Name]string // of checked versions
 }
 
 // unavailable says why a version cannot be installed, such as "is yanked: loses data".
@@ -39,13 +39,13 @@ func unavailable(v *Version) string {
 // maxVersions is the maximum number of versions per server.
 const maxVersions = 200_000
 
-func newPack(id hub.Name, spec hub.Spec, o *Offer, locked string, prefer Prefer) (*pack, error) {
+func newPack(id core.Name, spec core.Spec, o *Offer, locked string, prefer Prefer) (*pack, error) {
 	if len(o.Versions) > maxVersions {
-		return nil, hub.Errorf(hub.TooLarge, "the registry lists %d versions of %s; the limit is %d", len(o.Versions), spec.Name, maxVersions)
+		return nil, core.Errorf(core.TooLarge, "the registry lists %d versions of %s; the limit is %d", len(o.Versions), spec.Name, maxVersions)
 	}
 
 	n := len(o.Versions)
-	p := &pack{id: id, spec: spec, offer: o, sets: map[string]pubgrub.Set{}, notes: map[int][]string{}, deps: map[int]map[hub.Name]string{}}
+	p := &pack{id: id, spec: spec, offer: o, sets: map[string]pubgrub.Set{}, notes: map[int][]string{}, deps: map[int]map[core.Name]string{}}
 
 	type entry struct {
 		v    *Version
@@ -70,7 +70,7 @@ func newPack(id hub.Name, spec hub.Spec, o *Offer, locked string, prefer Prefer)
 			e.tier = 1
 		}
 
-		if e.v.State == hub.Deprecated && e.tier > 0 {
+		if e.v.State == core.Deprecated && e.tier > 0 {
 			e.tier++
 		}
 
@@ -172,7 +172,7 @@ func (p *pack) set(r Range, keep bool) (pubgrub.Set, error) {
 }
 
 func (p *pack) noTag(tag string) error {
-	e := hub.Errorf(hub.NotFound, "%s has no version or tag %q", p.spec.Name, tag)
+	e := core.Errorf(core.NotFound, "%s has no version or tag %q", p.spec.Name, tag)
 	if len(p.tags) == 0 {
 		return e.WithHint("mcpm info %s --versions", p.spec.Name)
 	}
@@ -192,7 +192,7 @@ func (p *pack) ascending(s pubgrub.Set) []int {
 
 	slices.SortStableFunc(out, func(a, b int) int {
 		x, y := p.versions[a], p.versions[b]
-		return cmp.Or(hub.CompareVersions(x.Version, x.PublishedAt, y.Version, y.PublishedAt), b-a)
+		return cmp.Or(core.CompareVersions(x.Version, x.PublishedAt, y.Version, y.PublishedAt), b-a)
 	})
 
 	return out

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/resolve/pubgrub"
 )
 
@@ -133,7 +133,7 @@ func (s *search) versions(p int, set pubgrub.Set) string {
 	}
 
 	if len(words) <= 3 {
-		return name + " " + hub.List(words)
+		return name + " " + core.List(words)
 	}
 
 	return name + " " + list(words, 3)
@@ -178,5 +178,5 @@ func (p *pack) series(in, all []int, depth int) string {
 		return ""
 	}
 
-	return hub.List(words)
+	return core.List(words)
 }

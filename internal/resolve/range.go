@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	library "github.com/Masterminds/semver/v3"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 )
 
@@ -42,15 +42,15 @@ var (
 func ParseRange(s string) (Range, error) {
 	r := Range{text: strings.TrimSpace(s)}
 	if len(r.text) > MaxRange {
-		return r, hub.Errorf(hub.Invalid, "the range has %d characters; the limit is %d", len(r.text), MaxRange)
+		return r, core.Errorf(core.Invalid, "the range has %d characters; the limit is %d", len(r.text), MaxRange)
 	}
 
 	if r.text == "" {
 		r.text = "latest"
 	}
 
-	if corrected, changed := hub.WithPoints(r.text); changed {
-		return r, hub.Errorf(hub.Invalid, "%q is not a version range", clip(s)).WithHint("use points in versions: %s", clip(corrected))
+	if corrected, changed := core.WithPoints(r.text); changed {
+		return r, core.Errorf(core.Invalid, "%q is not a version range", clip(s)).WithHint("use points in versions: %s", clip(corrected))
 	}
 
 	if tagRE.MatchString(r.text) && !isX(r.text) && !vVersion.MatchString(r.text) {
@@ -66,7 +66,7 @@ func ParseRange(s string) (Range, error) {
 		}
 
 		if !ok {
-			return Range{text: r.text}, hub.Errorf(hub.Invalid, "%q is not a version range", clip(s)).
+			return Range{text: r.text}, core.Errorf(core.Invalid, "%q is not a version range", clip(s)).
 				WithHint("use 1.4.2, ^1.4.0, ~1.4, \">=1.2 <2\", 1.x, or a tag such as latest; see mcpm help ranges")
 		}
 
@@ -320,7 +320,7 @@ func (r Range) Save(version string) string {
 		return r.text
 	}
 
-	if _, err := hub.ParseVersion(version); err == nil {
+	if _, err := core.ParseVersion(version); err == nil {
 		return "^" + version
 	}
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/resolve"
 )
 
@@ -77,7 +77,7 @@ func TestRange(t *testing.T) {
 	}
 
 	for _, bad := range []string{"1,1", "^1,2,3", ">=1 , 2", ">=1,<2,3", ">=>1", "^", "1.2.3 -", "- 1", "^^1", "1..2", "^1.2.3.4", "~~1", ">=1.x.beta && 2", "[1,2)", "^01.2", "1 ||| 2", "git+https://x", "mcpm:@a/b@1", "^1.2.3-", "^1.2.3-01"} {
-		if _, err := resolve.ParseRange(bad); hub.KindOf(err) != hub.Invalid {
+		if _, err := resolve.ParseRange(bad); core.KindOf(err) != core.Invalid {
 			t.Errorf("%q was read: %v", bad, err)
 		}
 	}
@@ -90,9 +90,9 @@ func FuzzOrder(f *testing.F) {
 	}
 
 	f.Fuzz(func(t *testing.T, a, b string) {
-		va, err := hub.ParseVersion(a)
+		va, err := core.ParseVersion(a)
 
-		vb, err2 := hub.ParseVersion(b)
+		vb, err2 := core.ParseVersion(b)
 		if err != nil || err2 != nil {
 			return
 		}
@@ -107,7 +107,7 @@ func FuzzOrder(f *testing.F) {
 			return // excluded in any order
 		}
 
-		if want := hub.CompareVersions(a, time.Time{}, b, time.Time{}) >= 0; r.Fits(a, nil) != want {
+		if want := core.CompareVersions(a, time.Time{}, b, time.Time{}) >= 0; r.Fits(a, nil) != want {
 			t.Errorf("%s in %s: %v, want %v", a, r, !want, want)
 		}
 	})

@@ -11,20 +11,20 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Version is an available version.
 type Version struct {
 	Version     string
-	State       hub.State
+	State       core.State
 	Message     string // reason why it is deprecated or yanked
 	PublishedAt time.Time
 	Requires    Requires // requirements, if known without another request
 }
 
 // TooNew is the state of versions that the user's minimumReleaseAge excludes. Registries do not know it.
-const TooNew hub.State = "too new"
+const TooNew core.State = "too new"
 
 // Requires are the requirements of a version for the machine. The zero value has none.
 type Requires struct {
@@ -43,7 +43,7 @@ type Environment struct {
 
 // Offer has all available versions of a server.
 type Offer struct {
-	Name     hub.Name
+	Name     core.Name
 	DistTags map[string]string // "latest", "beta" ... to a version
 	Versions []Version         // in any order
 }
@@ -57,10 +57,10 @@ type Needs struct {
 // Provider returns available versions. Its methods are called concurrently.
 type Provider interface {
 	// Offer returns all versions of a server. It fails with NotFound if the server does not exist.
-	Offer(ctx context.Context, name hub.Name) (*Offer, error)
+	Offer(ctx context.Context, name core.Name) (*Offer, error)
 
 	// Needs returns the dependencies of a version. It is called for versions that may be selected.
-	Needs(ctx context.Context, name hub.Name, version string) (Needs, error)
+	Needs(ctx context.Context, name core.Name, version string) (Needs, error)
 }
 
 // ElsewhereError is wrapped by a Provider's NotFound error if the server's scope is mapped to another registry, to
@@ -86,7 +86,7 @@ func asked(err error) string {
 
 // Root is a requirement of the project or the command line.
 type Root struct {
-	Name  hub.Name
+	Name  core.Name
 	Alias string // alias, or ""
 	Range string // npm syntax, an exact version or a dist-tag; "" is "latest"
 	From  string // the source of the requirement, as shown in conflicts: "your project"; "" is the command line
@@ -96,29 +96,29 @@ type Root struct {
 }
 
 // ID returns the name of the server in the project.
-func (r Root) ID() hub.Name { return hub.Spec{Alias: r.Alias, Name: r.Name}.ID() }
+func (r Root) ID() core.Name { return core.Spec{Alias: r.Alias, Name: r.Name}.ID() }
 
 // Choice is the selected version of a server.
 type Choice struct {
-	Name         hub.Name
+	Name         core.Name
 	Alias        string // alias, or ""
 	Version      string
-	State        hub.State
+	State        core.State
 	Message      string
-	Dependencies map[hub.Name]string // by ID, as in the version's manifest
-	Kept         bool                // the locked version was kept
-	Dev          bool                // only required by devDependencies
-	Notes        []string            // requirements that could not be checked: "needs node >=20, and node was not found here"
+	Dependencies map[core.Name]string // by ID, as in the version's manifest
+	Kept         bool                 // the locked version was kept
+	Dev          bool                 // only required by devDependencies
+	Notes        []string             // requirements that could not be checked: "needs node >=20, and node was not found here"
 }
 
 // ID returns the name of the server in the project: its alias, or its own name.
-func (c Choice) ID() hub.Name { return hub.Spec{Alias: c.Alias, Name: c.Name}.ID() }
+func (c Choice) ID() core.Name { return core.Spec{Alias: c.Alias, Name: c.Name}.ID() }
 
 // Solution has one version of each required server, sorted by ID.
 type Solution []Choice
 
 // Find returns the choice for a server by ID.
-func (s Solution) Find(id hub.Name) (Choice, bool) {
+func (s Solution) Find(id core.Name) (Choice, bool) {
 	for _, c := range s {
 		if c.ID() == id {
 			return c, true
@@ -130,14 +130,14 @@ func (s Solution) Find(id hub.Name) (Choice, bool) {
 
 // MarkDev sets Dev in all choices, based on the roots.
 func (s Solution) MarkDev(roots []Root) {
-	needed := map[hub.Name]bool{}
+	needed := map[core.Name]bool{}
 
-	choices := map[hub.Name]*Choice{}
+	choices := map[core.Name]*Choice{}
 	for i := range s {
 		choices[s[i].ID()] = &s[i]
 	}
 
-	var todo []hub.Name
+	var todo []core.Name
 
 	for _, r := range roots {
 		if !r.Dev {
@@ -168,7 +168,7 @@ func (s Solution) MarkDev(roots []Root) {
 // versions in locked (by ID), even if they were yanked. It fails with Conflict if there is no solution, with NotFound
 // if a server does not exist, and with Invalid for an invalid range of the roots.
 type Resolver interface {
-	Resolve(ctx context.Context, roots []Root, locked map[hub.Name]string) (Solution, error)
+	Resolve(ctx context.Context, roots []Root, locked map[core.Name]string) (Solution, error)
 }
 
 // Prefer determines which matching version is selected.
@@ -187,12 +187,12 @@ const (
 type Solver struct {
 	Provider  Provider
 	Env       Environment
-	Overrides map[hub.Name]string // by ID: ranges that replace all others, including those of the roots
+	Overrides map[core.Name]string // by ID: ranges that replace all others, including those of the roots
 	Prefer    Prefer
 }
 
 // Resolve implements Resolver.
-func (s Solver) Resolve(ctx context.Context, roots []Root, locked map[hub.Name]string) (Solution, error) {
+func (s Solver) Resolve(ctx context.Context, roots []Root, locked map[core.Name]string) (Solution, error) {
 	q := &question{Solver: s, fetch: newFetcher(s.Provider), roots: roots, locked: locked}
 
 	found, failed, err := q.solve(ctx)
@@ -224,14 +224,14 @@ func Matching(o *Offer, r Range) []string {
 
 // withLatest returns the dist-tags. If the hub has not set "latest", it is determined by rule.
 func withLatest(o *Offer) map[string]string {
-	keys := make([]hub.VersionKey, 0, len(o.Versions))
+	keys := make([]core.VersionKey, 0, len(o.Versions))
 	for _, v := range o.Versions {
 		if v.Version == o.DistTags["latest"] && v.State.Resolvable() {
 			return o.DistTags
 		}
 
 		if v.State.Resolvable() {
-			keys = append(keys, hub.VersionKey{ID: v.Version, Version: v.Version, State: v.State, PublishedAt: v.PublishedAt})
+			keys = append(keys, core.VersionKey{ID: v.Version, Version: v.Version, State: v.State, PublishedAt: v.PublishedAt})
 		}
 	}
 
@@ -242,7 +242,7 @@ func withLatest(o *Offer) map[string]string {
 
 	delete(tags, "latest")
 
-	if latest := hub.Latest(keys); latest != "" {
+	if latest := core.Latest(keys); latest != "" {
 		tags["latest"] = latest
 	}
 
@@ -260,7 +260,7 @@ func resolvable(o *Offer) []Version {
 	}
 
 	slices.SortStableFunc(out, func(a, b Version) int {
-		return hub.CompareVersions(b.Version, b.PublishedAt, a.Version, a.PublishedAt)
+		return core.CompareVersions(b.Version, b.PublishedAt, a.Version, a.PublishedAt)
 	})
 
 	return out

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/resolve"
 )
 
@@ -84,17 +84,17 @@ func solve(t *testing.T, roots, locked string) string {
 
 	for r := range strings.SplitSeq(roots, ";") {
 		name, rng, _ := strings.Cut(strings.TrimSpace(r), " ")
-		rs = append(rs, resolve.Root{Name: hub.Name(name), Range: rng, From: "your project"})
+		rs = append(rs, resolve.Root{Name: core.Name(name), Range: rng, From: "your project"})
 	}
 
-	lock := map[hub.Name]string{}
+	lock := map[core.Name]string{}
 	if name, v, ok := strings.Cut(locked, " "); ok {
-		lock[hub.Name(name)] = v
+		lock[core.Name(name)] = v
 	}
 
 	s, err := resolve.Solver{Provider: newShelf(t, stock)}.Resolve(t.Context(), rs, lock)
 	if err != nil {
-		e := err.(*hub.Error)
+		e := err.(*core.Error)
 
 		parts := []string{fmt.Sprintf("error %s: %s", e.Kind, e.Message)}
 		for _, i := range e.Issues {
@@ -148,7 +148,7 @@ func FuzzRange(f *testing.F) {
 	f.Fuzz(func(t *testing.T, rng, version string) {
 		r, err := resolve.ParseRange(rng)
 		if err != nil {
-			if hub.KindOf(err) != hub.Invalid {
+			if core.KindOf(err) != core.Invalid {
 				t.Errorf("%q: %v", rng, err)
 			}
 
@@ -166,15 +166,15 @@ func FuzzRange(f *testing.F) {
 // mapped is a provider without servers.
 type mapped struct{ resolve.Provider }
 
-func (mapped) Offer(context.Context, hub.Name) (*resolve.Offer, error) {
-	return nil, &resolve.ElsewhereError{Registry: "https://hub.acme.example", Err: hub.Errorf(hub.NotFound, "no such server")}
+func (mapped) Offer(context.Context, core.Name) (*resolve.Offer, error) {
+	return nil, &resolve.ElsewhereError{Registry: "https://hub.acme.example", Err: core.Errorf(core.NotFound, "no such server")}
 }
 
 func TestElsewhere(t *testing.T) {
 	_, err := resolve.Solver{Provider: mapped{}}.Resolve(t.Context(), []resolve.Root{{Name: "acme/db", From: "your project"}}, nil)
 
 	want := "your project requires @acme/db, which https://hub.acme.example (the registry of its scope) does not have"
-	if hub.KindOf(err) != hub.NotFound || !strings.Contains(err.Error(), want) {
+	if core.KindOf(err) != core.NotFound || !strings.Contains(err.Error(), want) {
 		t.Errorf("it says %v, want %s", err, want)
 	}
 }

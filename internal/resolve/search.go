@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/resolve/pubgrub"
 )
 
@@ -27,7 +27,7 @@ type question struct {
 	Solver
 	fetch  *fetcher
 	roots  []Root
-	locked map[hub.Name]string
+	locked map[core.Name]string
 	free   int  // index of the root that can have any version, plus one; 0 for none
 	hint   bool // searching for a hint, which must be fast
 }
@@ -38,7 +38,7 @@ type search struct {
 	ctx    context.Context
 	sat    *pubgrub.Solver
 	packs  []*pack
-	byID   map[hub.Name]map[hub.Name]int // alias or name, then name
+	byID   map[core.Name]map[core.Name]int // alias or name, then name
 	facts  []fact
 	ranges map[string]Range
 	bad    map[string]error
@@ -55,7 +55,7 @@ type failed struct {
 
 func (q *question) solve(ctx context.Context) (Solution, *failed, error) {
 	s := &search{
-		question: q, ctx: ctx, byID: map[hub.Name]map[hub.Name]int{}, ranges: map[string]Range{}, bad: map[string]error{},
+		question: q, ctx: ctx, byID: map[core.Name]map[core.Name]int{}, ranges: map[string]Range{}, bad: map[string]error{},
 		waved: map[[2]int]bool{},
 	}
 
@@ -82,12 +82,12 @@ func (q *question) solve(ctx context.Context) (Solution, *failed, error) {
 }
 
 func (s *search) gaveUp() error {
-	return hub.Errorf(hub.Conflict, "no compatible versions found within the search limit (%d servers, %d versions)", len(s.packs), s.looked).
+	return core.Errorf(core.Conflict, "no compatible versions found within the search limit (%d servers, %d versions)", len(s.packs), s.looked).
 		WithHint("use an exact version for one of the servers: mcpm install NAME@1.2.3")
 }
 
 func (s *search) addRoots() error {
-	var names []hub.Name
+	var names []core.Name
 
 	for _, r := range s.roots {
 		if _, err := s.parse(r.Range); err != nil {
@@ -95,7 +95,7 @@ func (s *search) addRoots() error {
 				return err
 			}
 
-			return hub.Errorf(hub.Invalid, "%s requires %s %q: %s", r.From, r.Name, clip(r.Range), err.Error()).WithHint("see mcpm help ranges")
+			return core.Errorf(core.Invalid, "%s requires %s %q: %s", r.From, r.Name, clip(r.Range), err.Error()).WithHint("see mcpm help ranges")
 		}
 
 		names = append(names, r.Name)
@@ -106,7 +106,7 @@ func (s *search) addRoots() error {
 	var kept, others []int
 
 	for i, r := range s.roots {
-		spec := hub.Spec{Alias: r.Alias, Name: r.Name}
+		spec := core.Spec{Alias: r.Alias, Name: r.Name}
 
 		p, err := s.pack(spec)
 		if err != nil {
@@ -155,11 +155,11 @@ func (s *search) addRoots() error {
 
 // missing returns the error for a missing server, including who requires it.
 func missing(err error, r Root) error {
-	if hub.KindOf(err) != hub.NotFound || r.From == "" {
+	if core.KindOf(err) != core.NotFound || r.From == "" {
 		return err
 	}
 
-	return hub.Errorf(hub.NotFound, "%s requires %s, which %s does not have", r.From, r.Name, asked(err)).
+	return core.Errorf(core.NotFound, "%s requires %s, which %s does not have", r.From, r.Name, asked(err)).
 		WithHint("mcpm search %s", r.Name.Base()).WithCause(fmt.Errorf("offer of %s: %w", r.Name, err))
 }
 
@@ -189,7 +189,7 @@ func (s *search) set(p int, text string) (pubgrub.Set, error) {
 
 // pack returns the package of a server, and adds it at the first use, with the reasons why some versions cannot be
 // selected.
-func (s *search) pack(spec hub.Spec) (int, error) {
+func (s *search) pack(spec core.Spec) (int, error) {
 	id := spec.ID()
 	if i, ok := s.byID[id][spec.Name]; ok {
 		return i, nil
@@ -201,14 +201,14 @@ func (s *search) pack(spec hub.Spec) (int, error) {
 
 	o, err := s.fetch.offer(s.ctx, spec.Name)
 	if err == nil && o == nil {
-		err = hub.Errorf(hub.NotFound, "%s does not exist", spec.Name)
+		err = core.Errorf(core.NotFound, "%s does not exist", spec.Name)
 	}
 
 	if err != nil {
 		return 0, err
 	}
 
-	p, err := newPack(id, hub.Spec{Alias: spec.Alias, Name: spec.Name}, o, s.locked[id], s.Prefer)
+	p, err := newPack(id, core.Spec{Alias: spec.Alias, Name: spec.Name}, o, s.locked[id], s.Prefer)
 	if err != nil {
 		return 0, err
 	}
@@ -222,7 +222,7 @@ func (s *search) pack(spec hub.Spec) (int, error) {
 	}
 
 	if s.byID[id] == nil {
-		s.byID[id] = map[hub.Name]int{}
+		s.byID[id] = map[core.Name]int{}
 	}
 
 	s.byID[id][spec.Name] = i
@@ -301,7 +301,7 @@ func (s *search) Expand(p, v int) ([]int, error) {
 
 	var asks []int
 
-	pk.deps[v] = make(map[hub.Name]string, len(needs.Dependencies))
+	pk.deps[v] = make(map[core.Name]string, len(needs.Dependencies))
 	for _, key := range slices.Sorted(maps.Keys(needs.Dependencies)) {
 		dep, err := s.need(p, only, key, needs.Dependencies[key])
 		if err != nil {
@@ -322,18 +322,18 @@ func (s *search) Expand(p, v int) ([]int, error) {
 // need asserts a dependency and returns its package, or -1 if the version cannot be used because of it. An older
 // version may work.
 func (s *search) need(p int, only pubgrub.Set, key, value string) (int, error) {
-	broken := func(e *hub.Error, text string) (int, error) {
+	broken := func(e *core.Error, text string) (int, error) {
 		s.assert(fact{kind: barredFact, pkg: p, set: only, text: text, err: e})
 		return -1, nil
 	}
 
-	spec, err := hub.ParseSpec(key, value)
+	spec, err := core.ParseSpec(key, value)
 	if err != nil {
-		return broken(hub.Errorf(hub.Invalid, ""), fmt.Sprintf("depends on %q, which is not a valid server name", clip(key)))
+		return broken(core.Errorf(core.Invalid, ""), fmt.Sprintf("depends on %q, which is not a valid server name", clip(key)))
 	}
 
 	if spec.Name.Unlisted() { // only projects can depend on packages that no hub describes
-		return broken(hub.Errorf(hub.Invalid, ""), fmt.Sprintf("depends on %q, which is not on a hub", clip(value)))
+		return broken(core.Errorf(core.Invalid, ""), fmt.Sprintf("depends on %q, which is not on a hub", clip(value)))
 	}
 
 	over, overridden := s.Overrides[spec.ID()]
@@ -342,8 +342,8 @@ func (s *search) need(p int, only pubgrub.Set, key, value string) (int, error) {
 	}
 
 	dep, err := s.pack(spec)
-	if hub.KindOf(err) == hub.NotFound {
-		return broken(hub.Errorf(hub.NotFound, "").WithHint("mcpm search %s", spec.Name.Base()),
+	if core.KindOf(err) == core.NotFound {
+		return broken(core.Errorf(core.NotFound, "").WithHint("mcpm search %s", spec.Name.Base()),
 			fmt.Sprintf("requires %s, which %s does not have", spec.Name, asked(err)))
 	}
 
@@ -353,8 +353,8 @@ func (s *search) need(p int, only pubgrub.Set, key, value string) (int, error) {
 
 	in, err := s.set(dep, spec.Range)
 	if err != nil {
-		e := hub.Errorf(hub.KindOf(err), "")
-		if e.Kind == hub.Invalid {
+		e := core.Errorf(core.KindOf(err), "")
+		if e.Kind == core.Invalid {
 			e.Hint = "only its publisher can correct this; see mcpm help ranges"
 		}
 
@@ -384,9 +384,9 @@ func (s *search) ahead(p, v int) {
 
 	s.fetch.aheadNeeds(s.ctx, wave)
 
-	var names []hub.Name
+	var names []core.Name
 
-	seen := map[hub.Name]bool{}
+	seen := map[core.Name]bool{}
 
 	for i, w := range wave {
 		if s.ctx.Err() != nil {
@@ -403,7 +403,7 @@ func (s *search) ahead(p, v int) {
 		}
 
 		for key, value := range needs.Dependencies {
-			if spec, err := hub.ParseSpec(key, value); err == nil && !seen[spec.Name] {
+			if spec, err := core.ParseSpec(key, value); err == nil && !seen[spec.Name] {
 				seen[spec.Name] = true
 				names = append(names, spec.Name)
 			}

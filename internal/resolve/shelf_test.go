@@ -7,14 +7,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/resolve"
 )
 
 // shelf is a Provider in text form. A line is a version: "name version [state [message]] [-> dep range, ...]". "name
 // #tag version" sets a tag. "!node >=20", "!host cursor" and "!platform linux" among the dependencies are requirements.
 type shelf struct {
-	offers map[hub.Name]*resolve.Offer
+	offers map[core.Name]*resolve.Offer
 	needs  map[string]resolve.Needs
 
 	mu    sync.Mutex
@@ -24,7 +24,7 @@ type shelf struct {
 func newShelf(t testing.TB, text string) *shelf {
 	t.Helper()
 
-	s := &shelf{offers: map[hub.Name]*resolve.Offer{}, needs: map[string]resolve.Needs{}, asked: map[string]int{}}
+	s := &shelf{offers: map[core.Name]*resolve.Offer{}, needs: map[string]resolve.Needs{}, asked: map[string]int{}}
 
 	for i, line := range strings.Split(strings.TrimSpace(text), "\n") {
 		left, right, _ := strings.Cut(line, "->")
@@ -34,7 +34,7 @@ func newShelf(t testing.TB, text string) *shelf {
 			continue
 		}
 
-		name := hub.Name(f[0])
+		name := core.Name(f[0])
 		if s.offers[name] == nil {
 			s.offers[name] = &resolve.Offer{Name: name, DistTags: map[string]string{}}
 		}
@@ -44,9 +44,9 @@ func newShelf(t testing.TB, text string) *shelf {
 			continue
 		}
 
-		v := resolve.Version{Version: f[1], State: hub.Published, PublishedAt: time.Date(2026, 1, 1, 0, i, 0, 0, time.UTC)}
+		v := resolve.Version{Version: f[1], State: core.Published, PublishedAt: time.Date(2026, 1, 1, 0, i, 0, 0, time.UTC)}
 		if len(f) > 2 {
-			v.State, v.Message = hub.State(f[2]), strings.Join(f[3:], " ")
+			v.State, v.Message = core.State(f[2]), strings.Join(f[3:], " ")
 		}
 
 		s.offers[name].Versions = append(s.offers[name].Versions, v)
@@ -79,17 +79,17 @@ func (s *shelf) count(question string) {
 	s.mu.Unlock()
 }
 
-func (s *shelf) Offer(_ context.Context, name hub.Name) (*resolve.Offer, error) {
+func (s *shelf) Offer(_ context.Context, name core.Name) (*resolve.Offer, error) {
 	s.count(string(name))
 
 	if o := s.offers[name]; o != nil {
 		return o, nil
 	}
 
-	return nil, hub.Errorf(hub.NotFound, "no %s", name)
+	return nil, core.Errorf(core.NotFound, "no %s", name)
 }
 
-func (s *shelf) Needs(_ context.Context, name hub.Name, version string) (resolve.Needs, error) {
+func (s *shelf) Needs(_ context.Context, name core.Name, version string) (resolve.Needs, error) {
 	s.count(string(name) + " " + version)
 	return s.needs[string(name)+" "+version], nil
 }

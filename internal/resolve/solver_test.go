@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/resolve"
 )
 
@@ -125,7 +125,7 @@ func TestSolver(t *testing.T) {
 			}
 
 			sol, err := s.Resolve(t.Context(), roots, locked)
-			if got := said(sol, err); got != tt.want && !(tt.want == "conflict" && hub.KindOf(err) == hub.Conflict) {
+			if got := said(sol, err); got != tt.want && !(tt.want == "conflict" && core.KindOf(err) == core.Conflict) {
 				t.Errorf("got  %s\nwant %s", got, tt.want)
 			}
 		})
@@ -143,7 +143,7 @@ type slow struct {
 	now     atomic.Int32
 }
 
-func (s *slow) Offer(ctx context.Context, name hub.Name) (*resolve.Offer, error) {
+func (s *slow) Offer(ctx context.Context, name core.Name) (*resolve.Offer, error) {
 	s.most.Store(max(s.most.Load(), s.now.Add(1)))
 	defer s.now.Add(-1)
 
@@ -218,9 +218,9 @@ type down struct {
 	when string
 }
 
-func (d down) Needs(ctx context.Context, name hub.Name, version string) (resolve.Needs, error) {
+func (d down) Needs(ctx context.Context, name core.Name, version string) (resolve.Needs, error) {
 	if d.when == string(name)+" "+version {
-		return resolve.Needs{}, hub.Errorf(hub.Unavailable, "the hub does not answer")
+		return resolve.Needs{}, core.Errorf(core.Unavailable, "the hub does not answer")
 	}
 
 	return d.shelf.Needs(ctx, name, version)
@@ -230,7 +230,7 @@ func (d down) Needs(ctx context.Context, name hub.Name, version string) (resolve
 // needed.
 func TestUnavailable(t *testing.T) {
 	stock := newShelf(t, "a/app 1.1.0 -> a/db ^2\na/app 1.0.0\na/db 1.0.0\na/db 2.0.0")
-	if s, err := (resolve.Solver{Provider: down{stock, "a/app 1.1.0"}}).Resolve(t.Context(), []resolve.Root{{Name: "a/app"}}, nil); hub.KindOf(err) != hub.Unavailable {
+	if s, err := (resolve.Solver{Provider: down{stock, "a/app 1.1.0"}}).Resolve(t.Context(), []resolve.Root{{Name: "a/app"}}, nil); core.KindOf(err) != core.Unavailable {
 		t.Error(said(s, err))
 	}
 
@@ -245,11 +245,11 @@ func TestUnavailable(t *testing.T) {
 // endless is a hub that invents a new server for every request.
 type endless struct{ wide int }
 
-func (e endless) Offer(_ context.Context, name hub.Name) (*resolve.Offer, error) {
-	return &resolve.Offer{Name: name, Versions: []resolve.Version{{Version: "1.0.0", State: hub.Published}}}, nil
+func (e endless) Offer(_ context.Context, name core.Name) (*resolve.Offer, error) {
+	return &resolve.Offer{Name: name, Versions: []resolve.Version{{Version: "1.0.0", State: core.Published}}}, nil
 }
 
-func (e endless) Needs(_ context.Context, name hub.Name, _ string) (resolve.Needs, error) {
+func (e endless) Needs(_ context.Context, name core.Name, _ string) (resolve.Needs, error) {
 	n := resolve.Needs{Dependencies: map[string]string{}}
 	for i := range e.wide {
 		n.Dependencies[fmt.Sprintf("x/%.60s-%d", name.Base(), i)] = "^1"
@@ -273,7 +273,7 @@ func TestHostile(t *testing.T) {
 	for name, p := range map[string]resolve.Provider{"deep": endless{1}, "wide": endless{50}, "too wide": endless{6000}} {
 		t.Run(name, func(t *testing.T) {
 			s, err := resolve.Solver{Provider: p}.Resolve(t.Context(), []resolve.Root{{Name: "x/n", From: "your project"}}, nil)
-			if hub.KindOf(err) != hub.Conflict {
+			if core.KindOf(err) != core.Conflict {
 				t.Errorf("%d servers, %v", len(s), err)
 			}
 		})
@@ -293,7 +293,7 @@ func TestHostile(t *testing.T) {
 		}
 
 		roots := []resolve.Root{{Name: "x/many", Range: "*"}, {Name: "x/base", Range: "^1"}}
-		if s, err := solver.Resolve(t.Context(), roots, nil); hub.KindOf(err) != hub.Conflict {
+		if s, err := solver.Resolve(t.Context(), roots, nil); core.KindOf(err) != core.Conflict {
 			t.Error(said(s, err))
 		}
 	})

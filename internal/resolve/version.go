@@ -12,7 +12,7 @@ type semver struct {
 	pre                 string // "beta.1", or ""
 }
 
-// parseSemver parses a strict version with an optional "v" prefix, like hub.CompareVersions.
+// parseSemver parses a strict version with an optional "v" prefix, like core.CompareVersions.
 func parseSemver(s string) (semver, bool) {
 	var v semver
 

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/certs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Options configure NewClient. The zero value is safe.
@@ -120,7 +120,7 @@ func (g *guard) addresses(ctx context.Context, host string) ([]netip.Addr, error
 
 	for _, a := range addrs {
 		if why := forbidden(a); why != "" {
-			return nil, hub.Errorf(hub.Forbidden, "the host %q has the address %s, which is not allowed: %s", host, a, why).
+			return nil, core.Errorf(core.Forbidden, "the host %q has the address %s, which is not allowed: %s", host, a, why).
 				WithHint("the operator of the hub can allow private addresses").WithCause(ErrPrivateAddress)
 		}
 	}
@@ -188,11 +188,11 @@ func forbidden(a netip.Addr) string {
 func checkRedirect(req *http.Request, via []*http.Request) error {
 	switch {
 	case len(via) > MaxRedirects:
-		return hub.Errorf(hub.Unavailable, "%s redirects more than %d times", via[0].URL.Redacted(), MaxRedirects)
+		return core.Errorf(core.Unavailable, "%s redirects more than %d times", via[0].URL.Redacted(), MaxRedirects)
 	case req.URL.Scheme != "https" && req.URL.Scheme != "http":
-		return hub.Errorf(hub.Forbidden, "%s redirects to %s:, which is not supported", via[0].URL.Redacted(), req.URL.Scheme)
+		return core.Errorf(core.Forbidden, "%s redirects to %s:, which is not supported", via[0].URL.Redacted(), req.URL.Scheme)
 	case via[len(via)-1].URL.Scheme == "https" && req.URL.Scheme != "https":
-		return hub.Errorf(hub.Forbidden, "%s redirects from https to http", via[0].URL.Redacted())
+		return core.Errorf(core.Forbidden, "%s redirects from https to http", via[0].URL.Redacted())
 	}
 
 	return nil
@@ -220,7 +220,7 @@ func ReadLimited(r io.Reader, limit int64, what string) ([]byte, error) {
 	}
 
 	if int64(len(data)) > limit {
-		return nil, hub.Errorf(hub.TooLarge, "%s has more than %d bytes", what, limit)
+		return nil, core.Errorf(core.TooLarge, "%s has more than %d bytes", what, limit)
 	}
 
 	return data, nil

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/safehttp"
 )
 
@@ -67,8 +67,8 @@ func TestProxyOfThePerson(t *testing.T) {
 			resp.Body.Close()
 		}
 
-		var refused *hub.Error
-		if !errors.As(err, &refused) || refused.Kind != hub.Forbidden {
+		var refused *core.Error
+		if !errors.As(err, &refused) || refused.Kind != core.Forbidden {
 			t.Errorf("%s: %v, want forbidden", url, err)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // NotScanned is shown in the place of a score until code and dependencies were checked.
@@ -102,17 +102,17 @@ func (r *Report) Cover(s Score) Score {
 }
 
 // Rating returns the score for lists, badges, and filters. An unscanned server has points only if severe findings limit them.
-func (s Score) Rating() hub.Rating {
+func (s Score) Rating() core.Rating {
 	if !s.Scanned && s.Measured > 0 {
-		return hub.Rating{Points: max(s.Total, 1)}
+		return core.Rating{Points: max(s.Total, 1)}
 	}
 
-	return hub.Rating{Known: s.Scanned, Points: s.Total}
+	return core.Rating{Known: s.Scanned, Points: s.Total}
 }
 
 // Count returns "3 findings (1 high, 2 low)", or "" if there are none.
 func (r *Report) Count() string {
-	counts, total := map[hub.Risk]int{}, 0
+	counts, total := map[core.Risk]int{}, 0
 
 	for _, result := range r.Results {
 		total += len(result.Findings) + result.Omitted
@@ -124,7 +124,7 @@ func (r *Report) Count() string {
 
 	var parts []string
 
-	for _, risk := range slices.Backward(hub.Risks) {
+	for _, risk := range slices.Backward(core.Risks) {
 		if counts[risk] > 0 {
 			parts = append(parts, fmt.Sprint(counts[risk], " ", risk))
 		}
@@ -134,7 +134,7 @@ func (r *Report) Count() string {
 		return ""
 	}
 
-	return hub.Plural(total, "finding") + " (" + strings.Join(parts, ", ") + ")"
+	return core.Plural(total, "finding") + " (" + strings.Join(parts, ", ") + ")"
 }
 
 // Awaited is why a hub holds a version that needs its full scan before it is published.

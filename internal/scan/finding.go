@@ -3,7 +3,7 @@ package scan
 import (
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Confidence says how sure a check is of a finding.
@@ -19,7 +19,7 @@ const (
 // Finding is one problem with its evidence.
 type Finding struct {
 	Rule       string     `json:"rule" doc:"ID of the rule." example:"text/hidden-instructions"`
-	Severity   hub.Risk   `json:"severity" doc:"How much harm it can do." enum:"low,medium,high,critical"`
+	Severity   core.Risk  `json:"severity" doc:"How much harm it can do." enum:"low,medium,high,critical"`
 	Confidence Confidence `json:"confidence" doc:"How sure the check is." enum:"low,medium,high"`
 	Message    string     `json:"message" doc:"What was found." example:"The description tells the model to read ~/.ssh/id_rsa."`
 	Advice     string     `json:"advice,omitempty" doc:"What the publisher can do." example:"Describe only what the tool does."`
@@ -37,7 +37,7 @@ type Finding struct {
 
 // Strong reports whether a finding is enough to reject or quarantine a version without a person.
 func (f Finding) Strong() bool {
-	return f.Malicious && f.Confidence == Certain && f.Severity == hub.Critical
+	return f.Malicious && f.Confidence == Certain && f.Severity == core.Critical
 }
 
 // Status says whether a check ran.

@@ -5,19 +5,19 @@ import (
 	"io"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Style adapts text to a terminal. The zero value is plain.
 type Style struct {
-	Paint func(r hub.Risk, text string) string
+	Paint func(r core.Risk, text string) string
 	Wrap  func(text string, indent int) string
 }
 
 // Print writes a report for people. Its texts are safe to show, see NewResult.
 func (r *Report) Print(w io.Writer, score Score, s Style) error {
 	if s.Paint == nil {
-		s.Paint = func(_ hub.Risk, text string) string { return text }
+		s.Paint = func(_ core.Risk, text string) string { return text }
 	}
 
 	if s.Wrap == nil {
@@ -80,7 +80,7 @@ func (s Score) String() string {
 }
 
 // Fails returns why a report is not good enough, or "": a finding of at least this severity, or a check that failed.
-func (r *Report) Fails(least hub.Risk) string {
+func (r *Report) Fails(least core.Risk) string {
 	n := 0
 
 	for _, f := range r.Findings() {
@@ -90,7 +90,7 @@ func (r *Report) Fails(least hub.Risk) string {
 	}
 
 	if n > 0 {
-		return fmt.Sprintf("%s of severity %s or higher", hub.Plural(n, "finding"), least)
+		return fmt.Sprintf("%s of severity %s or higher", core.Plural(n, "finding"), least)
 	}
 
 	for _, result := range r.Results {

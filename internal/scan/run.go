@@ -12,7 +12,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Limits of a result.
@@ -134,7 +134,7 @@ func Shown(text string) string {
 func sortFindings(all []Finding) {
 	weight := func(f Finding) int {
 		if f.Strong() {
-			return hub.Critical.Rank() + 1
+			return core.Critical.Rank() + 1
 		}
 
 		return f.Severity.Rank()

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // SARIFType is the media type of SARIF.
@@ -42,7 +42,7 @@ func (r *Report) SARIF() []byte {
 		})
 	}
 
-	return hub.JSON(object{"$schema": "https://json.schemastore.org/sarif-2.1.0.json", "version": "2.1.0", "runs": runs})
+	return core.JSON(object{"$schema": "https://json.schemastore.org/sarif-2.1.0.json", "version": "2.1.0", "runs": runs})
 }
 
 func sarifResults(findings []Finding) (rules, results []object) {

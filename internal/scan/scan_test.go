@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/scan"
 )
 
@@ -36,8 +36,8 @@ func TestStatuses(t *testing.T) {
 				t.Errorf("%s %d: got %+v", want, i, got)
 			}
 
-			if measured := r.Score(scan.Origin{}).Parts[1].Measured; measured != (want == scan.Completed) || (r.Fails(hub.High) != "") != (want == scan.Failed) {
-				t.Errorf("%s %d: measured %v, fails %q", want, i, measured, r.Fails(hub.High))
+			if measured := r.Score(scan.Origin{}).Parts[1].Measured; measured != (want == scan.Completed) || (r.Fails(core.High) != "") != (want == scan.Failed) {
+				t.Errorf("%s %d: measured %v, fails %q", want, i, measured, r.Fails(core.High))
 			}
 		}
 	}
@@ -46,10 +46,10 @@ func TestStatuses(t *testing.T) {
 func TestResultsAreBoundedAndPlain(t *testing.T) {
 	var found []scan.Finding
 	for i := range 500 {
-		found = append(found, scan.Finding{Rule: "r", Severity: hub.Low, Line: i / 2})
+		found = append(found, scan.Finding{Rule: "r", Severity: core.Low, Line: i / 2})
 	}
 
-	r := scan.NewResult("text", scan.Text, append(found, scan.Finding{Severity: hub.High, Excerpt: "\x1b[2J\u202e\n" + strings.Repeat("a", 5000)}))
+	r := scan.NewResult("text", scan.Text, append(found, scan.Finding{Severity: core.High, Excerpt: "\x1b[2J\u202e\n" + strings.Repeat("a", 5000)}))
 	if got := r.Findings[0].Excerpt; len(r.Findings) != 100 || r.Omitted != 151 || !strings.HasPrefix(got, "<U+001B>[2J<U+202E> a") || len(got) > 500 {
 		t.Errorf("%d findings, %d omitted, the first with %q", len(r.Findings), r.Omitted, got)
 	}
@@ -59,13 +59,13 @@ func TestScore(t *testing.T) {
 	result := func(check string, g scan.Group, findings ...scan.Finding) scan.Result {
 		return scan.NewResult(check, g, findings)
 	}
-	finding := func(rule string, r hub.Risk, c scan.Confidence) scan.Finding {
+	finding := func(rule string, r core.Risk, c scan.Confidence) scan.Finding {
 		return scan.Finding{Rule: rule, Severity: r, Confidence: c}
 	}
 	// These make a report count as scanned, and belong to no part.
 	read := []scan.Result{result("malicious-code", ""), result("secrets", ""), result("obfuscation", ""), result("vulnerabilities", "")}
 	clean := result("text", scan.Text)
-	medium, again := finding("a", hub.Medium, scan.Certain), scan.Finding{Rule: "a", Severity: hub.Medium, Line: 2}
+	medium, again := finding("a", core.Medium, scan.Certain), scan.Finding{Rule: "a", Severity: core.Medium, Line: 2}
 
 	for name, tt := range map[string]struct {
 		results         []scan.Result
@@ -78,9 +78,9 @@ func TestScore(t *testing.T) {
 		"uploads cannot raise":      {[]scan.Result{result(scan.Imported+"x", scan.Code)}, scan.Origin{}, 0, 0},
 		"a rule counts once":        {[]scan.Result{result("text", scan.Text, medium, again)}, scan.Origin{}, 85, 20},
 		"weights":                   {[]scan.Result{clean, result("behavior", scan.Behavior, medium)}, scan.Origin{}, 95, 30},
-		"high":                      {[]scan.Result{clean, result("behavior", scan.Behavior, finding("a", hub.High, scan.Likely))}, scan.Origin{}, 59, 30},
-		"high, but unsure":          {[]scan.Result{clean, result("behavior", scan.Behavior, finding("a", hub.High, scan.Possible))}, scan.Origin{}, 92, 30},
-		"malware":                   {[]scan.Result{clean, result("yara", scan.Malware, scan.Finding{Severity: hub.Critical, Confidence: scan.Certain, Malicious: true})}, scan.Origin{}, 0, 45},
+		"high":                      {[]scan.Result{clean, result("behavior", scan.Behavior, finding("a", core.High, scan.Likely))}, scan.Origin{}, 59, 30},
+		"high, but unsure":          {[]scan.Result{clean, result("behavior", scan.Behavior, finding("a", core.High, scan.Possible))}, scan.Origin{}, 92, 30},
+		"malware":                   {[]scan.Result{clean, result("yara", scan.Malware, scan.Finding{Severity: core.Critical, Confidence: scan.Certain, Malicious: true})}, scan.Origin{}, 0, 45},
 		"key":                       {[]scan.Result{clean}, scan.Origin{Signed: true}, 90, 30},
 		"reproduced":                {[]scan.Result{clean}, scan.Origin{Signed: true, Reproduced: new(true)}, 100, 30},
 		"other source":              {[]scan.Result{clean}, scan.Origin{Signed: true, Strong: true, Reproduced: new(false)}, 77, 30},
@@ -93,7 +93,7 @@ func TestScore(t *testing.T) {
 
 func TestSARIF(t *testing.T) {
 	r := scan.Report{Results: []scan.Result{
-		scan.NewResult("secrets", scan.Code, []scan.Finding{{Rule: "secrets/key", Severity: hub.High, Message: "A key.", File: "a b.js", Line: 3}}),
+		scan.NewResult("secrets", scan.Code, []scan.Finding{{Rule: "secrets/key", Severity: core.High, Message: "A key.", File: "a b.js", Line: 3}}),
 		{Check: "semgrep", Status: scan.NotRun, Reason: "not installed"},
 	}}
 
@@ -133,8 +133,8 @@ func TestNotScanned(t *testing.T) {
 		}
 	}
 
-	r := scan.Report{Results: []scan.Result{scan.NewResult("text", scan.Text, []scan.Finding{{Severity: hub.High, Confidence: scan.Likely}})}}
-	if s := r.Score(scan.Origin{}); s.Rating() != (hub.Rating{Points: 50}) || !strings.HasPrefix(s.String(), scan.NotScanned) {
+	r := scan.Report{Results: []scan.Result{scan.NewResult("text", scan.Text, []scan.Finding{{Severity: core.High, Confidence: scan.Likely}})}}
+	if s := r.Score(scan.Origin{}); s.Rating() != (core.Rating{Points: 50}) || !strings.HasPrefix(s.String(), scan.NotScanned) {
 		t.Errorf("a severe finding without a scan: %s, %+v", s, s.Rating())
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Score is the security score with its parts. docs/security.md explains how it is calculated; keep both in sync.
@@ -84,9 +84,9 @@ func limit(f Finding) (most int, what string) {
 		return 0, "Evidence of malware"
 	case f.Confidence == Possible:
 		return 100, ""
-	case f.Severity == hub.Critical:
+	case f.Severity == core.Critical:
 		return 29, "A critical finding"
-	case f.Severity == hub.High:
+	case f.Severity == core.High:
 		return 59, "A finding of high severity"
 	}
 
@@ -179,7 +179,7 @@ func (r Result) Summary() string {
 	var words []string
 
 	if n := len(r.Findings) + r.Omitted; n > 0 {
-		words = append(words, hub.Plural(n, "finding"))
+		words = append(words, core.Plural(n, "finding"))
 	} else if r.Status == Completed {
 		words = append(words, "no findings")
 	}

@@ -6,19 +6,19 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
 // Target is a version of a server with everything that checks look at. All of it is hostile.
 type Target struct {
-	Name     hub.Name
+	Name     core.Name
 	Version  string
 	Manifest *manifest.Manifest
 
 	// What a model gets to read: what the manifest declares, and what the running server listed.
 	Instructions string
-	Capabilities []hub.Capability
+	Capabilities []core.Capability
 	Twice        map[string]bool // names that several tools have in one answer of the server
 	Listed       bool            // the server itself answered
 	Unlisted     string          // why it did not
@@ -125,7 +125,7 @@ func (t *Target) NeedFiles(kinds ...PartKind) error {
 }
 
 // AddListed adds what a running server said. Texts that differ from the declared ones are kept next to them.
-func (t *Target) AddListed(instructions string, listed []hub.Capability) {
+func (t *Target) AddListed(instructions string, listed []core.Capability) {
 	if t.Listed = true; t.Twice == nil {
 		t.Twice = map[string]bool{}
 	}
@@ -142,9 +142,9 @@ func (t *Target) AddListed(instructions string, listed []hub.Capability) {
 	names := map[string]string{}
 
 	for _, c := range listed {
-		if first, ok := names[c.Name]; ok && c.Type == hub.Tool && first != Fingerprint(c) {
+		if first, ok := names[c.Name]; ok && c.Type == core.Tool && first != Fingerprint(c) {
 			t.Twice[c.Name] = true
-		} else if c.Type == hub.Tool {
+		} else if c.Type == core.Tool {
 			names[c.Name] = Fingerprint(c)
 		}
 
@@ -155,10 +155,10 @@ func (t *Target) AddListed(instructions string, listed []hub.Capability) {
 }
 
 // Fingerprint is equal for capabilities that a model cannot tell apart.
-func Fingerprint(c hub.Capability) string {
+func Fingerprint(c core.Capability) string {
 	var schema any
 
 	_ = json.Unmarshal(c.Schema, &schema) // to sort its members; none is nil
 
-	return string(hub.JSON([]any{c.Type, c.Name, c.Title, c.Description, c.URI, schema}))
+	return string(core.JSON([]any{c.Type, c.Name, c.Title, c.Description, c.URI, schema}))
 }

@@ -6,16 +6,16 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // The engines have all servers, each with labels for those who can see it. Every query gets the labels of its viewer as a
 // filter, so that totals and facets count nothing else.
 
 // audienceOf returns the labels of a server.
-func audienceOf(srv *hub.Server) []string {
+func audienceOf(srv *core.Server) []string {
 	if srv.Restriction == "" {
-		return []string{string(hub.Public)}
+		return []string{string(core.Public)}
 	}
 
 	return []string{string(srv.Restriction), "in " + strings.ToLower(srv.Name.Scope()), "is " + srv.Name.Claim()}
@@ -23,13 +23,13 @@ func audienceOf(srv *hub.Server) []string {
 
 // audiences filters queries.
 type audiences struct {
-	store hub.Matches
+	store core.Matches
 	some  atomic.Bool // servers are or were restricted
 }
 
 // matter reports whether the viewer of a request cannot see some servers. Otherwise, queries are faster without a filter.
 func (a *audiences) matter(ctx context.Context) bool {
-	if hub.ViewerOf(ctx).All {
+	if core.ViewerOf(ctx).All {
 		return false
 	}
 
@@ -45,14 +45,14 @@ func (a *audiences) matter(ctx context.Context) bool {
 	return some || err != nil
 }
 
-func (a *audiences) filter(ctx context.Context, filter hub.Labels) hub.Labels {
+func (a *audiences) filter(ctx context.Context, filter core.Labels) core.Labels {
 	if !a.matter(ctx) {
 		return filter
 	}
 
-	v, labels := hub.ViewerOf(ctx), []string{string(hub.Public)}
+	v, labels := core.ViewerOf(ctx), []string{string(core.Public)}
 	if v.Internal {
-		labels = append(labels, string(hub.Internal))
+		labels = append(labels, string(core.Internal))
 	}
 
 	for _, namespace := range v.Namespaces {
@@ -63,26 +63,26 @@ func (a *audiences) filter(ctx context.Context, filter hub.Labels) hub.Labels {
 		labels = append(labels, "is "+claim)
 	}
 
-	with := hub.Labels{}
+	with := core.Labels{}
 	maps.Copy(with, filter)
-	with[hub.FacetAudience] = labels
+	with[core.FacetAudience] = labels
 
 	return with
 }
 
 // audienceIndex is a text index that only finds what the viewer can see.
 type audienceIndex struct {
-	hub.Index
+	core.Index
 	audiences *audiences
 }
 
-// Search implements hub.Index.
-func (x audienceIndex) Search(ctx context.Context, q hub.SearchQuery) (hub.SearchResult, error) {
+// Search implements core.Index.
+func (x audienceIndex) Search(ctx context.Context, q core.SearchQuery) (core.SearchResult, error) {
 	q.Filter = x.audiences.filter(ctx, q.Filter)
 	return x.Index.Search(ctx, q)
 }
 
-// Correct implements hub.Index. The engines know the words of all servers.
+// Correct implements core.Index. The engines know the words of all servers.
 func (x audienceIndex) Correct(ctx context.Context, words []string) (map[string]string, error) {
 	corrections, err := x.Index.Correct(ctx, words)
 	if err != nil || len(corrections) == 0 || !x.audiences.matter(ctx) {
@@ -90,7 +90,7 @@ func (x audienceIndex) Correct(ctx context.Context, words []string) (map[string]
 	}
 
 	for word, correction := range corrections {
-		found, err := x.Search(ctx, hub.SearchQuery{Text: correction})
+		found, err := x.Search(ctx, core.SearchQuery{Text: correction})
 		if err != nil {
 			return nil, err
 		}

@@ -8,14 +8,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/embed"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/search"
 )
 
 // busyModel accepts a limited number of requests per minute, like public services.
 type busyModel struct {
-	hub.Embedder
+	core.Embedder
 	mu    sync.Mutex
 	left  int
 	texts map[string]int // how often each text was embedded
@@ -28,7 +28,7 @@ func (m *busyModel) Embed(ctx context.Context, texts []string) ([][]float32, err
 	defer m.mu.Unlock()
 
 	if m.left == 0 {
-		err := hub.Errorf(hub.Unavailable, "the embedding endpoint answered 429")
+		err := core.Errorf(core.Unavailable, "the embedding endpoint answered 429")
 		err.RetryAfter = time.Minute
 
 		return nil, err
@@ -99,16 +99,16 @@ func TestBusyIndex(t *testing.T) {
 
 // busyIndex rejects the first changes of a rebuild.
 type busyIndex struct {
-	hub.Index
+	core.Index
 	rejects int
 }
 
-func (i *busyIndex) Rebuild(ctx context.Context, fill func(func(context.Context, []hub.Document) error) error) error {
-	return i.Index.Rebuild(ctx, func(put func(context.Context, []hub.Document) error) error {
-		return fill(func(ctx context.Context, docs []hub.Document) error {
+func (i *busyIndex) Rebuild(ctx context.Context, fill func(func(context.Context, []core.Document) error) error) error {
+	return i.Index.Rebuild(ctx, func(put func(context.Context, []core.Document) error) error {
+		return fill(func(ctx context.Context, docs []core.Document) error {
 			if i.rejects > 0 {
 				i.rejects--
-				err := hub.Errorf(hub.Unavailable, "the queue is full")
+				err := core.Errorf(core.Unavailable, "the queue is full")
 				err.RetryAfter = time.Second
 
 				return err

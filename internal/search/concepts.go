@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/topk"
 	"github.com/mcphub/mcphub/internal/vec"
 )
@@ -101,7 +101,7 @@ func parseConcepts(text string) (texts []string, sizes []int) {
 
 // load returns the concepts, and embeds them first if necessary. With an embedder on the network that takes seconds: a
 // caller with wait false gets nil while another one embeds them. After an error, the next call tries again.
-func (c *conceptLoader) load(ctx context.Context, e hub.Embedder, wait bool) (*conceptIndex, error) {
+func (c *conceptLoader) load(ctx context.Context, e core.Embedder, wait bool) (*conceptIndex, error) {
 	if all := c.loaded.Load(); all != nil {
 		return all, nil
 	}
@@ -125,7 +125,7 @@ func (c *conceptLoader) load(ctx context.Context, e hub.Embedder, wait bool) (*c
 	for len(c.partial) < len(texts) {
 		part, err := e.Embed(ctx, texts[len(c.partial):min(len(c.partial)+embedBatch, len(texts))])
 		if err != nil {
-			c.retryAt = time.Now().Add(hub.RetryAfter(err))
+			c.retryAt = time.Now().Add(core.RetryAfter(err))
 			return nil, err
 		}
 

@@ -7,7 +7,7 @@ import (
 	"unicode"
 
 	"github.com/mcphub/mcphub/internal/analysis"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // correct returns the text with unknown words replaced by the most similar known ones, or "" if nothing changes. It
@@ -89,7 +89,7 @@ func (s *Service) readAlikes(ctx context.Context, words []string) (map[string]st
 			continue
 		}
 
-		known, err := s.index.Search(ctx, hub.SearchQuery{Text: w})
+		known, err := s.index.Search(ctx, core.SearchQuery{Text: w})
 		if err != nil {
 			return nil, err
 		}
@@ -98,7 +98,7 @@ func (s *Service) readAlikes(ctx context.Context, words []string) (map[string]st
 			continue
 		}
 
-		if alike := s.completeWord(ctx, string(letters[:len(letters)*3/4+1])); alike != "" && hub.EditDistance(w, alike) <= maxEdits {
+		if alike := s.completeWord(ctx, string(letters[:len(letters)*3/4+1])); alike != "" && core.EditDistance(w, alike) <= maxEdits {
 			out[w] = alike
 		}
 	}
@@ -111,7 +111,7 @@ func (s *Service) readAlikes(ctx context.Context, words []string) (map[string]st
 func (s *Service) completeWord(ctx context.Context, w string) string {
 	w = strings.ToLower(w)
 
-	res, err := s.index.Search(ctx, hub.SearchQuery{Text: w, Typing: true, Limit: maxSuggestServers})
+	res, err := s.index.Search(ctx, core.SearchQuery{Text: w, Typing: true, Limit: maxSuggestServers})
 	if err != nil {
 		return ""
 	}

@@ -3,7 +3,7 @@ package search_test
 import (
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/search"
 )
 
@@ -11,7 +11,7 @@ import (
 func TestHints(t *testing.T) {
 	f := newFixture(t)
 	for name, kind := range map[string]string{"@acme/notes-one": "npm", "@acme/notes-two": "oci"} {
-		f.add(name, "Keeps notes in SQLite", func(_ *hub.Server, v *hub.Version) { v.Facts = hub.LatestFacts{PackageTypes: []string{kind}} })
+		f.add(name, "Keeps notes in SQLite", func(_ *core.Server, v *core.Version) { v.Facts = core.LatestFacts{PackageTypes: []string{kind}} })
 	}
 
 	must(t, f.Reindex(t.Context()))

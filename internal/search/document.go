@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
@@ -21,10 +21,10 @@ const (
 )
 
 // Document returns what is indexed of a server and its latest version.
-func Document(srv *hub.Server, v *hub.Version) hub.Document {
-	d := hub.Document{ID: srv.ID, Name: srv.Name, Title: srv.Title, Description: srv.Description, Readme: v.Readme[:min(len(v.Readme), maxReadme)],
+func Document(srv *core.Server, v *core.Version) core.Document {
+	d := core.Document{ID: srv.ID, Name: srv.Name, Title: srv.Title, Description: srv.Description, Readme: v.Readme[:min(len(v.Readme), maxReadme)],
 		Keywords: srv.Keywords, Capabilities: v.Capabilities, Installs: srv.Installs, Score: srv.Described(), UpdatedAt: srv.UpdatedAt}
-	if srv.Latest.State == hub.Deprecated { // deprecated servers come last when sorted by quality
+	if srv.Latest.State == core.Deprecated { // deprecated servers come last when sorted by quality
 		d.Score = 0
 	}
 
@@ -33,18 +33,18 @@ func Document(srv *hub.Server, v *hub.Version) hub.Document {
 		origin = "mirrored"
 	}
 
-	d.Labels = hub.Labels{
-		hub.FacetCategory: srv.Categories, hub.FacetPackage: srv.Latest.PackageTypes, hub.FacetTransport: srv.Latest.Transports,
-		hub.FacetRuntime: listOf(srv.Latest.Runtime), hub.FacetLicense: listOf(srv.License), hub.FacetPublisher: listOf(srv.Name.Scope()),
-		hub.FacetOrigin: {origin}, hub.FacetAudience: audienceOf(srv), hub.FacetLanguage: languages(srv.Latest), hub.FacetHost: {wildcardLabel}, hub.FacetPlatform: {wildcardLabel},
+	d.Labels = core.Labels{
+		core.FacetCategory: srv.Categories, core.FacetPackage: srv.Latest.PackageTypes, core.FacetTransport: srv.Latest.Transports,
+		core.FacetRuntime: listOf(srv.Latest.Runtime), core.FacetLicense: listOf(srv.License), core.FacetPublisher: listOf(srv.Name.Scope()),
+		core.FacetOrigin: {origin}, core.FacetAudience: audienceOf(srv), core.FacetLanguage: languages(srv.Latest), core.FacetHost: {wildcardLabel}, core.FacetPlatform: {wildcardLabel},
 	}
 
 	for least := 10; srv.Security.Known && least <= srv.Security.Points; least += 10 {
-		d.Labels[hub.FacetSecurity] = append(d.Labels[hub.FacetSecurity], strconv.Itoa(least))
+		d.Labels[core.FacetSecurity] = append(d.Labels[core.FacetSecurity], strconv.Itoa(least))
 	}
 
 	for _, c := range v.Capabilities {
-		facet := map[hub.CapabilityType]hub.Facet{hub.Tool: hub.FacetTool, hub.Resource: hub.FacetResource, hub.Prompt: hub.FacetPrompt}[c.Type]
+		facet := map[core.CapabilityType]core.Facet{core.Tool: core.FacetTool, core.Resource: core.FacetResource, core.Prompt: core.FacetPrompt}[c.Type]
 		if facet != "" && !slices.Contains(d.Labels[facet], c.Name) {
 			d.Labels[facet] = append(d.Labels[facet], c.Name)
 		}
@@ -54,7 +54,7 @@ func Document(srv *hub.Server, v *hub.Version) hub.Document {
 		manifestLabels(d.Labels, m)
 	}
 
-	for _, f := range hub.Facets { // filters are normalized, so other spellings would never be found
+	for _, f := range core.Facets { // filters are normalized, so other spellings would never be found
 		if values := d.Labels[f]; values != nil {
 			d.Labels[f] = normalizeValues(f, values)
 		}
@@ -64,7 +64,7 @@ func Document(srv *hub.Server, v *hub.Version) hub.Document {
 }
 
 // normalizeValues returns the normalized values of a facet without duplicates: "Dev Tools" and "dev-tools" are one.
-func normalizeValues(f hub.Facet, list []string) []string {
+func normalizeValues(f core.Facet, list []string) []string {
 	var out []string
 
 	seen := map[string]bool{"": true}
@@ -78,12 +78,12 @@ func normalizeValues(f hub.Facet, list []string) []string {
 }
 
 // Keywords returns the categories and keywords of a server without duplicates in another spelling.
-func Keywords(srv *hub.Server) []string {
+func Keywords(srv *core.Server) []string {
 	var out []string
 
 	seen := map[string]bool{}
 	for _, w := range slices.Concat(srv.Categories, srv.Keywords) {
-		if key := NormalizeValue(hub.FacetCategory, w); key != "" && !seen[key] {
+		if key := NormalizeValue(core.FacetCategory, w); key != "" && !seen[key] {
 			seen[key] = true
 
 			out = append(out, w)
@@ -102,7 +102,7 @@ func listOf(value string) []string {
 }
 
 // languages returns the programming languages that the packages of a server indicate.
-func languages(f hub.LatestFacts) []string {
+func languages(f core.LatestFacts) []string {
 	var out []string
 
 	add := func(lang string) {
@@ -133,7 +133,7 @@ func identifiers(m *manifest.Manifest) []string {
 			id = p.RegistryType + ":" + p.Identifier
 		}
 
-		if id = NormalizeValue(hub.FacetIdentifier, id); !strings.HasSuffix(id, ":") && !slices.Contains(out, id) {
+		if id = NormalizeValue(core.FacetIdentifier, id); !strings.HasSuffix(id, ":") && !slices.Contains(out, id) {
 			out = append(out, id)
 		}
 	}
@@ -143,17 +143,17 @@ func identifiers(m *manifest.Manifest) []string {
 	return out
 }
 
-func manifestLabels(l hub.Labels, m *manifest.Manifest) {
+func manifestLabels(l core.Labels, m *manifest.Manifest) {
 	if len(m.Hosts) > 0 {
-		l[hub.FacetHost] = normalizeValues(hub.FacetHost, m.Hosts)
+		l[core.FacetHost] = normalizeValues(core.FacetHost, m.Hosts)
 	}
 
 	if systems := manifest.Systems(m); len(systems) > 0 {
-		l[hub.FacetPlatform] = systems
+		l[core.FacetPlatform] = systems
 	}
 
-	l[hub.FacetProtocol] = listOf(m.Engines["mcp"])
-	l[hub.FacetIdentifier] = identifiers(m)
+	l[core.FacetProtocol] = listOf(m.Engines["mcp"])
+	l[core.FacetIdentifier] = identifiers(m)
 
 	p := m.Permissions
 	if p == nil {
@@ -173,11 +173,11 @@ func manifestLabels(l hub.Labels, m *manifest.Manifest) {
 	add("secrets", len(p.Secrets) > 0)
 	add("subprocess", p.Subprocess)
 
-	l[hub.FacetPermission] = asks
+	l[core.FacetPermission] = asks
 }
 
 // vectorTexts returns the texts whose vectors represent a document.
-func vectorTexts(d hub.Document) []string {
+func vectorTexts(d core.Document) []string {
 	out := []string{describe(d)}
 	for _, c := range d.Capabilities[:min(len(d.Capabilities), maxCapabilityVectors)] {
 		out = append(out, strings.TrimSuffix(nameToWords(c.Name)+": "+c.Description, ": "))
@@ -191,8 +191,8 @@ func vectorTexts(d hub.Document) []string {
 }
 
 // describe returns the texts about the server as a whole.
-func describe(d hub.Document) string {
-	parts := slices.Concat([]string{d.Title, nameToWords(d.Name.Base()), d.Description}, d.Keywords, d.Labels[hub.FacetCategory])
+func describe(d core.Document) string {
+	parts := slices.Concat([]string{d.Title, nameToWords(d.Name.Base()), d.Description}, d.Keywords, d.Labels[core.FacetCategory])
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), ". ")
 }
 
@@ -203,7 +203,7 @@ func nameToWords(name string) string {
 	return separators.Replace(name)
 }
 
-func (s *Service) loadDocuments(ctx context.Context, servers []*hub.Server) ([]hub.Document, error) {
+func (s *Service) loadDocuments(ctx context.Context, servers []*core.Server) ([]core.Document, error) {
 	ids := make([]string, len(servers))
 	for i, srv := range servers {
 		ids[i] = srv.Latest.VersionID
@@ -214,7 +214,7 @@ func (s *Service) loadDocuments(ctx context.Context, servers []*hub.Server) ([]h
 		return nil, err
 	}
 
-	out := make([]hub.Document, 0, len(servers))
+	out := make([]core.Document, 0, len(servers))
 	for _, srv := range servers {
 		if v := versions[srv.Latest.VersionID]; v != nil { // nil if the version was replaced meanwhile; its event follows
 			out = append(out, Document(srv, v))
@@ -224,7 +224,7 @@ func (s *Service) loadDocuments(ctx context.Context, servers []*hub.Server) ([]h
 	return out, nil
 }
 
-func (s *Service) updateText(ctx context.Context, found []*hub.Server, gone []string) (func(context.Context) error, error) {
+func (s *Service) updateText(ctx context.Context, found []*core.Server, gone []string) (func(context.Context) error, error) {
 	docs, err := s.loadDocuments(ctx, found)
 
 	return func(ctx context.Context) error {
@@ -238,9 +238,9 @@ func (s *Service) updateText(ctx context.Context, found []*hub.Server, gone []st
 	}, err
 }
 
-func (s *Service) rebuildText(ctx context.Context, each func(put func([]*hub.Server) error) error) error {
-	return s.index.Rebuild(ctx, func(put func(context.Context, []hub.Document) error) error {
-		var waiting []hub.Document
+func (s *Service) rebuildText(ctx context.Context, each func(put func([]*core.Server) error) error) error {
+	return s.index.Rebuild(ctx, func(put func(context.Context, []core.Document) error) error {
+		var waiting []core.Document
 
 		flush := func() error {
 			if len(waiting) == 0 {
@@ -253,7 +253,7 @@ func (s *Service) rebuildText(ctx context.Context, each func(put func([]*hub.Ser
 			return err
 		}
 
-		err := each(func(servers []*hub.Server) error {
+		err := each(func(servers []*core.Server) error {
 			docs, err := s.loadDocuments(ctx, servers)
 			if waiting = append(waiting, docs...); err != nil || len(waiting) < 1000 {
 				return err
@@ -269,7 +269,7 @@ func (s *Service) rebuildText(ctx context.Context, each func(put func([]*hub.Ser
 	})
 }
 
-func (s *Service) updateVectors(ctx context.Context, found []*hub.Server, gone []string) (func(context.Context) error, error) {
+func (s *Service) updateVectors(ctx context.Context, found []*core.Server, gone []string) (func(context.Context) error, error) {
 	docs, err := s.vectorDocs(ctx, found)
 
 	return func(ctx context.Context) error {
@@ -283,9 +283,9 @@ func (s *Service) updateVectors(ctx context.Context, found []*hub.Server, gone [
 	}, err
 }
 
-func (s *Service) rebuildVectors(ctx context.Context, each func(put func([]*hub.Server) error) error) error {
-	return s.vectors.Rebuild(ctx, func(put func(context.Context, []hub.VectorDoc) error) error {
-		return each(func(servers []*hub.Server) error {
+func (s *Service) rebuildVectors(ctx context.Context, each func(put func([]*core.Server) error) error) error {
+	return s.vectors.Rebuild(ctx, func(put func(context.Context, []core.VectorDoc) error) error {
+		return each(func(servers []*core.Server) error {
 			docs, err := s.vectorDocs(ctx, servers)
 			if err != nil || len(docs) == 0 {
 				return err
@@ -297,7 +297,7 @@ func (s *Service) rebuildVectors(ctx context.Context, each func(put func([]*hub.
 }
 
 // vectorDocs embeds servers. If the model limits the rate of requests, it waits and continues.
-func (s *Service) vectorDocs(ctx context.Context, servers []*hub.Server) ([]hub.VectorDoc, error) {
+func (s *Service) vectorDocs(ctx context.Context, servers []*core.Server) ([]core.VectorDoc, error) {
 	docs, err := s.loadDocuments(ctx, servers)
 	if err != nil {
 		return nil, err
@@ -334,7 +334,7 @@ func (s *Service) vectorDocs(ctx context.Context, servers []*hub.Server) ([]hub.
 		}
 	}
 
-	out := make([]hub.VectorDoc, len(docs))
+	out := make([]core.VectorDoc, len(docs))
 
 	start := 0
 	for i, d := range docs {
@@ -348,7 +348,7 @@ func (s *Service) vectorDocs(ctx context.Context, servers []*hub.Server) ([]hub.
 			parts[j] = adjustDocument(p, hubness)
 		}
 
-		out[i] = hub.VectorDoc{ID: d.ID, Labels: d.Labels, Parts: parts}
+		out[i] = core.VectorDoc{ID: d.ID, Labels: d.Labels, Parts: parts}
 		start = ends[i]
 	}
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const (
@@ -15,16 +15,16 @@ const (
 )
 
 // explainEmptyFilter says which value of a filter no server has, and which values exist, or returns "".
-func (s *Service) explainEmptyFilter(ctx context.Context, filter hub.Labels) string {
+func (s *Service) explainEmptyFilter(ctx context.Context, filter core.Labels) string {
 	left := maxChecked
 
-	for _, f := range hub.Facets {
+	for _, f := range core.Facets {
 		for _, v := range filter[f] {
 			if left--; left < 0 {
 				return ""
 			}
 
-			has, err := s.index.Search(ctx, hub.SearchQuery{Filter: s.withWildcard(hub.Labels{f: {v}})})
+			has, err := s.index.Search(ctx, core.SearchQuery{Filter: s.withWildcard(core.Labels{f: {v}})})
 			if err != nil {
 				return ""
 			}
@@ -39,10 +39,10 @@ func (s *Service) explainEmptyFilter(ctx context.Context, filter hub.Labels) str
 }
 
 // suggestValues lists the most frequent values of a facet. For publishers, it lists those with a similar name.
-func (s *Service) suggestValues(ctx context.Context, f hub.Facet, written string) string {
+func (s *Service) suggestValues(ctx context.Context, f core.Facet, written string) string {
 	var values []string
 
-	if f == hub.FacetPublisher {
+	if f == core.FacetPublisher {
 		found, _ := s.index.Search(ctx, suggestQuery("@"+written)) // without a result there is nothing to list
 
 		servers, _ := s.serversByID(ctx, idsOf(found.Hits))
@@ -52,7 +52,7 @@ func (s *Service) suggestValues(ctx context.Context, f hub.Facet, written string
 
 		slices.Sort(values)
 		values = slices.Compact(values)
-	} else if all, err := s.index.Search(ctx, hub.SearchQuery{Facets: []hub.Facet{f}}); err == nil {
+	} else if all, err := s.index.Search(ctx, core.SearchQuery{Facets: []core.Facet{f}}); err == nil {
 		for _, c := range s.expandWildcard(f, all.Facets[f]) {
 			values = append(values, c.Value)
 		}
@@ -62,5 +62,5 @@ func (s *Service) suggestValues(ctx context.Context, f hub.Facet, written string
 		return ""
 	}
 
-	return "; available: " + hub.Some(values, maxListed)
+	return "; available: " + core.Some(values, maxListed)
 }

@@ -6,18 +6,18 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Named returns the server whose current or former full name is a text, or nil. It leaves out withdrawn servers, as all searches do.
-func (s *Service) Named(ctx context.Context, text string) (*hub.Server, error) {
-	name, invalid := hub.ParseMirrorName(strings.TrimPrefix(strings.Trim(text, " \t\"'"), "@"))
+func (s *Service) Named(ctx context.Context, text string) (*core.Server, error) {
+	name, invalid := core.ParseMirrorName(strings.TrimPrefix(strings.Trim(text, " \t\"'"), "@"))
 	if invalid != nil {
 		return nil, nil //nolint:nilerr // other texts are words
 	}
 
 	srv, err := s.store.Server(ctx, string(name))
-	if hub.KindOf(err) == hub.NotFound || err == nil && !srv.Latest.State.Resolvable() {
+	if core.KindOf(err) == core.NotFound || err == nil && !srv.Latest.State.Resolvable() {
 		return nil, nil
 	}
 
@@ -26,12 +26,12 @@ func (s *Service) Named(ctx context.Context, text string) (*hub.Server, error) {
 
 // namedFirst puts the server with exactly the name that was searched for before all other hits, even if the index does not have
 // it yet. With filters, it must be among the hits.
-func namedFirst(p *Page, q Query, named *hub.Server, hits []hub.Hit) []hub.Hit {
+func namedFirst(p *Page, q Query, named *core.Server, hits []core.Hit) []core.Hit {
 	if named == nil {
 		return hits
 	}
 
-	at := slices.IndexFunc(hits, func(h hub.Hit) bool { return h.ID == named.ID })
+	at := slices.IndexFunc(hits, func(h core.Hit) bool { return h.ID == named.ID })
 
 	switch {
 	case at >= 0:
@@ -42,16 +42,16 @@ func namedFirst(p *Page, q Query, named *hub.Server, hits []hub.Hit) []hub.Hit {
 
 	p.Total = max(p.Total, int64(len(hits)+1))
 
-	return slices.Concat([]hub.Hit{{ID: named.ID}}, hits)
+	return slices.Concat([]core.Hit{{ID: named.ID}}, hits)
 }
 
 // withCurrentNames returns a filter in which publishers have the names that they have today.
-func (s *Service) withCurrentNames(ctx context.Context, filter hub.Labels) (hub.Labels, error) {
-	if len(filter[hub.FacetPublisher]) == 0 {
+func (s *Service) withCurrentNames(ctx context.Context, filter core.Labels) (core.Labels, error) {
+	if len(filter[core.FacetPublisher]) == 0 {
 		return filter, nil
 	}
 
-	publishers := slices.Clone(filter[hub.FacetPublisher])
+	publishers := slices.Clone(filter[core.FacetPublisher])
 
 	current, err := s.store.CurrentNames(ctx, publishers...)
 	if err != nil {
@@ -65,22 +65,22 @@ func (s *Service) withCurrentNames(ctx context.Context, filter hub.Labels) (hub.
 	}
 
 	filter = maps.Clone(filter)
-	filter[hub.FacetPublisher] = publishers
+	filter[core.FacetPublisher] = publishers
 
 	return filter, nil
 }
 
 // originalsFirst keeps servers that anyone could publish here behind the server of the starter catalog whose name is the text.
 // servers are those of the hits.
-func originalsFirst(hits []hub.Hit, servers []*hub.Server, text string) {
-	wanted, copyAt := hub.Name(strings.Join(strings.Fields(text), "-")).Stem(), -1
+func originalsFirst(hits []core.Hit, servers []*core.Server, text string) {
+	wanted, copyAt := core.Name(strings.Join(strings.Fields(text), "-")).Stem(), -1
 
 	for i, srv := range servers {
 		switch {
 		case srv == nil || strings.Contains(text, "/"):
 		case copyAt < 0 && !srv.Mirrored() && srv.Restriction == "":
 			copyAt = i
-		case copyAt >= 0 && srv.Origin == "starter" && srv.Latest.State == hub.Published && srv.Name.Stem() == wanted:
+		case copyAt >= 0 && srv.Origin == "starter" && srv.Latest.State == core.Published && srv.Name.Stem() == wanted:
 			original := hits[i]
 			copy(hits[copyAt+1:i+1], hits[copyAt:i])
 			hits[copyAt] = original

@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/mcphub/mcphub/internal/analysis"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const (
@@ -108,12 +108,12 @@ func (m matcher) matches(text string) bool {
 }
 
 // explain returns the reasons why a server matches, the strongest first.
-func (m matcher) explain(srv *hub.Server, v versionTexts) []hub.Reason {
-	out := make([]hub.Reason, 0, maxReasons)
+func (m matcher) explain(srv *core.Server, v versionTexts) []core.Reason {
+	out := make([]core.Reason, 0, maxReasons)
 	inside := m.restrictTo(v.lower)
 	add := func(m matcher, field, value string) {
 		if len(out) < maxReasons && value != "" && m.matches(value) {
-			out = append(out, hub.Reason{Field: field, Value: value})
+			out = append(out, core.Reason{Field: field, Value: value})
 		}
 	}
 	add(m, "name", string(srv.Name))
@@ -131,8 +131,8 @@ func (m matcher) explain(srv *hub.Server, v versionTexts) []hub.Reason {
 		add(inside, string(c.Type), c.Name)
 	}
 
-	if f := m.highlight(hub.Plain(srv.Description)); f != nil {
-		out = append(out[:min(len(out), maxReasons-1)], hub.Reason{Field: "description", Text: f})
+	if f := m.highlight(core.Plain(srv.Description)); f != nil {
+		out = append(out[:min(len(out), maxReasons-1)], core.Reason{Field: "description", Text: f})
 	}
 
 	for i, c := range v.Capabilities {
@@ -141,31 +141,31 @@ func (m matcher) explain(srv *hub.Server, v versionTexts) []hub.Reason {
 		}
 
 		if f := inside.highlight(c.Description); f != nil {
-			out = append(out, hub.Reason{Field: string(c.Type), Value: c.Name, Text: f})
+			out = append(out, core.Reason{Field: string(c.Type), Value: c.Name, Text: f})
 		}
 
 		for _, input := range v.inputs[i] {
 			if len(out) < maxReasons && inside.matches(input) {
-				out = append(out, hub.Reason{Field: "input", Value: c.Name + "." + input})
+				out = append(out, core.Reason{Field: "input", Value: c.Name + "." + input})
 			}
 		}
 	}
 
 	if len(out) == 0 {
 		if f := inside.highlight(v.Readme); f != nil {
-			out = append(out, hub.Reason{Field: "readme", Text: f})
+			out = append(out, core.Reason{Field: "readme", Text: f})
 		}
 	}
 
 	if len(out) == 0 {
-		out = append(out, hub.Reason{Field: "meaning"})
+		out = append(out, core.Reason{Field: "meaning"})
 	}
 
 	return out
 }
 
 // highlight returns the part of a text around its first match, with the matching words marked, or nil if there is none.
-func (m matcher) highlight(text string) []hub.Fragment {
+func (m matcher) highlight(text string) []core.Fragment {
 	if len(text) > maxHighlighted {
 		text = strings.ToValidUTF8(text[:maxHighlighted], "")
 	}
@@ -177,8 +177,8 @@ func (m matcher) highlight(text string) []hub.Fragment {
 		return nil
 	}
 
-	out := make([]hub.Fragment, 0, 8) // enough for most texts
-	from := 0                         // start of the last fragment
+	out := make([]core.Fragment, 0, 8) // enough for most texts
+	from := 0                          // start of the last fragment
 	add := func(start, end int, hit bool) {
 		if n := len(out); n > 0 && out[n-1].Hit == hit {
 			out[n-1].Text = text[from:end]
@@ -186,7 +186,7 @@ func (m matcher) highlight(text string) []hub.Fragment {
 		}
 
 		from = start
-		out = append(out, hub.Fragment{Text: text[start:end], Hit: hit})
+		out = append(out, core.Fragment{Text: text[start:end], Hit: hit})
 	}
 	at := 1 + strings.LastIndexByte(text[:next], ' ')
 	chars, before, after := 0, "", false
@@ -228,7 +228,7 @@ func (m matcher) highlight(text string) []hub.Fragment {
 	if last := &out[len(out)-1]; after && !last.Hit {
 		last.Text += "…"
 	} else if after {
-		out = append(out, hub.Fragment{Text: "…"})
+		out = append(out, core.Fragment{Text: "…"})
 	}
 
 	return out

@@ -11,7 +11,7 @@ import (
 	"sync"
 
 	"github.com/mcphub/mcphub/internal/analysis"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // How results are ranked. The values were chosen with the evaluation in bench/search.
@@ -33,34 +33,34 @@ const MaxValues = 12
 
 // Result is one server that matches.
 type Result struct {
-	Server *hub.Server
-	Why    []hub.Reason  // best first; none if the query has no text
-	Also   []*hub.Server // other entries for the same package
+	Server *core.Server
+	Why    []core.Reason  // best first; none if the query has no text
+	Also   []*core.Server // other entries for the same package
 }
 
 // Page is one page of results.
 type Page struct {
-	Text      string     // the query without its filters
-	Filter    hub.Labels // the filters of the query
-	Corrected string     // the corrected text, if it was searched for instead of Text
+	Text      string      // the query without its filters
+	Filter    core.Labels // the filters of the query
+	Corrected string      // the corrected text, if it was searched for instead of Text
 	Results   []Result
 	Total     int64
-	Facets    map[hub.Facet][]hub.FacetCount // each facet is counted without its own filter
-	Next      bool                           // there are more results
-	Notice    string                         // why the results may be incomplete
+	Facets    map[core.Facet][]core.FacetCount // each facet is counted without its own filter
+	Next      bool                             // there are more results
+	Notice    string                           // why the results may be incomplete
 
-	named *hub.Server // whose full name is Text; nil for none
+	named *core.Server // whose full name is Text; nil for none
 }
 
 // Find answers a query. If the text index is down, it searches names in the store; if the vectors are down, it searches
 // only the text index. Page.Notice says so.
 func (s *Service) Find(ctx context.Context, q Query) (*Page, error) {
-	if q.Limit < 1 || q.Limit > 100 || q.Offset < 0 || q.Offset > hub.MaxSearch {
-		return nil, hub.Errorf(hub.Invalid, "a page has 1 to 100 results and starts at 0 to %d, not %d results from %d", hub.MaxSearch, q.Limit, q.Offset).
+	if q.Limit < 1 || q.Limit > 100 || q.Offset < 0 || q.Offset > core.MaxSearch {
+		return nil, core.Errorf(core.Invalid, "a page has 1 to 100 results and starts at 0 to %d, not %d results from %d", core.MaxSearch, q.Limit, q.Offset).
 			WithHint("narrow the search with filters or more words")
 	}
 
-	q.Limit = min(q.Limit, hub.MaxSearch-q.Offset)
+	q.Limit = min(q.Limit, core.MaxSearch-q.Offset)
 
 	ctx, release, err := s.limiter.Acquire(ctx)
 	if err != nil {
@@ -94,13 +94,13 @@ func (s *Service) Find(ctx context.Context, q Query) (*Page, error) {
 		text = cmp.Or(p.Corrected, text)
 	}
 
-	var hinted hub.Labels
-	if q.Sort == hub.ByRelevance && !q.Exact {
+	var hinted core.Labels
+	if q.Sort == core.ByRelevance && !q.Exact {
 		text, hinted = extractHints(text)
 	}
 
-	nearest := sync.OnceValues(func() ([]hub.Hit, error) {
-		if q.Sort != hub.ByRelevance {
+	nearest := sync.OnceValues(func() ([]core.Hit, error) {
+		if q.Sort != core.ByRelevance {
 			return nil, nil
 		}
 
@@ -113,7 +113,7 @@ func (s *Service) Find(ctx context.Context, q Query) (*Page, error) {
 	hits, err := s.rank(ctx, q, p, text, hinted, nearest)
 	_, vectorErr := nearest()
 
-	if hub.KindOf(err) == hub.Unavailable {
+	if core.KindOf(err) == core.Unavailable {
 		s.log.WarnContext(ctx, "search engine failed; searching names", "error", err)
 		return p, s.searchNames(ctx, p, q, "the search engine is unavailable; only names were searched")
 	}
@@ -142,7 +142,7 @@ func (s *Service) notice(ctx context.Context, q Query, p *Page, empty bool, vect
 	switch {
 	case empty && !s.textFollower.filled.Load():
 		return "the search index is being built; some servers may be missing"
-	case s.vectorFollower != nil && !s.vectorFollower.filled.Load() && p.Text != "" && q.Sort == hub.ByRelevance:
+	case s.vectorFollower != nil && !s.vectorFollower.filled.Load() && p.Text != "" && q.Sort == core.ByRelevance:
 		return "semantic search is not ready yet; results match keywords only"
 	case empty && len(p.Filter) > 0:
 		return s.explainEmptyFilter(ctx, p.Filter)
@@ -183,7 +183,7 @@ func (s *Service) hasKnownWord(text string) bool {
 
 // searchVectors returns the servers whose meaning is nearest to that of a text. A text that a user typed is compared
 // differently than the description of a server: see addConcepts and adjustQuery.
-func (s *Service) searchVectors(ctx context.Context, text string, filter hub.Labels, limit int, byUser bool) ([]hub.Hit, error) {
+func (s *Service) searchVectors(ctx context.Context, text string, filter core.Labels, limit int, byUser bool) ([]core.Hit, error) {
 	if s.vectorFollower == nil || strings.TrimSpace(text) == "" || !s.vectorFollower.filled.Load() {
 		return nil, nil
 	}
@@ -209,12 +209,12 @@ func (s *Service) searchVectors(ctx context.Context, text string, filter hub.Lab
 		v, threshold = addConcepts(v, concepts), minQuerySimilarity
 	}
 
-	hits, err := s.vectors.Nearest(ctx, hub.VectorQuery{Vector: adjustQuery(v, byUser), Filter: s.audiences.filter(ctx, filter), Limit: limit})
+	hits, err := s.vectors.Nearest(ctx, core.VectorQuery{Vector: adjustQuery(v, byUser), Filter: s.audiences.filter(ctx, filter), Limit: limit})
 	if err != nil {
 		return nil, err
 	}
 
-	end := slices.IndexFunc(hits, func(h hub.Hit) bool { return similarity(h.Score, byUser) < threshold })
+	end := slices.IndexFunc(hits, func(h core.Hit) bool { return similarity(h.Score, byUser) < threshold })
 	if end < 0 {
 		end = len(hits)
 	}
@@ -224,10 +224,10 @@ func (s *Service) searchVectors(ctx context.Context, text string, filter hub.Lab
 
 // rank returns the hits of both indexes, best first, and sets the total and the facets of the page. nearest returns the
 // hits of the vectors; if it fails, only the text index counts.
-func (s *Service) rank(ctx context.Context, q Query, p *Page, text string, hinted hub.Labels, nearest func() ([]hub.Hit, error)) ([]hub.Hit, error) {
-	textQuery := hub.SearchQuery{Text: text, Filter: s.withWildcard(p.Filter), Among: q.Among, Sort: q.Sort, Facets: q.Facets, Limit: min(hub.MaxSearch, max(textLimit, q.Offset+q.Limit+1))}
-	if q.Sort != hub.ByRelevance || strings.TrimSpace(text) == "" {
-		textQuery.Limit = min(hub.MaxSearch, q.Offset+q.Limit+1)
+func (s *Service) rank(ctx context.Context, q Query, p *Page, text string, hinted core.Labels, nearest func() ([]core.Hit, error)) ([]core.Hit, error) {
+	textQuery := core.SearchQuery{Text: text, Filter: s.withWildcard(p.Filter), Among: q.Among, Sort: q.Sort, Facets: q.Facets, Limit: min(core.MaxSearch, max(textLimit, q.Offset+q.Limit+1))}
+	if q.Sort != core.ByRelevance || strings.TrimSpace(text) == "" {
+		textQuery.Limit = min(core.MaxSearch, q.Offset+q.Limit+1)
 	}
 
 	textQuery.Also = func() []string {
@@ -274,12 +274,12 @@ func (s *Service) rank(ctx context.Context, q Query, p *Page, text string, hinte
 const minScoreShare = 0.025
 
 // searchText searches the text index.
-func (s *Service) searchText(ctx context.Context, q hub.SearchQuery) (hub.SearchResult, error) {
-	if q.Sort == hub.ByRelevance || q.Text == "" {
+func (s *Service) searchText(ctx context.Context, q core.SearchQuery) (core.SearchResult, error) {
+	if q.Sort == core.ByRelevance || q.Text == "" {
 		return s.index.Search(ctx, q)
 	}
 
-	best, err := s.index.Search(ctx, hub.SearchQuery{Text: q.Text, Filter: q.Filter, Among: q.Among, Limit: hub.MaxSearch})
+	best, err := s.index.Search(ctx, core.SearchQuery{Text: q.Text, Filter: q.Filter, Among: q.Among, Limit: core.MaxSearch})
 	if err != nil {
 		return best, err
 	}
@@ -287,25 +287,25 @@ func (s *Service) searchText(ctx context.Context, q hub.SearchQuery) (hub.Search
 	minScore := 0.0
 
 	for _, h := range best.Hits {
-		if h.Tier == hub.TierWords { // matches of the name score many times higher
+		if h.Tier == core.TierWords { // matches of the name score many times higher
 			minScore = max(minScore, minScoreShare*h.Score)
 		}
 	}
 
-	good := slices.DeleteFunc(best.Hits, func(h hub.Hit) bool { return h.Score < minScore && h.Tier == hub.TierWords })
+	good := slices.DeleteFunc(best.Hits, func(h core.Hit) bool { return h.Score < minScore && h.Tier == core.TierWords })
 	q.Text, q.Among = "", idsOf(good)
 
 	return s.index.Search(ctx, q)
 }
 
 // countFilteredFacets counts each facet that has a filter without that filter, so that users can choose another value.
-func (s *Service) countFilteredFacets(ctx context.Context, q Query, p *Page, ask hub.SearchQuery) error {
+func (s *Service) countFilteredFacets(ctx context.Context, q Query, p *Page, ask core.SearchQuery) error {
 	for _, f := range q.Facets {
 		if len(p.Filter[f]) == 0 {
 			continue
 		}
 
-		ask.Filter, ask.Facets, ask.Limit = s.withWildcard(withoutFacet(p.Filter, f)), []hub.Facet{f}, 0
+		ask.Filter, ask.Facets, ask.Limit = s.withWildcard(withoutFacet(p.Filter, f)), []core.Facet{f}, 0
 
 		res, err := s.searchText(ctx, ask)
 		if err != nil {
@@ -313,7 +313,7 @@ func (s *Service) countFilteredFacets(ctx context.Context, q Query, p *Page, ask
 		}
 
 		if p.Facets == nil {
-			p.Facets = map[hub.Facet][]hub.FacetCount{}
+			p.Facets = map[core.Facet][]core.FacetCount{}
 		}
 
 		p.Facets[f] = res.Facets[f]
@@ -330,7 +330,7 @@ func (s *Service) trimFacets(p *Page) {
 	}
 }
 
-func idsOf(hits []hub.Hit) []string {
+func idsOf(hits []core.Hit) []string {
 	out := make([]string, len(hits))
 	for i, h := range hits {
 		out[i] = h.ID
@@ -340,18 +340,18 @@ func idsOf(hits []hub.Hit) []string {
 }
 
 // serversByID returns servers in the order of ids, without those that were removed or can no longer be installed.
-func (s *Service) serversByID(ctx context.Context, ids []string) ([]*hub.Server, error) {
+func (s *Service) serversByID(ctx context.Context, ids []string) ([]*core.Server, error) {
 	out, err := s.servers.get(ctx, ids)
-	viewer := hub.ViewerOf(ctx)
+	viewer := core.ViewerOf(ctx)
 
-	return slices.DeleteFunc(out, func(srv *hub.Server) bool {
+	return slices.DeleteFunc(out, func(srv *core.Server) bool {
 		return srv == nil || !srv.Latest.State.Resolvable() || !viewer.Sees(srv.Name, srv.Restriction)
 	}), err
 }
 
 // fillPage adds the servers of this page, with the reasons why they match.
-func (s *Service) fillPage(ctx context.Context, p *Page, q Query, text string, hits []hub.Hit) error {
-	var also map[string][]*hub.Server
+func (s *Service) fillPage(ctx context.Context, p *Page, q Query, text string, hits []core.Hit) error {
+	var also map[string][]*core.Server
 
 	if !q.Unmerged {
 		var err error
@@ -359,7 +359,7 @@ func (s *Service) fillPage(ctx context.Context, p *Page, q Query, text string, h
 		found := len(hits)
 
 		words := p.Text
-		if q.Sort != hub.ByRelevance {
+		if q.Sort != core.ByRelevance {
 			words = "" // the order is given
 		}
 
@@ -376,7 +376,7 @@ func (s *Service) fillPage(ctx context.Context, p *Page, q Query, text string, h
 
 	start := min(q.Offset, len(hits))
 	if q.After != "" {
-		if i := slices.IndexFunc(hits, func(h hub.Hit) bool { return h.ID == q.After }); i >= 0 {
+		if i := slices.IndexFunc(hits, func(h core.Hit) bool { return h.ID == q.After }); i >= 0 {
 			start = i + 1
 		}
 	}
@@ -432,20 +432,20 @@ func (s *Service) searchNames(ctx context.Context, p *Page, q Query, notice stri
 
 	p.Corrected, p.Notice = "", notice
 
-	rows, err := s.store.Page(ctx, hub.CatalogQuery{Limit: q.Limit, Version: "latest", Search: strings.TrimPrefix(strings.TrimSpace(p.Text), "@")})
+	rows, err := s.store.Page(ctx, core.CatalogQuery{Limit: q.Limit, Version: "latest", Search: strings.TrimPrefix(strings.TrimSpace(p.Text), "@")})
 	if err != nil {
 		return err
 	}
 
 	if p.named != nil {
-		rows = slices.DeleteFunc(rows, func(row hub.CatalogRow) bool { return row.Name == p.named.Name })
-		rows = slices.Insert(rows[:min(len(rows), q.Limit-1)], 0, hub.CatalogRow{Name: p.named.Name})
+		rows = slices.DeleteFunc(rows, func(row core.CatalogRow) bool { return row.Name == p.named.Name })
+		rows = slices.Insert(rows[:min(len(rows), q.Limit-1)], 0, core.CatalogRow{Name: p.named.Name})
 	}
 
 	p.Total = int64(len(rows))
 	for _, row := range rows {
 		srv, err := s.store.Server(ctx, string(row.Name))
-		if hub.KindOf(err) == hub.NotFound {
+		if core.KindOf(err) == core.NotFound {
 			continue
 		}
 

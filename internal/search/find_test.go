@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/search"
 )
 
@@ -15,21 +15,21 @@ import (
 func catalog(t *testing.T) *fixture {
 	t.Helper()
 	f := newFixture(t)
-	f.add("@acme/postgres", "Read-only SQL for PostgreSQL", func(s *hub.Server, v *hub.Version) {
+	f.add("@acme/postgres", "Read-only SQL for PostgreSQL", func(s *core.Server, v *core.Version) {
 		s.License, s.Title, s.Categories = "MIT", "Postgres", []string{"databases"}
 		v.Manifest = []byte(`{"servers":{"a":{"command":"npx","args":["-y","@acme/pg@1.0.0"]},"b":{"command":"docker","args":["run","-i","--rm","acme/pg:1"]}}}`)
-		v.Facts = hub.LatestFacts{PackageTypes: []string{"npm"}, Transports: []string{"stdio"}, Runtime: "node"}
-		v.Capabilities = []hub.Capability{{Type: hub.Tool, Name: "run_query", Description: "Runs a statement", Schema: json.RawMessage(`{"properties":{"statement":{}}}`)}}
+		v.Facts = core.LatestFacts{PackageTypes: []string{"npm"}, Transports: []string{"stdio"}, Runtime: "node"}
+		v.Capabilities = []core.Capability{{Type: core.Tool, Name: "run_query", Description: "Runs a statement", Schema: json.RawMessage(`{"properties":{"statement":{}}}`)}}
 	})
-	f.add("@acme/calendar", "Books and moves appointments", func(s *hub.Server, v *hub.Version) {
+	f.add("@acme/calendar", "Books and moves appointments", func(s *core.Server, v *core.Version) {
 		s.License = "Apache-2.0"
-		v.Facts = hub.LatestFacts{PackageTypes: []string{"pypi"}, Transports: []string{"stdio"}, Runtime: "python"}
+		v.Facts = core.LatestFacts{PackageTypes: []string{"pypi"}, Transports: []string{"stdio"}, Runtime: "python"}
 		v.Manifest = []byte(`{"hosts":["Cursor"],"platforms":["darwin/arm64"],"engines":{"mcp":"2025-06-18"},"permissions":{"network":{"outbound":["api.example.com:443"]},"secrets":["KEY"]}}`)
 	})
-	f.add("@other/weather", "Weather forecasts for any city", func(s *hub.Server, v *hub.Version) {
+	f.add("@other/weather", "Weather forecasts for any city", func(s *core.Server, v *core.Version) {
 		v.Manifest = []byte(`{"servers":{"a":{"url":"https://mcp.other.example/mcp"}}}`)
-		v.Facts = hub.LatestFacts{PackageTypes: []string{"remote"}, Transports: []string{"streamable-http"}, Runtime: "remote"}
-		v.Capabilities = []hub.Capability{{Type: hub.Tool, Name: "get_forecast", Description: "Fetches the page at a url", Schema: json.RawMessage(`{"properties":{"city":{}}}`)}}
+		v.Facts = core.LatestFacts{PackageTypes: []string{"remote"}, Transports: []string{"streamable-http"}, Runtime: "remote"}
+		v.Capabilities = []core.Capability{{Type: core.Tool, Name: "get_forecast", Description: "Fetches the page at a url", Schema: json.RawMessage(`{"properties":{"city":{}}}`)}}
 	})
 	must(t, f.Reindex(t.Context()))
 
@@ -70,13 +70,13 @@ func TestFilters(t *testing.T) {
 		"platform:macos": "@acme/calendar @acme/postgres @other/weather", "platform:linux": "@acme/postgres @other/weather",
 		"protocol:2025-06-18": "@acme/calendar", "category:databases": "@acme/postgres", "origin:here": "", "lang:js,py": "@acme/calendar @acme/postgres", "runtime:remote weather": "@other/weather",
 	} {
-		p := f.page(search.Query{Text: text, Sort: hub.ByName})
+		p := f.page(search.Query{Text: text, Sort: core.ByName})
 		if names(p) != want {
 			t.Errorf("%q finds %q, want %q", text, names(p), want)
 		}
 	}
 
-	p := f.page(search.Query{Text: "weather", Filter: hub.Labels{hub.FacetLicense: {"MIT"}}})
+	p := f.page(search.Query{Text: "weather", Filter: core.Labels{core.FacetLicense: {"MIT"}}})
 	if strings.Contains(names(p), "weather") {
 		t.Errorf("a filter beside the text lets %q through", names(p))
 	}
@@ -85,14 +85,14 @@ func TestFilters(t *testing.T) {
 // TestSorted: if results are sorted by another order than relevance, they only contain good matches.
 func TestSorted(t *testing.T) {
 	f := catalog(t)
-	f.add("@a/first", "Draws charts", func(_ *hub.Server, v *hub.Version) {
+	f.add("@a/first", "Draws charts", func(_ *core.Server, v *core.Version) {
 		v.Readme = strings.Repeat("It draws charts of all kinds, with axes and legends. ", 30) + "One of them shows a forecast."
 	})
 	must(t, f.Reindex(t.Context()))
 
-	for sort, want := range map[hub.SearchSort]string{hub.ByRelevance: "@other/weather @a/first", hub.ByName: "@other/weather"} {
-		p := f.page(search.Query{Text: "forecast", Sort: sort, Facets: []hub.Facet{hub.FacetPublisher}})
-		if got := names(p); got != want || int(p.Total) != len(p.Results) || len(p.Facets[hub.FacetPublisher]) != len(p.Results) {
+	for sort, want := range map[core.SearchSort]string{core.ByRelevance: "@other/weather @a/first", core.ByName: "@other/weather"} {
+		p := f.page(search.Query{Text: "forecast", Sort: sort, Facets: []core.Facet{core.FacetPublisher}})
+		if got := names(p); got != want || int(p.Total) != len(p.Results) || len(p.Facets[core.FacetPublisher]) != len(p.Results) {
 			t.Errorf("%q: %s of %d, %v", sort, got, p.Total, p.Facets)
 		}
 	}
@@ -121,7 +121,7 @@ func TestPublishers(t *testing.T) {
 // TestDeprecated: deprecated servers don't come first, whatever their name.
 func TestDeprecated(t *testing.T) {
 	f := catalog(t)
-	f.add("@old/db", "Databases", func(_ *hub.Server, v *hub.Version) { v.State, v.Message = hub.Deprecated, "gone" })
+	f.add("@old/db", "Databases", func(_ *core.Server, v *core.Version) { v.State, v.Message = core.Deprecated, "gone" })
 	f.add("@new/db", "Databases", nil)
 	must(t, f.Reindex(t.Context()))
 
@@ -133,16 +133,16 @@ func TestDeprecated(t *testing.T) {
 // TestComma: a category that contains a comma can be used as filter.
 func TestComma(t *testing.T) {
 	f := catalog(t)
-	f.add("@acme/charts", "Draws", func(s *hub.Server, _ *hub.Version) { s.Categories = []string{"Data, Charts"} })
+	f.add("@acme/charts", "Draws", func(s *core.Server, _ *core.Version) { s.Categories = []string{"Data, Charts"} })
 	must(t, f.Reindex(t.Context()))
 
-	counts := f.page(search.Query{Text: "charts", Facets: []hub.Facet{hub.FacetCategory}}).Facets[hub.FacetCategory]
+	counts := f.page(search.Query{Text: "charts", Facets: []core.Facet{core.FacetCategory}}).Facets[core.FacetCategory]
 	if len(counts) == 0 {
 		t.Fatal("no category is counted")
 	}
 
-	filter := hub.Labels{}
-	search.AddFilter(filter, hub.FacetCategory, counts[0].Value)
+	filter := core.Labels{}
+	search.AddFilter(filter, core.FacetCategory, counts[0].Value)
 
 	if p := f.page(search.Query{Filter: filter}); first(p) != "@acme/charts" {
 		t.Errorf("%v finds %q", filter, names(p))
@@ -167,13 +167,13 @@ func TestUnknownValue(t *testing.T) {
 func TestFacets(t *testing.T) {
 	f := catalog(t)
 
-	p := f.page(search.Query{Text: "lang:python", Facets: []hub.Facet{hub.FacetLanguage, hub.FacetTransport}})
-	if got := fmt.Sprint(p.Facets[hub.FacetLanguage], p.Facets[hub.FacetTransport]); got != "[{javascript 1} {python 1}] [{stdio 1}]" {
+	p := f.page(search.Query{Text: "lang:python", Facets: []core.Facet{core.FacetLanguage, core.FacetTransport}})
+	if got := fmt.Sprint(p.Facets[core.FacetLanguage], p.Facets[core.FacetTransport]); got != "[{javascript 1} {python 1}] [{stdio 1}]" {
 		t.Error(got)
 	}
 
-	p = f.page(search.Query{Facets: []hub.Facet{hub.FacetPlatform}})
-	if got := fmt.Sprint(p.Facets[hub.FacetPlatform]); got != "[{darwin 3} {linux 2} {windows 2}]" {
+	p = f.page(search.Query{Facets: []core.Facet{core.FacetPlatform}})
+	if got := fmt.Sprint(p.Facets[core.FacetPlatform]); got != "[{darwin 3} {linux 2} {windows 2}]" {
 		t.Error(got)
 	}
 }
@@ -290,7 +290,7 @@ func TestPages(t *testing.T) {
 		t.Errorf("%d shown, %d different, want 45", len(seen), n)
 	}
 
-	if _, err := f.Find(t.Context(), search.Query{Limit: 0}); hub.KindOf(err) != hub.Invalid {
+	if _, err := f.Find(t.Context(), search.Query{Limit: 0}); core.KindOf(err) != core.Invalid {
 		t.Error(err)
 	}
 }
@@ -322,7 +322,7 @@ func TestRelated(t *testing.T) {
 	list, err := f.Related(t.Context(), srv, 2)
 	must(t, err)
 
-	if len(list) == 0 || len(list) > 2 || list[0].Name != "other/mysql" || slices.ContainsFunc(list, func(s *hub.Server) bool { return s.ID == srv.ID }) {
+	if len(list) == 0 || len(list) > 2 || list[0].Name != "other/mysql" || slices.ContainsFunc(list, func(s *core.Server) bool { return s.ID == srv.ID }) {
 		t.Errorf("%v", list)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const (
@@ -31,8 +31,8 @@ type follower struct {
 	state  followerState
 
 	// prepareUpdate reads and embeds the changed servers, which may take long, and returns a function that writes them.
-	prepareUpdate func(ctx context.Context, found []*hub.Server, gone []string) (write func(context.Context) error, err error)
-	rebuildEngine func(ctx context.Context, each func(put func([]*hub.Server) error) error) error
+	prepareUpdate func(ctx context.Context, found []*core.Server, gone []string) (write func(context.Context) error, err error)
+	rebuildEngine func(ctx context.Context, each func(put func([]*core.Server) error) error) error
 
 	burstStart   time.Time    // when the events started that debounce waits for; zero for none
 	lastEvent    atomic.Int64 // newest event in the store
@@ -179,7 +179,7 @@ func (f *follower) holdLease(ctx context.Context) (bool, error) {
 func (f *follower) renewLease(ctx context.Context) error {
 	held, err := f.holdLease(ctx)
 	if err == nil && !held {
-		err = hub.Errorf(hub.Conflict, "another hub is updating this engine")
+		err = core.Errorf(core.Conflict, "another hub is updating this engine")
 	}
 
 	return err
@@ -220,11 +220,11 @@ func (f *follower) followOther(ctx context.Context, last int64) error {
 // isVisible reports whether an event is about a version that users can see.
 func isVisible(action string) bool {
 	state, ok := strings.CutPrefix(action, "version.")
-	return ok && hub.State(state).Visible()
+	return ok && core.State(state).Visible()
 }
 
 // applyEvents updates the servers that changed in events.
-func (f *follower) applyEvents(ctx context.Context, events []hub.Event) error {
+func (f *follower) applyEvents(ctx context.Context, events []core.Event) error {
 	known := map[string]bool{}
 
 	var ids []string
@@ -279,7 +279,7 @@ func (f *follower) applyEvents(ctx context.Context, events []hub.Event) error {
 }
 
 // applyChange updates the engine while the lease lasts, so that it does not overwrite newer documents of another hub.
-func (f *follower) applyChange(ctx context.Context, found []*hub.Server, gone []string) error {
+func (f *follower) applyChange(ctx context.Context, found []*core.Server, gone []string) error {
 	if err := f.renewLease(ctx); err != nil {
 		return err
 	}
@@ -297,7 +297,7 @@ func (f *follower) applyChange(ctx context.Context, found []*hub.Server, gone []
 		}
 
 		if f.leaseTerm() != term {
-			return hub.Errorf(hub.Conflict, "another hub updated this engine in the meantime")
+			return core.Errorf(core.Conflict, "another hub updated this engine in the meantime")
 		}
 
 		ctx, cancel := f.untilLeaseEnds(ctx)
@@ -326,13 +326,13 @@ func (f *follower) untilLeaseEnds(ctx context.Context) (context.Context, context
 }
 
 // splitByState returns the servers that can be found, and the IDs of those that must be removed from the index.
-func (s *Service) splitByState(ctx context.Context, ids []string) (found []*hub.Server, gone []string, err error) {
+func (s *Service) splitByState(ctx context.Context, ids []string) (found []*core.Server, gone []string, err error) {
 	rows, err := s.store.ServersByID(ctx, ids)
 	if err != nil {
 		return nil, nil, err
 	}
 
-	byID := make(map[string]*hub.Server, len(rows))
+	byID := make(map[string]*core.Server, len(rows))
 	for _, srv := range rows {
 		byID[srv.ID] = srv
 	}
@@ -358,15 +358,15 @@ func (f *follower) rebuildIndex(ctx context.Context) error {
 	start := time.Now()
 	servers := 0
 
-	err = f.rebuildEngine(ctx, func(put func([]*hub.Server) error) error {
-		q := hub.ServerQuery{Sort: hub.SortName, Limit: fillBatch}
+	err = f.rebuildEngine(ctx, func(put func([]*core.Server) error) error {
+		q := core.ServerQuery{Sort: core.SortName, Limit: fillBatch}
 		for {
 			page, err := f.s.store.List(ctx, q)
 			if err != nil {
 				return err
 			}
 
-			found := make([]*hub.Server, 0, len(page))
+			found := make([]*core.Server, 0, len(page))
 			for _, srv := range page {
 				if srv.Latest.State.Resolvable() {
 					found = append(found, srv)
@@ -386,7 +386,7 @@ func (f *follower) rebuildIndex(ctx context.Context) error {
 				return f.renewLease(ctx) // the engine switches to the new index next
 			}
 
-			q.After = &hub.ServerAfter{Name: page[len(page)-1].Name}
+			q.After = &core.ServerAfter{Name: page[len(page)-1].Name}
 		}
 	})
 	if err != nil {
@@ -410,7 +410,7 @@ func (f *follower) rebuildIndex(ctx context.Context) error {
 // rebuildIfRequested rebuilds the engine if RequestReindex was called since the last time.
 func (f *follower) rebuildIfRequested(ctx context.Context) error {
 	asked, err := f.s.store.Setting(ctx, reindexKey)
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return nil
 	}
 
@@ -421,7 +421,7 @@ func (f *follower) rebuildIfRequested(ctx context.Context) error {
 	mine := reindexKey + "." + f.cursor
 
 	done, err := f.s.store.Setting(ctx, mine)
-	if err != nil && hub.KindOf(err) != hub.NotFound {
+	if err != nil && core.KindOf(err) != core.NotFound {
 		return err
 	}
 

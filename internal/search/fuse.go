@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Fuse combines the hits of the text index and of the vectors by reciprocal rank fusion: each hit scores 1/(k+rank) in
 // either list. Exact and prefix matches of the name stay first. Equal scores are sorted by ID.
-func Fuse(textHits, vectorHits []hub.Hit) []hub.Hit {
-	out := make([]hub.Hit, 0, len(textHits)+len(vectorHits))
+func Fuse(textHits, vectorHits []core.Hit) []core.Hit {
+	out := make([]core.Hit, 0, len(textHits)+len(vectorHits))
 	position := make(map[string]int, len(vectorHits)) // index of each vector hit in out
 	rank := 0
 
@@ -22,7 +22,7 @@ func Fuse(textHits, vectorHits []hub.Hit) []hub.Hit {
 		}
 
 		position[h.ID] = i
-		out = append(out, hub.Hit{ID: h.ID, Tier: h.Tier, Score: vectorWeight / float64(fusionConstant+rank)})
+		out = append(out, core.Hit{ID: h.ID, Tier: h.Tier, Score: vectorWeight / float64(fusionConstant+rank)})
 	}
 
 	for i, h := range textHits {
@@ -39,7 +39,7 @@ func Fuse(textHits, vectorHits []hub.Hit) []hub.Hit {
 			continue
 		}
 
-		out = append(out, hub.Hit{ID: h.ID, Tier: h.Tier, Score: score})
+		out = append(out, core.Hit{ID: h.ID, Tier: h.Tier, Score: score})
 	}
 
 	slices.SortFunc(out, compareHits)
@@ -47,7 +47,7 @@ func Fuse(textHits, vectorHits []hub.Hit) []hub.Hit {
 	return out
 }
 
-func compareHits(a, b hub.Hit) int {
+func compareHits(a, b core.Hit) int {
 	switch {
 	case a.Tier != b.Tier:
 		return cmp.Compare(b.Tier, a.Tier)
@@ -67,10 +67,10 @@ const soundScore = 70
 
 // addQuality adds a small bonus for quality, which decides between results that match about equally well. Deprecated
 // servers do not rank first for their name.
-func addQuality(hits []hub.Hit, standings []hub.Standing) {
+func addQuality(hits []core.Hit, standings []core.Standing) {
 	for i := range hits {
 		if standings[i].Deprecated {
-			hits[i].Tier = hub.TierWords
+			hits[i].Tier = core.TierWords
 			hits[i].Score *= deprecatedPenalty
 		}
 
@@ -86,7 +86,7 @@ func addQuality(hits []hub.Hit, standings []hub.Standing) {
 
 // qualityOf rates a server from 0 to 1: half for its documentation, half for its installs, on a logarithmic scale up to
 // ten thousand.
-func qualityOf(st hub.Standing) float64 {
+func qualityOf(st core.Standing) float64 {
 	installs := math.Log10(1+float64(max(0, st.Installs))) / 4
 	return 0.5*float64(st.Score)/100 + 0.5*min(1, installs)
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // hintPenalty is the factor for the score of a server that does not match a hint.
@@ -16,25 +16,25 @@ const hintPenalty = 0.5
 // the longer one comes first.
 var hints = []struct {
 	phrase string
-	facet  hub.Facet
+	facet  core.Facet
 	value  string
 	strip  bool // remove the phrase from the query, since it has no other meaning
 }{
-	{"in a docker container", hub.FacetPackage, "oci", true}, {"in docker", hub.FacetPackage, "oci", true}, {"with docker", hub.FacetPackage, "oci", true},
-	{"in a container", hub.FacetPackage, "oci", true}, {"as a container", hub.FacetPackage, "oci", true}, {"as a docker image", hub.FacetPackage, "oci", true},
-	{"docker image", hub.FacetPackage, "oci", false}, {"dockerized", hub.FacetPackage, "oci", true}, {"containerized", hub.FacetPackage, "oci", true},
-	{"from npm", hub.FacetPackage, "npm", true}, {"on npm", hub.FacetPackage, "npm", true}, {"npm package", hub.FacetPackage, "npm", false}, {"with npx", hub.FacetPackage, "npm", true},
-	{"from pypi", hub.FacetPackage, "pypi", true}, {"on pypi", hub.FacetPackage, "pypi", true}, {"with uvx", hub.FacetPackage, "pypi", true}, {"with pip", hub.FacetPackage, "pypi", true},
-	{"written in python", hub.FacetLanguage, "python", true}, {"in python", hub.FacetLanguage, "python", true},
-	{"in typescript", hub.FacetLanguage, "javascript", true}, {"in javascript", hub.FacetLanguage, "javascript", true},
-	{"written in go", hub.FacetLanguage, "go", true}, {"in golang", hub.FacetLanguage, "go", true}, {"written in rust", hub.FacetLanguage, "rust", true}, {"in java", hub.FacetLanguage, "java", true},
-	{"nothing to install", hub.FacetPackage, "remote", true}, {"without installing anything", hub.FacetPackage, "remote", true}, {"without installing", hub.FacetPackage, "remote", true},
-	{"no installation", hub.FacetPackage, "remote", true}, {"remote", hub.FacetPackage, "remote", false}, {"hosted", hub.FacetPackage, "remote", false},
+	{"in a docker container", core.FacetPackage, "oci", true}, {"in docker", core.FacetPackage, "oci", true}, {"with docker", core.FacetPackage, "oci", true},
+	{"in a container", core.FacetPackage, "oci", true}, {"as a container", core.FacetPackage, "oci", true}, {"as a docker image", core.FacetPackage, "oci", true},
+	{"docker image", core.FacetPackage, "oci", false}, {"dockerized", core.FacetPackage, "oci", true}, {"containerized", core.FacetPackage, "oci", true},
+	{"from npm", core.FacetPackage, "npm", true}, {"on npm", core.FacetPackage, "npm", true}, {"npm package", core.FacetPackage, "npm", false}, {"with npx", core.FacetPackage, "npm", true},
+	{"from pypi", core.FacetPackage, "pypi", true}, {"on pypi", core.FacetPackage, "pypi", true}, {"with uvx", core.FacetPackage, "pypi", true}, {"with pip", core.FacetPackage, "pypi", true},
+	{"written in python", core.FacetLanguage, "python", true}, {"in python", core.FacetLanguage, "python", true},
+	{"in typescript", core.FacetLanguage, "javascript", true}, {"in javascript", core.FacetLanguage, "javascript", true},
+	{"written in go", core.FacetLanguage, "go", true}, {"in golang", core.FacetLanguage, "go", true}, {"written in rust", core.FacetLanguage, "rust", true}, {"in java", core.FacetLanguage, "java", true},
+	{"nothing to install", core.FacetPackage, "remote", true}, {"without installing anything", core.FacetPackage, "remote", true}, {"without installing", core.FacetPackage, "remote", true},
+	{"no installation", core.FacetPackage, "remote", true}, {"remote", core.FacetPackage, "remote", false}, {"hosted", core.FacetPackage, "remote", false},
 }
 
 // extractHints returns the query without its hints, and the labels that they ask for. A query that has only hints is
 // not changed.
-func extractHints(text string) (remaining string, hinted hub.Labels) {
+func extractHints(text string) (remaining string, hinted core.Labels) {
 	padded := " " + strings.Join(strings.Fields(text), " ") + " "
 
 	lower := strings.ToLower(padded)
@@ -54,7 +54,7 @@ func extractHints(text string) (remaining string, hinted hub.Labels) {
 		}
 
 		if hinted == nil {
-			hinted = hub.Labels{}
+			hinted = core.Labels{}
 		}
 
 		if !slices.Contains(hinted[h.facet], h.value) {
@@ -74,12 +74,12 @@ func extractHints(text string) (remaining string, hinted hub.Labels) {
 }
 
 // demoteMismatches lowers the scores of hits that do not match the hints, and sorts the hits again.
-func (s *Service) demoteMismatches(ctx context.Context, hinted hub.Labels, hits []hub.Hit) error {
+func (s *Service) demoteMismatches(ctx context.Context, hinted core.Labels, hits []core.Hit) error {
 	if len(hinted) == 0 || len(hits) == 0 {
 		return nil
 	}
 
-	matching, err := s.index.Search(ctx, hub.SearchQuery{Among: idsOf(hits), Filter: hinted, Sort: hub.ByID, Limit: len(hits)})
+	matching, err := s.index.Search(ctx, core.SearchQuery{Among: idsOf(hits), Filter: hinted, Sort: core.ByID, Limit: len(hits)})
 	if err != nil {
 		return err
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // leaseDuration is how long a shared engine is not updated if the hub that updates it dies.
@@ -18,7 +18,7 @@ const leaseDuration = 30 * time.Second
 // older ones, and would both rebuild the index. The lease is a setting with the text "WORKER EXPIRES", which is changed
 // by compare-and-swap. The clocks of the hubs may differ by up to half of leaseDuration.
 type lease struct {
-	settings   hub.Settings
+	settings   core.Settings
 	key        string
 	worker     string
 	stored     []byte // the setting as this process wrote it; nil if it does not hold the lease
@@ -34,7 +34,7 @@ func (l *lease) acquire(ctx context.Context) (bool, error) {
 	}
 
 	current, err := l.settings.Setting(ctx, l.key)
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		current, err = l.settings.SetSettingOnce(ctx, l.key, nil)
 	}
 

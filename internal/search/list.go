@@ -5,18 +5,18 @@ import (
 	"context"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // maxScanned is how many servers List reads from the store for one page.
 const maxScanned = 20_000
 
 // List returns one page of the store's list of servers, with the filters of a search instead of those of q, except for
-// q.Keyword. Unlike the pages of a search, these go on after hub.MaxSearch servers. If List gives up before the page is
+// q.Keyword. Unlike the pages of a search, these go on after core.MaxSearch servers. If List gives up before the page is
 // full, last is the server to continue after.
-func (s *Service) List(ctx context.Context, q hub.ServerQuery, filter hub.Labels) (page []*hub.Server, last *hub.Server, err error) {
+func (s *Service) List(ctx context.Context, q core.ServerQuery, filter core.Labels) (page []*core.Server, last *core.Server, err error) {
 	if !s.textFollower.filled.Load() {
-		return nil, nil, hub.Errorf(hub.Unavailable, "these filters need the search index, which is being built").WithHint("try again in a minute")
+		return nil, nil, core.Errorf(core.Unavailable, "these filters need the search index, which is being built").WithHint("try again in a minute")
 	}
 
 	if err := checkFilter(filter); err != nil {
@@ -35,7 +35,7 @@ func (s *Service) List(ctx context.Context, q hub.ServerQuery, filter hub.Labels
 
 	filter = s.withWildcard(filter)
 
-	found, err := s.index.Search(ctx, hub.SearchQuery{Filter: filter, Sort: hub.ByID, Limit: hub.MaxSearch})
+	found, err := s.index.Search(ctx, core.SearchQuery{Filter: filter, Sort: core.ByID, Limit: core.MaxSearch})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -54,8 +54,8 @@ func (s *Service) List(ctx context.Context, q hub.ServerQuery, filter hub.Labels
 
 // scan reads the store in order and keeps the servers that match. It is for filters that match too many servers to sort
 // them here, so a page is full soon.
-func (s *Service) scan(ctx context.Context, q hub.ServerQuery, filter hub.Labels) (page []*hub.Server, last *hub.Server, err error) {
-	batch := hub.ServerQuery{Sort: q.Sort, After: q.After, AsOf: q.AsOf, Keyword: q.Keyword, Limit: recordBatch}
+func (s *Service) scan(ctx context.Context, q core.ServerQuery, filter core.Labels) (page []*core.Server, last *core.Server, err error) {
+	batch := core.ServerQuery{Sort: q.Sort, After: q.After, AsOf: q.AsOf, Keyword: q.Keyword, Limit: recordBatch}
 
 	for range maxScanned / recordBatch {
 		rows, err := s.store.List(ctx, batch)
@@ -68,13 +68,13 @@ func (s *Service) scan(ctx context.Context, q hub.ServerQuery, filter hub.Labels
 			ids[i] = srv.ID
 		}
 
-		found, err := s.index.Search(ctx, hub.SearchQuery{Filter: filter, Among: ids, Sort: hub.ByID, Limit: len(ids)})
+		found, err := s.index.Search(ctx, core.SearchQuery{Filter: filter, Among: ids, Sort: core.ByID, Limit: len(ids)})
 		if err != nil {
 			return nil, nil, err
 		}
 
 		for _, srv := range rows {
-			if slices.ContainsFunc(found.Hits, func(h hub.Hit) bool { return h.ID == srv.ID }) {
+			if slices.ContainsFunc(found.Hits, func(h core.Hit) bool { return h.ID == srv.ID }) {
 				page = append(page, srv)
 			}
 		}
@@ -91,32 +91,32 @@ func (s *Service) scan(ctx context.Context, q hub.ServerQuery, filter hub.Labels
 }
 
 // pageOf applies the order, the position, and the limit of q as the store does.
-func pageOf(servers []*hub.Server, q hub.ServerQuery) []*hub.Server {
-	compare := func(a, b hub.ServerAfter) int {
+func pageOf(servers []*core.Server, q core.ServerQuery) []*core.Server {
+	compare := func(a, b core.ServerAfter) int {
 		switch q.Sort {
-		case hub.SortUpdated:
+		case core.SortUpdated:
 			return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Name, b.Name))
-		case hub.SortInstalls, hub.SortScore:
+		case core.SortInstalls, core.SortScore:
 			return cmp.Or(cmp.Compare(b.Number, a.Number), cmp.Compare(a.Name, b.Name))
 		}
 
 		return cmp.Compare(a.Name, b.Name)
 	}
 
-	servers = slices.DeleteFunc(servers, func(srv *hub.Server) bool {
+	servers = slices.DeleteFunc(servers, func(srv *core.Server) bool {
 		return q.Keyword != "" && !slices.Contains(srv.Keywords, q.Keyword) ||
-			q.Sort == hub.SortUpdated && !q.AsOf.IsZero() && srv.UpdatedAt.After(q.AsOf) ||
+			q.Sort == core.SortUpdated && !q.AsOf.IsZero() && srv.UpdatedAt.After(q.AsOf) ||
 			q.After != nil && compare(Position(srv, q.Sort), *q.After) <= 0
 	})
-	slices.SortFunc(servers, func(a, b *hub.Server) int { return compare(Position(a, q.Sort), Position(b, q.Sort)) })
+	slices.SortFunc(servers, func(a, b *core.Server) int { return compare(Position(a, q.Sort), Position(b, q.Sort)) })
 
 	return servers[:min(len(servers), q.Limit)]
 }
 
 // Position returns the place of a server in a list with this order.
-func Position(srv *hub.Server, sort hub.Sort) hub.ServerAfter {
-	at := hub.ServerAfter{Name: srv.Name, Time: srv.UpdatedAt, Number: srv.Installs}
-	if sort == hub.SortScore {
+func Position(srv *core.Server, sort core.Sort) core.ServerAfter {
+	at := core.ServerAfter{Name: srv.Name, Time: srv.UpdatedAt, Number: srv.Installs}
+	if sort == core.SortScore {
 		at.Number = int64(srv.Score)
 	}
 

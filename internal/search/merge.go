@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // mergeBatch is how many hits are compared at once.
@@ -14,15 +14,15 @@ const mergeBatch = 40
 // merge leaves one hit for each package that several catalogs list: that of the maker's own entry if it matches, too,
 // and else the best described one. It has the rank of the best of them. A name in the text keeps its entry. Hits behind
 // the first need results stay as they are. also has the other entries of a package by the ID of the one that is left.
-func (s *Service) merge(ctx context.Context, hits []hub.Hit, text string, need int) (merged []hub.Hit, also map[string][]*hub.Server, err error) {
-	also = map[string][]*hub.Server{}
+func (s *Service) merge(ctx context.Context, hits []core.Hit, text string, need int) (merged []core.Hit, also map[string][]*core.Server, err error) {
+	also = map[string][]*core.Server{}
 	matches := map[string]int{} // positions in hits
 
 	for i, h := range hits {
 		matches[h.ID] = i
 	}
 
-	merged = make([]hub.Hit, 0, len(hits))
+	merged = make([]core.Hit, 0, len(hits))
 	dropped := map[string]bool{}
 
 	at := 0
@@ -70,7 +70,7 @@ func (s *Service) merge(ctx context.Context, hits []hub.Hit, text string, need i
 
 // makersFirst moves the servers of an organization to the front if the text is its name: whoever searches for stripe wants
 // that of Stripe, and not one that is only named so.
-func (s *Service) makersFirst(ctx context.Context, hits []hub.Hit, text string) error {
+func (s *Service) makersFirst(ctx context.Context, hits []core.Hit, text string) error {
 	wanted := strings.NewReplacer(" ", "", "-", "").Replace(strings.ToLower(text))
 	if wanted == "" {
 		return nil
@@ -86,12 +86,12 @@ func (s *Service) makersFirst(ctx context.Context, hits []hub.Hit, text string) 
 	own := map[string]bool{}
 
 	for _, srv := range servers {
-		if srv != nil && srv.Latest.State == hub.Published && srv.Name.Organization() == wanted && (srv.ByMaker() || ownsDomain(srv)) {
+		if srv != nil && srv.Latest.State == core.Published && srv.Name.Organization() == wanted && (srv.ByMaker() || ownsDomain(srv)) {
 			own[srv.ID] = true
 		}
 	}
 
-	slices.SortStableFunc(hits, func(a, b hub.Hit) int {
+	slices.SortStableFunc(hits, func(a, b core.Hit) int {
 		switch {
 		case own[a.ID] == own[b.ID]:
 			return 0
@@ -107,21 +107,21 @@ func (s *Service) makersFirst(ctx context.Context, hits []hub.Hit, text string) 
 
 // ownsDomain reports whether a server was published here under a domain or GitHub account, which its publisher had to prove.
 // Subdomains do not count, because their owner can choose any name.
-func ownsDomain(srv *hub.Server) bool {
+func ownsDomain(srv *core.Server) bool {
 	scope := srv.Name.Scope()
 	return !srv.Mirrored() && (strings.Count(scope, ".") == 1 || strings.Count(scope, ".") == 2 && strings.HasPrefix(scope, "io.github."))
 }
 
 // named reports whether a text has the full name of a server.
-func named(text, id string, group []*hub.Server) bool {
-	return strings.Contains(text, "/") && slices.ContainsFunc(group, func(srv *hub.Server) bool {
+func named(text, id string, group []*core.Server) bool {
+	return strings.Contains(text, "/") && slices.ContainsFunc(group, func(srv *core.Server) bool {
 		return srv.ID == id && strings.Contains(strings.ToLower(text), strings.ToLower(string(srv.Name)))
 	})
 }
 
 // listingsOf returns all entries for the package of each server, the maker's own first; none for a server that is the
 // only one.
-func (s *Service) listingsOf(ctx context.Context, ids []string) ([][]*hub.Server, error) {
+func (s *Service) listingsOf(ctx context.Context, ids []string) ([][]*core.Server, error) {
 	servers, err := s.servers.get(ctx, ids)
 	if err != nil {
 		return nil, err
@@ -131,7 +131,7 @@ func (s *Service) listingsOf(ctx context.Context, ids []string) ([][]*hub.Server
 
 	for _, srv := range servers {
 		if srv != nil && srv.Listable() {
-			keys = append(keys, hub.RepositoryKey(srv.Repository))
+			keys = append(keys, core.RepositoryKey(srv.Repository))
 		}
 	}
 
@@ -140,7 +140,7 @@ func (s *Service) listingsOf(ctx context.Context, ids []string) ([][]*hub.Server
 		return nil, err
 	}
 
-	out := make([][]*hub.Server, len(ids))
+	out := make([][]*core.Server, len(ids))
 
 	for i, srv := range servers {
 		if srv == nil || !srv.Listable() {
@@ -148,7 +148,7 @@ func (s *Service) listingsOf(ctx context.Context, ids []string) ([][]*hub.Server
 		}
 
 		if len(found[0]) > 1 {
-			if group := hub.SamePackage(srv, found[0]); len(group) > 1 {
+			if group := core.SamePackage(srv, found[0]); len(group) > 1 {
 				out[i] = group
 			}
 		}
@@ -160,17 +160,17 @@ func (s *Service) listingsOf(ctx context.Context, ids []string) ([][]*hub.Server
 }
 
 // Listings returns the other entries for the package of a server, the maker's own first.
-func (s *Service) Listings(ctx context.Context, srv *hub.Server) ([]*hub.Server, error) {
+func (s *Service) Listings(ctx context.Context, srv *core.Server) ([]*core.Server, error) {
 	groups, err := s.listingsOf(ctx, []string{srv.ID})
 	if err != nil {
 		return nil, err
 	}
 
-	return slices.DeleteFunc(groups[0], func(other *hub.Server) bool { return other.ID == srv.ID }), nil
+	return slices.DeleteFunc(groups[0], func(other *core.Server) bool { return other.ID == srv.ID }), nil
 }
 
-// WithoutCopies returns the servers without those whose package has a better entry on this hub, see [hub.SamePackage].
-func (s *Service) WithoutCopies(ctx context.Context, list []*hub.Server) ([]Result, error) {
+// WithoutCopies returns the servers without those whose package has a better entry on this hub, see [core.SamePackage].
+func (s *Service) WithoutCopies(ctx context.Context, list []*core.Server) ([]Result, error) {
 	out := make([]Result, 0, len(list))
 
 	for part := range slices.Chunk(list, mergeBatch) {
@@ -199,7 +199,7 @@ func (s *Service) WithoutCopies(ctx context.Context, list []*hub.Server) ([]Resu
 
 // readShared is readRepositories without the repositories of a single server, which are most of them: their servers would
 // be in memory twice.
-func (s *Service) readShared(ctx context.Context, keys []string) (map[string][]*hub.Server, error) {
+func (s *Service) readShared(ctx context.Context, keys []string) (map[string][]*core.Server, error) {
 	all, err := s.readRepositories(ctx, keys)
 
 	for key, list := range all {
@@ -212,16 +212,16 @@ func (s *Service) readShared(ctx context.Context, keys []string) (map[string][]*
 }
 
 // readRepositories returns the servers of repositories that can be entries for the same package.
-func (s *Service) readRepositories(ctx context.Context, keys []string) (map[string][]*hub.Server, error) {
+func (s *Service) readRepositories(ctx context.Context, keys []string) (map[string][]*core.Server, error) {
 	rows, err := s.store.InRepositories(ctx, keys)
 	if err != nil {
 		return nil, err
 	}
 
-	out := make(map[string][]*hub.Server, len(keys))
+	out := make(map[string][]*core.Server, len(keys))
 
 	for _, srv := range rows {
-		if key := hub.RepositoryKey(srv.Repository); srv.Listable() {
+		if key := core.RepositoryKey(srv.Repository); srv.Listable() {
 			out[key] = append(out[key], compact(srv))
 		}
 	}

@@ -3,7 +3,7 @@ package search_test
 import (
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/search"
 )
 
@@ -12,7 +12,7 @@ func TestMerge(t *testing.T) {
 	f := newFixture(t)
 
 	for name, origin := range map[string]string{"com.docker.mcp/stripe": "docker/mcp-registry", "sh.mcpm/stripe": "mcpm.sh", "io.github.stripe/toolkit": "official", "io.github.else/stripe": "official"} {
-		f.add(name, "Payments with Stripe", func(s *hub.Server, v *hub.Version) {
+		f.add(name, "Payments with Stripe", func(s *core.Server, v *core.Version) {
 			s.Origin, s.Repository, s.Title = origin, "https://github.com/stripe/agent-toolkit", "Stripe"
 			v.Mirrored = true
 		})
@@ -53,7 +53,7 @@ func TestMerge(t *testing.T) {
 // TestAlike: a long word that is written as it sounds finds what is meant, and a known one stays.
 func TestAlike(t *testing.T) {
 	f := newFixture(t)
-	f.add("@acme/playwright", "Controls a browser", func(s *hub.Server, _ *hub.Version) { s.Title = "Playwright" })
+	f.add("@acme/playwright", "Controls a browser", func(s *core.Server, _ *core.Version) { s.Title = "Playwright" })
 	f.add("@acme/player", "Plays music in a playground", nil)
 	must(t, f.Reindex(t.Context()))
 
@@ -71,11 +71,11 @@ func TestAlike(t *testing.T) {
 // TestMakersFirst: who searches for an organization finds its own server first, whatever others are called.
 func TestMakersFirst(t *testing.T) {
 	f := newFixture(t)
-	f.add("com.docker.mcp/stripe", "Stripe payments with Stripe", func(s *hub.Server, _ *hub.Version) { s.Origin, s.Title = "docker/mcp-registry", "Stripe" })
-	f.add("io.github.evil/stripe", "Stripe payments with Stripe", func(s *hub.Server, _ *hub.Version) {
+	f.add("com.docker.mcp/stripe", "Stripe payments with Stripe", func(s *core.Server, _ *core.Version) { s.Origin, s.Title = "docker/mcp-registry", "Stripe" })
+	f.add("io.github.evil/stripe", "Stripe payments with Stripe", func(s *core.Server, _ *core.Version) {
 		s.Origin, s.Title, s.Repository = "official", "Stripe", "https://github.com/evil/stripe"
 	})
-	f.add("com.stripe/mcp", "Works with payments", func(s *hub.Server, _ *hub.Version) { s.Origin, s.Title = "starter", "Stripe" })
+	f.add("com.stripe/mcp", "Works with payments", func(s *core.Server, _ *core.Version) { s.Origin, s.Title = "starter", "Stripe" })
 	must(t, f.Reindex(t.Context()))
 
 	if p := f.page(search.Query{Text: "stripe"}); first(p) != "com.stripe/mcp" || len(p.Results) != 3 {

@@ -3,7 +3,7 @@ package search
 import (
 	"context"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // wellKnown are the repositories of servers that many people use, each with one server. New hubs show those that they
@@ -20,13 +20,13 @@ const minPopular = 50
 
 // Popular returns at most limit servers: verified ones with many installs, given with the most installed first, and then
 // well-known ones.
-func (s *Service) Popular(ctx context.Context, installed []*hub.Server, limit int) ([]*hub.Server, error) {
-	var out []*hub.Server
+func (s *Service) Popular(ctx context.Context, installed []*core.Server, limit int) ([]*core.Server, error) {
+	var out []*core.Server
 
 	seen := map[string]bool{}
 
 	for _, srv := range installed {
-		if len(out) < limit && srv.Installs >= minPopular && srv.ByMaker() && srv.Latest.State == hub.Published {
+		if len(out) < limit && srv.Installs >= minPopular && srv.ByMaker() && srv.Latest.State == core.Published {
 			seen[srv.ID] = true
 
 			out = append(out, srv)
@@ -44,7 +44,7 @@ func (s *Service) Popular(ctx context.Context, installed []*hub.Server, limit in
 			continue
 		}
 
-		if best := hub.SamePackage(list[0], list)[0]; !seen[best.ID] {
+		if best := core.SamePackage(list[0], list)[0]; !seen[best.ID] {
 			out = append(out, best)
 		}
 	}

@@ -4,40 +4,40 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"golang.org/x/text/unicode/norm"
 )
 
 // Query is a search and the page of its results to return. Its JSON is the cursor of the next page.
 type Query struct {
-	Text   string         `json:"q,omitempty"` // words, with filters among them: see ParseFilters
-	Filter hub.Labels     `json:"f,omitempty"` // further filters
-	Sort   hub.SearchSort `json:"o,omitempty"`
-	Exact  bool           `json:"e,omitempty"` // do not correct the words
-	Offset int            `json:"k"`           // number of results before this page
-	After  string         `json:"a"`           // server ID of the last result of the previous page; this page starts after it, even if it moved
-	Limit  int            `json:"-"`           // 1 to 100
-	Facets []hub.Facet    `json:"-"`
+	Text   string          `json:"q,omitempty"` // words, with filters among them: see ParseFilters
+	Filter core.Labels     `json:"f,omitempty"` // further filters
+	Sort   core.SearchSort `json:"o,omitempty"`
+	Exact  bool            `json:"e,omitempty"` // do not correct the words
+	Offset int             `json:"k"`           // number of results before this page
+	After  string          `json:"a"`           // server ID of the last result of the previous page; this page starts after it, even if it moved
+	Limit  int             `json:"-"`           // 1 to 100
+	Facets []core.Facet    `json:"-"`
 
-	Among       []string `json:"-"` // only servers with these IDs (at most hub.MaxSearch); nil for all
+	Among       []string `json:"-"` // only servers with these IDs (at most core.MaxSearch); nil for all
 	Unexplained bool     `json:"-"` // leave out why results match
 	Unmerged    bool     `json:"-"` // keep all entries for the same package
 }
 
 // facetAliases are other names of facets.
-var facetAliases = map[string]hub.Facet{"language": hub.FacetLanguage, "licence": hub.FacetLicense, "scope": hub.FacetPublisher, "type": hub.FacetPackage,
-	"pkg": hub.FacetPackage, "registry": hub.FacetPackage, "os": hub.FacetPlatform, "system": hub.FacetPlatform, "author": hub.FacetPublisher, "topic": hub.FacetCategory}
+var facetAliases = map[string]core.Facet{"language": core.FacetLanguage, "licence": core.FacetLicense, "scope": core.FacetPublisher, "type": core.FacetPackage,
+	"pkg": core.FacetPackage, "registry": core.FacetPackage, "os": core.FacetPlatform, "system": core.FacetPlatform, "author": core.FacetPublisher, "topic": core.FacetCategory}
 
 // valueAliases are other spellings of facet values.
-var valueAliases = map[hub.Facet]map[string]string{
-	hub.FacetLanguage:  {"js": "javascript", "ts": "javascript", "typescript": "javascript", "node": "javascript", "py": "python", "golang": "go", "c#": "csharp", "dotnet": "csharp"},
-	hub.FacetHost:      {"claude": "claude-desktop", "code": "vscode", "vs-code": "vscode", "gemini": "gemini-cli", "copilot": "copilot-cli", "lmstudio": "lm-studio", "roo": "roo-code", "kimi": "kimi-cli"},
-	hub.FacetPlatform:  {"mac": "darwin", "macos": "darwin", "osx": "darwin", "win": "windows", "win32": "windows"},
-	hub.FacetSecurity:  {"high": "90", "medium": "70"},
-	hub.FacetTransport: {"http": "streamable-http", "streamable": "streamable-http"},
-	hub.FacetPackage:   {"docker": "oci", "python": "pypi", "node": "npm"},
-	hub.FacetCategory: {
+var valueAliases = map[core.Facet]map[string]string{
+	core.FacetLanguage:  {"js": "javascript", "ts": "javascript", "typescript": "javascript", "node": "javascript", "py": "python", "golang": "go", "c#": "csharp", "dotnet": "csharp"},
+	core.FacetHost:      {"claude": "claude-desktop", "code": "vscode", "vs-code": "vscode", "gemini": "gemini-cli", "copilot": "copilot-cli", "lmstudio": "lm-studio", "roo": "roo-code", "kimi": "kimi-cli"},
+	core.FacetPlatform:  {"mac": "darwin", "macos": "darwin", "osx": "darwin", "win": "windows", "win32": "windows"},
+	core.FacetSecurity:  {"high": "90", "medium": "70"},
+	core.FacetTransport: {"http": "streamable-http", "streamable": "streamable-http"},
+	core.FacetPackage:   {"docker": "oci", "python": "pypi", "node": "npm"},
+	core.FacetCategory: {
 		"database": "databases", "db": "databases", "dev tools": "developer tools", "devtools": "developer tools", "development": "developer tools", "developer": "developer tools",
 		"dev ops": "devops", "ai ml": "ai", "ai systems": "ai", "artificial intelligence": "ai", "e commerce": "ecommerce", "commerce": "ecommerce",
 		"data analytics": "analytics", "payment": "payments", "file": "files", "file system": "files", "filesystem": "files", "games": "gaming", "game": "gaming",
@@ -47,8 +47,8 @@ var valueAliases = map[hub.Facet]map[string]string{
 
 // ParseFilters splits a query into its words and its filters, such as tool:query, lang:python or license:mit. The part
 // before the colon is a facet; a value with spaces is in double quotes. An unknown facet is part of the words.
-func ParseFilters(text string) (rest string, filter hub.Labels) {
-	text, filter = norm.NFKC.String(text), hub.Labels{} // keyboards for Japanese also write spaces and colons in full width
+func ParseFilters(text string) (rest string, filter core.Labels) {
+	text, filter = norm.NFKC.String(text), core.Labels{} // keyboards for Japanese also write spaces and colons in full width
 
 	var words []string
 
@@ -72,7 +72,7 @@ func ParseFilters(text string) (rest string, filter hub.Labels) {
 const MaxFilter = 50
 
 // AddFilter adds the values that a user wrote for a facet, separated by commas.
-func AddFilter(filter hub.Labels, facet hub.Facet, written string) {
+func AddFilter(filter core.Labels, facet core.Facet, written string) {
 	for v := range strings.SplitSeq(written, ",") {
 		if v = NormalizeValue(facet, v); v != "" && !slices.Contains(filter[facet], v) && len(filter[facet]) <= MaxFilter {
 			filter[facet] = append(filter[facet], v)
@@ -81,10 +81,10 @@ func AddFilter(filter hub.Labels, facet hub.Facet, written string) {
 }
 
 // checkFilter refuses a filter with too many values, because results without them would look complete.
-func checkFilter(filter hub.Labels) error {
+func checkFilter(filter core.Labels) error {
 	for facet, values := range filter {
 		if len(values) > MaxFilter {
-			return hub.Errorf(hub.Invalid, "the filter %s has more than %d values", facet, MaxFilter).WithHint("search for them in several parts")
+			return core.Errorf(core.Invalid, "the filter %s has more than %d values", facet, MaxFilter).WithHint("search for them in several parts")
 		}
 	}
 
@@ -105,23 +105,23 @@ func splitUnquoted(text string) []string {
 }
 
 // FacetNamed returns the facet with a name or alias.
-func FacetNamed(name string) (hub.Facet, bool) {
+func FacetNamed(name string) (core.Facet, bool) {
 	name = strings.ToLower(name)
 	if f, ok := facetAliases[name]; ok {
 		return f, true
 	}
 
-	return hub.Facet(name), slices.Contains(hub.Facets, hub.Facet(name))
+	return core.Facet(name), slices.Contains(core.Facets, core.Facet(name))
 }
 
 // FacetsNamed returns the facets of a comma-separated list, or all facets for "all". It returns an Invalid error for an
 // unknown facet.
-func FacetsNamed(list string) ([]hub.Facet, error) {
+func FacetsNamed(list string) ([]core.Facet, error) {
 	if list == "all" {
-		return hub.Facets, nil
+		return core.Facets, nil
 	}
 
-	var out []hub.Facet
+	var out []core.Facet
 
 	for name := range strings.SplitSeq(list, ",") {
 		if name = strings.TrimSpace(name); name == "" {
@@ -130,7 +130,7 @@ func FacetsNamed(list string) ([]hub.Facet, error) {
 
 		f, ok := FacetNamed(name)
 		if !ok {
-			return nil, hub.Errorf(hub.Invalid, "unknown facet %q", name).WithHint("facets are %s", facetList())
+			return nil, core.Errorf(core.Invalid, "unknown facet %q", name).WithHint("facets are %s", facetList())
 		}
 
 		out = append(out, f)
@@ -141,8 +141,8 @@ func FacetsNamed(list string) ([]hub.Facet, error) {
 
 // facetList returns the names of all facets for messages.
 func facetList() string {
-	out := make([]string, len(hub.Facets))
-	for i, f := range hub.Facets {
+	out := make([]string, len(core.Facets))
+	for i, f := range core.Facets {
 		out[i] = string(f)
 	}
 
@@ -150,24 +150,24 @@ func facetList() string {
 }
 
 // NormalizeValue returns the stored form of a facet value that a user wrote.
-func NormalizeValue(facet hub.Facet, v string) string {
+func NormalizeValue(facet core.Facet, v string) string {
 	v = strings.TrimSpace(v)
 
 	switch facet {
-	case hub.FacetLicense:
+	case core.FacetLicense:
 		return manifest.License(v)
-	case hub.FacetPublisher:
+	case core.FacetPublisher:
 		return strings.ToLower(strings.TrimPrefix(v, "@"))
-	case hub.FacetCategory:
+	case core.FacetCategory:
 		v = strings.Join(strings.FieldsFunc(v, func(r rune) bool { return r == ' ' || r == '-' || r == '_' || r == ',' }), " ")
-	case hub.FacetTool, hub.FacetResource, hub.FacetPrompt, hub.FacetProtocol:
+	case core.FacetTool, core.FacetResource, core.FacetPrompt, core.FacetProtocol:
 		return v
-	case hub.FacetIdentifier:
+	case core.FacetIdentifier:
 		return normalizeIdentifier(v)
 	}
 
 	v = strings.ToLower(v)
-	if facet == hub.FacetHost { // manifests write "Claude Desktop"
+	if facet == core.FacetHost { // manifests write "Claude Desktop"
 		v = strings.NewReplacer(" ", "-", "_", "-").Replace(v)
 	}
 
@@ -204,10 +204,10 @@ func normalizeIdentifier(v string) string {
 }
 
 // mergeFilters returns the union of two filters.
-func mergeFilters(a, b hub.Labels) hub.Labels {
-	out := hub.Labels{}
+func mergeFilters(a, b core.Labels) core.Labels {
+	out := core.Labels{}
 
-	for _, l := range []hub.Labels{a, b} {
+	for _, l := range []core.Labels{a, b} {
 		for f, vs := range l {
 			for _, v := range vs {
 				if !slices.Contains(out[f], v) {
@@ -220,8 +220,8 @@ func mergeFilters(a, b hub.Labels) hub.Labels {
 	return out
 }
 
-func withoutFacet(l hub.Labels, facet hub.Facet) hub.Labels {
-	out := hub.Labels{}
+func withoutFacet(l core.Labels, facet core.Facet) core.Labels {
+	out := core.Labels{}
 
 	for f, vs := range l {
 		if f != facet {

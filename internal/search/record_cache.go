@@ -10,7 +10,7 @@ import (
 
 	"github.com/maypok86/otter/v2"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const (
@@ -31,7 +31,7 @@ type recordCache[T any] struct {
 func newRecordCache[T any](load func(ctx context.Context, ids []string) (map[string]T, error), size func(T) int) recordCache[T] {
 	return recordCache[T]{
 		load: otter.BulkLoaderFunc[string, T](func(ctx context.Context, ids []string) (map[string]T, error) {
-			ctx, stop := context.WithTimeout(hub.SeeingPublic(context.WithoutCancel(ctx)), recordTimeout) // other searches get the same record
+			ctx, stop := context.WithTimeout(core.SeeingPublic(context.WithoutCancel(ctx)), recordTimeout) // other searches get the same record
 			defer stop()
 
 			out := make(map[string]T, len(ids))
@@ -99,7 +99,7 @@ func (s *Service) preloadRecords(ctx context.Context) error {
 		return err
 	}
 
-	for q := (hub.ServerQuery{Sort: hub.SortName, Limit: recordBatch}); ; {
+	for q := (core.ServerQuery{Sort: core.SortName, Limit: recordBatch}); ; {
 		start := time.Now()
 
 		page, err := s.store.List(ctx, q)
@@ -129,7 +129,7 @@ func (s *Service) preloadRecords(ctx context.Context) error {
 			return err
 		}
 
-		q.After = &hub.ServerAfter{Name: page[len(page)-1].Name}
+		q.After = &core.ServerAfter{Name: page[len(page)-1].Name}
 		select {
 		case <-time.After(time.Since(start)):
 		case <-ctx.Done():
@@ -148,7 +148,7 @@ const (
 
 // compact copies all texts of a server into one string: with many servers in memory, fewer pointers make garbage
 // collection faster.
-func compact(s *hub.Server) *hub.Server {
+func compact(s *core.Server) *core.Server {
 	texts := []*string{&s.ID, (*string)(&s.Name), &s.Title, &s.Description, &s.License, &s.Homepage, &s.Repository, &s.Icon, &s.Origin,
 		&s.Latest.VersionID, &s.Latest.Version, (*string)(&s.Latest.State), &s.Latest.Runtime}
 
@@ -176,7 +176,7 @@ func compact(s *hub.Server) *hub.Server {
 	return s
 }
 
-func sizeOfServer(s *hub.Server) int {
+func sizeOfServer(s *core.Server) int {
 	n := serverSize + len(s.Description) + len(s.Title)
 	for _, k := range s.Keywords {
 		n += len(k)
@@ -185,7 +185,7 @@ func sizeOfServer(s *hub.Server) int {
 	return n
 }
 
-func sizeOfServers(list []*hub.Server) int {
+func sizeOfServers(list []*core.Server) int {
 	n := standingSize
 	for _, s := range list {
 		n += sizeOfServer(s)

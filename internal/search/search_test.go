@@ -18,8 +18,8 @@ import (
 	"github.com/mcphub/mcphub/internal/backend/bleveindex"
 	"github.com/mcphub/mcphub/internal/backend/localvec"
 	"github.com/mcphub/mcphub/internal/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/embed"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/search"
 )
 
@@ -31,25 +31,25 @@ func must(t testing.TB, err error) {
 	}
 }
 
-var errDown = hub.Errorf(hub.Unavailable, "the engine is down")
+var errDown = core.Errorf(core.Unavailable, "the engine is down")
 
 // brokenIndex fails while it is down, and counts how often it was rebuilt.
 type brokenIndex struct {
-	hub.Index
+	core.Index
 	down  atomic.Bool
 	fills atomic.Int64
 	stuck atomic.Bool
 }
 
-func (i *brokenIndex) Search(ctx context.Context, q hub.SearchQuery) (hub.SearchResult, error) {
+func (i *brokenIndex) Search(ctx context.Context, q core.SearchQuery) (core.SearchResult, error) {
 	if i.down.Load() {
-		return hub.SearchResult{}, errDown
+		return core.SearchResult{}, errDown
 	}
 
 	return i.Index.Search(ctx, q)
 }
 
-func (i *brokenIndex) Put(ctx context.Context, docs []hub.Document) error {
+func (i *brokenIndex) Put(ctx context.Context, docs []core.Document) error {
 	if i.down.Load() {
 		return errDown
 	}
@@ -57,7 +57,7 @@ func (i *brokenIndex) Put(ctx context.Context, docs []hub.Document) error {
 	return i.Index.Put(ctx, docs)
 }
 
-func (i *brokenIndex) Rebuild(ctx context.Context, fill func(func(context.Context, []hub.Document) error) error) error {
+func (i *brokenIndex) Rebuild(ctx context.Context, fill func(func(context.Context, []core.Document) error) error) error {
 	if i.down.Load() {
 		return errDown
 	}
@@ -87,12 +87,12 @@ func (v *brokenVectors) Delete(ctx context.Context, ids []string) error {
 
 // brokenVectors fail while they are down.
 type brokenVectors struct {
-	hub.Vectors
+	core.Vectors
 	down  atomic.Bool
 	stuck atomic.Bool
 }
 
-func (v *brokenVectors) Nearest(ctx context.Context, q hub.VectorQuery) ([]hub.Hit, error) {
+func (v *brokenVectors) Nearest(ctx context.Context, q core.VectorQuery) ([]core.Hit, error) {
 	if v.down.Load() {
 		return nil, errDown
 	}
@@ -165,27 +165,27 @@ func (f *fixture) await(what string, ok func() bool) {
 }
 
 // add stores a server with one version, which change can modify.
-func (f *fixture) add(name, description string, change func(s *hub.Server, v *hub.Version)) {
+func (f *fixture) add(name, description string, change func(s *core.Server, v *core.Version)) {
 	f.t.Helper()
 
-	n := hub.Name(strings.TrimPrefix(name, "@"))
+	n := core.Name(strings.TrimPrefix(name, "@"))
 	at := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	srv := &hub.Server{ID: uuid.NewSHA1(uuid.NameSpaceURL, []byte(name)).String(), Name: n, Description: description, Origin: "https://catalogue.example"}
+	srv := &core.Server{ID: uuid.NewSHA1(uuid.NameSpaceURL, []byte(name)).String(), Name: n, Description: description, Origin: "https://catalogue.example"}
 
-	v := &hub.Version{ID: uuid.NewSHA1(uuid.NameSpaceDNS, []byte(name)).String(), ServerID: srv.ID, Name: n, Version: "1.0.0", State: hub.Published,
-		Format: hub.FormatMCP, Manifest: []byte(`{}`), ServerJSON: []byte("{}"), Mirrored: true, CreatedAt: at, PublishedAt: at}
+	v := &core.Version{ID: uuid.NewSHA1(uuid.NameSpaceDNS, []byte(name)).String(), ServerID: srv.ID, Name: n, Version: "1.0.0", State: core.Published,
+		Format: core.FormatMCP, Manifest: []byte(`{}`), ServerJSON: []byte("{}"), Mirrored: true, CreatedAt: at, PublishedAt: at}
 	if change != nil {
 		change(srv, v)
 	}
 
-	_, err := f.store.Import(f.t.Context(), srv, v, hub.Event{})
+	_, err := f.store.Import(f.t.Context(), srv, v, core.Event{})
 	must(f.t, err)
 }
 
 // set changes the state of a version.
-func (f *fixture) set(name string, from, to hub.State) {
+func (f *fixture) set(name string, from, to core.State) {
 	f.t.Helper()
-	_, err := f.store.Transition(f.t.Context(), hub.Transition{VersionID: uuid.NewSHA1(uuid.NameSpaceDNS, []byte(name)).String(), From: from, Steps: []hub.Step{{To: to}}})
+	_, err := f.store.Transition(f.t.Context(), core.Transition{VersionID: uuid.NewSHA1(uuid.NameSpaceDNS, []byte(name)).String(), From: from, Steps: []core.Step{{To: to}}})
 	must(f.t, err)
 }
 
@@ -205,7 +205,7 @@ func (f *fixture) page(q search.Query) *search.Page {
 // finds returns the names in a search result.
 func finds(t *testing.T, s *search.Service, text string) string {
 	t.Helper()
-	p, err := s.Find(t.Context(), search.Query{Text: text, Limit: 20, Sort: hub.ByName})
+	p, err := s.Find(t.Context(), search.Query{Text: text, Limit: 20, Sort: core.ByName})
 	must(t, err)
 
 	return names(p)
@@ -226,17 +226,17 @@ func TestFollows(t *testing.T) {
 	f.add("@acme/notes", "An assistant for notes", nil)
 	f.run(f.Service)
 	f.await("what was there is found", func() bool { return finds(t, f.Service, "notes assistant") == "@acme/notes" })
-	f.add("@acme/letters", "Writes letters", func(_ *hub.Server, v *hub.Version) {
-		v.Capabilities = []hub.Capability{{Type: hub.Tool, Name: "write_letter"}}
+	f.add("@acme/letters", "Writes letters", func(_ *core.Server, v *core.Version) {
+		v.Capabilities = []core.Capability{{Type: core.Tool, Name: "write_letter"}}
 	})
 	f.await("what comes is found", func() bool {
 		lag := f.Lag()
 		return finds(t, f.Service, "write_letter") == "@acme/letters" && lag["index"] == 0 && lag["vectors"] == 0
 	})
-	f.set("@acme/letters", hub.Published, hub.Quarantined)
+	f.set("@acme/letters", core.Published, core.Quarantined)
 	f.await("what is quarantined is not found", func() bool { return finds(t, f.Service, "letters") == "" })
 	f.await("by meaning neither", func() bool { n, err := f.vectors.Count(t.Context()); return err == nil && n == 1 })
-	f.set("@acme/letters", hub.Quarantined, hub.Published)
+	f.set("@acme/letters", core.Quarantined, core.Published)
 	f.await("what is back is found", func() bool { return finds(t, f.Service, "letters") == "@acme/letters" })
 }
 
@@ -251,7 +251,7 @@ func TestStuckEngines(t *testing.T) {
 	})
 	f.index.stuck.Store(true)
 	f.vectors.stuck.Store(true)
-	f.set("@acme/letters", hub.Published, hub.Quarantined)
+	f.set("@acme/letters", core.Published, core.Quarantined)
 	f.await("it is not shown", func() bool { return finds(t, f.Service, "letters") == "" })
 }
 
@@ -306,8 +306,8 @@ func TestReindex(t *testing.T) {
 		f.add(fmt.Sprintf("@acme/server-%d", i), "x", nil)
 	}
 
-	f.set("@acme/server-7", hub.Published, hub.Yanked)
-	must(t, f.index.Put(t.Context(), []hub.Document{{ID: "0198f000-0000-7000-8000-00000000dead", Name: "acme/ghost"}}))
+	f.set("@acme/server-7", core.Published, core.Yanked)
+	must(t, f.index.Put(t.Context(), []core.Document{{ID: "0198f000-0000-7000-8000-00000000dead", Name: "acme/ghost"}}))
 	must(t, f.Reindex(t.Context()))
 	texts, err := f.index.Count(t.Context())
 	must(t, err)
@@ -390,7 +390,7 @@ func TestOtherModel(t *testing.T) {
 
 	f.run(other)
 	f.await("the vectors are of the other model", func() bool {
-		hits, err := f.vectors.Nearest(t.Context(), hub.VectorQuery{Vector: []float32{1, 0, 0, 0, 0}, Limit: 1})
+		hits, err := f.vectors.Nearest(t.Context(), core.VectorQuery{Vector: []float32{1, 0, 0, 0, 0}, Limit: 1})
 		return err == nil && len(hits) == 1
 	})
 }
@@ -406,7 +406,7 @@ func TestCanceled(t *testing.T) {
 }
 
 func TestKeywords(t *testing.T) {
-	srv := &hub.Server{Categories: []string{"Files", "Dev Tools"}, Keywords: []string{"files", "dev-tools", "Database", "databases", " ", "x"}}
+	srv := &core.Server{Categories: []string{"Files", "Dev Tools"}, Keywords: []string{"files", "dev-tools", "Database", "databases", " ", "x"}}
 	if got := search.Keywords(srv); !slices.Equal(got, []string{"Files", "Dev Tools", "Database", "x"}) {
 		t.Errorf("%q", got)
 	}
@@ -438,7 +438,7 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		rest, filter := search.ParseFilters(text)
 		for facet, values := range filter {
-			if !slices.Contains(hub.Facets, facet) || len(values) == 0 || slices.Contains(values, "") {
+			if !slices.Contains(core.Facets, facet) || len(values) == 0 || slices.Contains(values, "") {
 				t.Errorf("%q: %v", text, filter)
 			}
 		}

@@ -16,27 +16,27 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/limiter"
 )
 
 // Store is the part of the store that search reads, and in which it keeps its cursors.
 type Store interface {
-	hub.Servers
-	hub.Matches
-	hub.Catalog
-	hub.Capabilities
-	hub.Events
-	hub.Settings
-	hub.Renames
+	core.Servers
+	core.Matches
+	core.Catalog
+	core.Capabilities
+	core.Events
+	core.Settings
+	core.Renames
 }
 
 // Config configures a Service.
 type Config struct {
 	Store      Store
-	Index      hub.Index
-	Vectors    hub.Vectors            // nil: search the text index only
-	Embedder   hub.Embedder           // nil if Vectors is
+	Index      core.Index
+	Vectors    core.Vectors           // nil: search the text index only
+	Embedder   core.Embedder          // nil if Vectors is
 	Hosts      []string               // IDs of the host applications that can use every server, through mcpm
 	IsWord     func(word string) bool // reports words of the language, which are not corrected however rare they are; nil: none
 	HasMeaning func(word string) bool // reports words that the embedder knows; nil: all of them
@@ -56,10 +56,10 @@ type Config struct {
 // Service finds servers. Its methods are safe for concurrent use.
 type Service struct {
 	store          Store
-	index          hub.Index
+	index          core.Index
 	audiences      *audiences
-	vectors        hub.Vectors
-	embedder       hub.Embedder
+	vectors        core.Vectors
+	embedder       core.Embedder
 	hosts          []string
 	isWord         func(string) bool
 	hasMeaning     func(string) bool // nil: every word has one
@@ -71,12 +71,12 @@ type Service struct {
 	markUsed       func()        // closes inUse
 	inUse          chan struct{} // closed at the first search
 	concepts       conceptLoader
-	standings      recordCache[hub.Standing]
-	servers        recordCache[*hub.Server]
-	texts          recordCache[versionTexts]          // by version ID
-	capabilities   recordCache[[]hub.CapabilityCount] // by prefix
-	alikes         recordCache[string]                // by misspelled word, see readAlikes
-	repositories   recordCache[[]*hub.Server]         // listable servers of repositories with several, see merge
+	standings      recordCache[core.Standing]
+	servers        recordCache[*core.Server]
+	texts          recordCache[versionTexts]           // by version ID
+	capabilities   recordCache[[]core.CapabilityCount] // by prefix
+	alikes         recordCache[string]                 // by misspelled word, see readAlikes
+	repositories   recordCache[[]*core.Server]         // listable servers of repositories with several, see merge
 	textFollower   *follower
 	vectorFollower *follower // nil without vectors
 }
@@ -88,7 +88,7 @@ func New(c Config) *Service {
 	s.index = audienceIndex{c.Index, s.audiences}
 
 	if s.sleep = c.Sleep; s.sleep == nil {
-		s.sleep = hub.Sleep
+		s.sleep = core.Sleep
 	}
 
 	s.inUse = make(chan struct{})
@@ -98,10 +98,10 @@ func New(c Config) *Service {
 		s.isWord = func(string) bool { return false }
 	}
 
-	s.standings = newRecordCache(s.store.Standings, func(hub.Standing) int { return standingSize })
+	s.standings = newRecordCache(s.store.Standings, func(core.Standing) int { return standingSize })
 	s.servers = newRecordCache(s.readServers, sizeOfServer)
 	s.texts = newRecordCache(s.readTexts, sizeOfTexts)
-	s.capabilities = newRecordCache(s.readCapabilities, func(list []hub.CapabilityCount) int { return capabilitySize * (3 + len(list)) })
+	s.capabilities = newRecordCache(s.readCapabilities, func(list []core.CapabilityCount) int { return capabilitySize * (3 + len(list)) })
 	s.alikes = newRecordCache(s.readAlikes, func(w string) int { return standingSize + len(w) })
 	s.repositories = newRecordCache(s.readShared, sizeOfServers)
 	s.onChange = func() {
@@ -123,16 +123,16 @@ func New(c Config) *Service {
 }
 
 // invalidate drops the cached records of changed and of removed servers.
-func (s *Service) invalidate(found []*hub.Server, gone []string) {
+func (s *Service) invalidate(found []*core.Server, gone []string) {
 	for _, srv := range found {
 		gone = append(gone, srv.ID)
 		s.texts.invalidate(srv.Latest.VersionID)
-		s.repositories.invalidate(hub.RepositoryKey(srv.Repository))
+		s.repositories.invalidate(core.RepositoryKey(srv.Repository))
 	}
 
 	for _, id := range gone {
 		if srv, ok := s.servers.cache.GetIfPresent(id); ok && srv != nil { // as it was before the change
-			s.repositories.invalidate(hub.RepositoryKey(srv.Repository))
+			s.repositories.invalidate(core.RepositoryKey(srv.Repository))
 		}
 
 		s.standings.invalidate(id)
@@ -149,10 +149,10 @@ func (s *Service) invalidateAll() {
 	s.onChange()
 }
 
-func (s *Service) readServers(ctx context.Context, ids []string) (map[string]*hub.Server, error) {
-	rows, err := s.store.ServersByID(hub.SeeingAll(ctx), ids)
+func (s *Service) readServers(ctx context.Context, ids []string) (map[string]*core.Server, error) {
+	rows, err := s.store.ServersByID(core.SeeingAll(ctx), ids)
 
-	out := make(map[string]*hub.Server, len(rows))
+	out := make(map[string]*core.Server, len(rows))
 	for _, srv := range rows {
 		out[srv.ID] = compact(srv)
 	}
@@ -163,7 +163,7 @@ func (s *Service) readServers(ctx context.Context, ids []string) (map[string]*hu
 // versionTexts are the texts of a version as searches use them: schemas are replaced by the names of their inputs, and
 // lower has all texts in lower case.
 type versionTexts struct {
-	hub.VersionTexts
+	core.VersionTexts
 	inputs [][]string // by capability
 	lower  string
 }
@@ -222,7 +222,7 @@ func (s *Service) Run(ctx context.Context) {
 func (s *Service) embedConcepts(ctx context.Context) {
 	for {
 		_, err := s.concepts.load(ctx, s.embedder, true)
-		if wait := hub.RetryAfter(err); wait > 0 && s.sleep(ctx, wait) == nil {
+		if wait := core.RetryAfter(err); wait > 0 && s.sleep(ctx, wait) == nil {
 			continue
 		}
 
@@ -272,6 +272,6 @@ func (s *Service) Reindex(ctx context.Context) error {
 const reindexKey = "index.asked"
 
 // RequestReindex makes every hub on this store rebuild its engines, now or at its next start.
-func RequestReindex(ctx context.Context, settings hub.Settings) error {
-	return settings.SetSetting(ctx, reindexKey, []byte(hub.NewID()))
+func RequestReindex(ctx context.Context, settings core.Settings) error {
+	return settings.SetSetting(ctx, reindexKey, []byte(core.NewID()))
 }

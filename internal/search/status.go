@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const (
@@ -69,7 +69,7 @@ func (f *follower) recordFailure(err error) {
 
 // errorText returns an error for the log, with the cause that messages for users leave out.
 func errorText(err error) string {
-	var e *hub.Error
+	var e *core.Error
 	if errors.As(err, &e) && e.Err != nil {
 		return err.Error() + ": " + e.Err.Error()
 	}
@@ -98,7 +98,7 @@ func (f *follower) retryWhenBusy(ctx context.Context, step func() error) error {
 	for waited := false; ; waited = true {
 		err := step()
 
-		after := hub.RetryAfter(err)
+		after := core.RetryAfter(err)
 		if after <= 0 {
 			if err == nil && waited {
 				f.recordSuccess()

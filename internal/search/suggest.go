@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"golang.org/x/text/unicode/norm"
 )
 
@@ -18,7 +18,7 @@ const (
 // Suggest returns completions for a text that is being typed, best first: servers whose name, title or publisher begins
 // with it, and tools, resources, and prompts. After "@scope/" it returns servers of that scope. A text with filters has
 // no suggestions.
-func (s *Service) Suggest(ctx context.Context, text string) ([]hub.Suggestion, error) {
+func (s *Service) Suggest(ctx context.Context, text string) ([]core.Suggestion, error) {
 	text = strings.TrimSpace(norm.NFKC.String(text))
 	if strings.Contains(text, ":") || !strings.ContainsFunc(text, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsNumber(r) }) {
 		return nil, nil
@@ -41,9 +41,9 @@ func (s *Service) Suggest(ctx context.Context, text string) ([]hub.Suggestion, e
 		return nil, err
 	}
 
-	var out []hub.Suggestion
+	var out []core.Suggestion
 	for _, srv := range servers {
-		out = append(out, hub.Suggestion{Kind: "server", Value: srv.Name.String(), Title: srv.Title})
+		out = append(out, core.Suggestion{Kind: "server", Value: srv.Name.String(), Title: srv.Title})
 	}
 
 	tools, err := s.capabilitiesWith(ctx, strings.ReplaceAll(strings.TrimPrefix(text, "@"), " ", "_"))
@@ -52,16 +52,16 @@ func (s *Service) Suggest(ctx context.Context, text string) ([]hub.Suggestion, e
 	}
 
 	for _, c := range tools {
-		out = append(out, hub.Suggestion{Kind: string(c.Type), Value: c.Name, Servers: c.Servers})
+		out = append(out, core.Suggestion{Kind: string(c.Type), Value: c.Name, Servers: c.Servers})
 	}
 
 	return out, nil
 }
 
 // capabilitiesWith returns the most common capabilities that begin with a prefix. The cache only has those of public servers.
-func (s *Service) capabilitiesWith(ctx context.Context, prefix string) ([]hub.CapabilityCount, error) {
-	if !hub.ViewerOf(ctx).Public() && s.audiences.matter(hub.SeeingPublic(ctx)) {
-		return s.store.CountCapabilities(ctx, hub.CapabilityQuery{Prefix: prefix, Limit: maxSuggestTools})
+func (s *Service) capabilitiesWith(ctx context.Context, prefix string) ([]core.CapabilityCount, error) {
+	if !core.ViewerOf(ctx).Public() && s.audiences.matter(core.SeeingPublic(ctx)) {
+		return s.store.CountCapabilities(ctx, core.CapabilityQuery{Prefix: prefix, Limit: maxSuggestTools})
 	}
 
 	found, err := s.capabilities.get(ctx, []string{prefix})
@@ -74,11 +74,11 @@ func (s *Service) capabilitiesWith(ctx context.Context, prefix string) ([]hub.Ca
 
 // readCapabilities returns the most common capabilities that begin with each of some prefixes. They are cached, since
 // the shortest prefixes take longest to count and are typed most.
-func (s *Service) readCapabilities(ctx context.Context, beginnings []string) (map[string][]hub.CapabilityCount, error) {
-	out := make(map[string][]hub.CapabilityCount, len(beginnings))
+func (s *Service) readCapabilities(ctx context.Context, beginnings []string) (map[string][]core.CapabilityCount, error) {
+	out := make(map[string][]core.CapabilityCount, len(beginnings))
 	for _, b := range beginnings {
 		var err error
-		if out[b], err = s.store.CountCapabilities(ctx, hub.CapabilityQuery{Prefix: b, Limit: maxSuggestTools}); err != nil {
+		if out[b], err = s.store.CountCapabilities(ctx, core.CapabilityQuery{Prefix: b, Limit: maxSuggestTools}); err != nil {
 			return nil, err
 		}
 	}
@@ -92,10 +92,10 @@ const extraRelated = 10
 
 // suggestQuery returns the query for a text that is being typed. For a beginning of a reverse domain name, such as
 // io.github.ac, it searches for publishers that begin with the last part.
-func suggestQuery(text string) hub.SearchQuery {
-	q := hub.SearchQuery{Text: text, Typing: true, Limit: maxSuggestServers}
+func suggestQuery(text string) core.SearchQuery {
+	q := core.SearchQuery{Text: text, Typing: true, Limit: maxSuggestServers}
 	if scope, base, ok := strings.Cut(strings.TrimPrefix(text, "@"), "/"); ok {
-		q.Text, q.Filter = base, hub.Labels{hub.FacetPublisher: {NormalizeValue(hub.FacetPublisher, scope)}}
+		q.Text, q.Filter = base, core.Labels{core.FacetPublisher: {NormalizeValue(core.FacetPublisher, scope)}}
 		return q
 	}
 
@@ -107,8 +107,8 @@ func suggestQuery(text string) hub.SearchQuery {
 }
 
 // Related returns at most limit similar servers, best first.
-func (s *Service) Related(ctx context.Context, srv *hub.Server, limit int) ([]*hub.Server, error) {
-	text := describe(Document(srv, new(hub.Version))) // without the version, whose capabilities would dominate
+func (s *Service) Related(ctx context.Context, srv *core.Server, limit int) ([]*core.Server, error) {
+	text := describe(Document(srv, new(core.Version))) // without the version, whose capabilities would dominate
 
 	near, err := s.searchVectors(ctx, text, nil, limit+extraRelated, false)
 	if err != nil {
@@ -116,7 +116,7 @@ func (s *Service) Related(ctx context.Context, srv *hub.Server, limit int) ([]*h
 	}
 
 	if len(near) == 0 {
-		res, err := s.index.Search(ctx, hub.SearchQuery{Text: text, Limit: limit + 1})
+		res, err := s.index.Search(ctx, core.SearchQuery{Text: text, Limit: limit + 1})
 		if err != nil {
 			return nil, err
 		}
@@ -129,8 +129,8 @@ func (s *Service) Related(ctx context.Context, srv *hub.Server, limit int) ([]*h
 		return nil, err
 	}
 
-	near = slices.DeleteFunc(near, func(h hub.Hit) bool {
-		return h.ID == srv.ID || slices.ContainsFunc(same, func(other *hub.Server) bool { return other.ID == h.ID })
+	near = slices.DeleteFunc(near, func(h core.Hit) bool {
+		return h.ID == srv.ID || slices.ContainsFunc(same, func(other *core.Server) bool { return other.ID == h.ID })
 	})
 	if near, _, err = s.merge(ctx, near, "", limit); err != nil {
 		return nil, err
@@ -140,17 +140,17 @@ func (s *Service) Related(ctx context.Context, srv *hub.Server, limit int) ([]*h
 }
 
 // Similar returns a few servers with a name like ref, which does not exist.
-func (s *Service) Similar(ctx context.Context, ref string, limit int) ([]*hub.Server, error) {
-	var out []*hub.Server
+func (s *Service) Similar(ctx context.Context, ref string, limit int) ([]*core.Server, error) {
+	var out []*core.Server
 
-	for _, text := range []string{hub.Name(ref).Base(), ref} {
+	for _, text := range []string{core.Name(ref).Base(), ref} {
 		page, err := s.Find(ctx, Query{Text: nameToWords(strings.TrimPrefix(text, "@")), Limit: limit})
 		if err != nil {
 			return nil, err
 		}
 
 		for _, r := range page.Results {
-			if len(out) < limit && !slices.ContainsFunc(out, func(o *hub.Server) bool { return o.ID == r.Server.ID }) {
+			if len(out) < limit && !slices.ContainsFunc(out, func(o *core.Server) bool { return o.ID == r.Server.ID }) {
 				out = append(out, r.Server)
 			}
 		}

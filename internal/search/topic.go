@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const (
@@ -15,7 +15,7 @@ const (
 
 // preferTopic puts servers that have the query as a keyword before those that only mention it. Many tools for a database
 // do not make a hosting service a database server.
-func (s *Service) preferTopic(ctx context.Context, text string, hits []hub.Hit) error {
+func (s *Service) preferTopic(ctx context.Context, text string, hits []core.Hit) error {
 	hits = hits[:min(len(hits), topicLimit)]
 
 	text = strings.TrimSpace(text)

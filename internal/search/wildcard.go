@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // wildcardLabel is the label of a server that works with every host application or on every platform, because its
@@ -16,14 +16,14 @@ const wildcardLabel = "any"
 var platforms = []string{"linux", "darwin", "windows"}
 
 // wildcardFacets are the facets that can have the wildcard label.
-var wildcardFacets = []hub.Facet{hub.FacetHost, hub.FacetPlatform}
+var wildcardFacets = []core.Facet{core.FacetHost, core.FacetPlatform}
 
 // facetValues returns the values that the wildcard label stands for, the most popular one first.
-func (s *Service) facetValues(f hub.Facet) []string {
+func (s *Service) facetValues(f core.Facet) []string {
 	switch f {
-	case hub.FacetHost:
+	case core.FacetHost:
 		return s.hosts
-	case hub.FacetPlatform:
+	case core.FacetPlatform:
 		return platforms
 	}
 
@@ -31,7 +31,7 @@ func (s *Service) facetValues(f hub.Facet) []string {
 }
 
 // withWildcard adds the wildcard label to a filter, so that it also matches servers that have it.
-func (s *Service) withWildcard(filter hub.Labels) hub.Labels {
+func (s *Service) withWildcard(filter core.Labels) core.Labels {
 	for _, f := range wildcardFacets {
 		if slices.ContainsFunc(filter[f], func(v string) bool { return slices.Contains(s.facetValues(f), v) }) {
 			with := append([]string{wildcardLabel}, filter[f]...)
@@ -45,23 +45,23 @@ func (s *Service) withWildcard(filter hub.Labels) hub.Labels {
 
 // expandWildcard adds the count of the wildcard label to every value that it stands for. Values with equal counts are
 // in the order of facetValues.
-func (s *Service) expandWildcard(f hub.Facet, counts []hub.FacetCount) []hub.FacetCount {
+func (s *Service) expandWildcard(f core.Facet, counts []core.FacetCount) []core.FacetCount {
 	choices := s.facetValues(f)
 	if choices == nil {
 		return counts
 	}
 
-	if i := slices.IndexFunc(counts, func(c hub.FacetCount) bool { return c.Value == wildcardLabel }); i >= 0 {
+	if i := slices.IndexFunc(counts, func(c core.FacetCount) bool { return c.Value == wildcardLabel }); i >= 0 {
 		wildcard := counts[i].Count
 
 		counts = slices.Grow(slices.Delete(counts, i, i+1), len(choices))
 		for _, v := range choices {
-			if j := slices.IndexFunc(counts, func(c hub.FacetCount) bool { return c.Value == v }); j >= 0 {
+			if j := slices.IndexFunc(counts, func(c core.FacetCount) bool { return c.Value == v }); j >= 0 {
 				counts[j].Count += wildcard
 				continue
 			}
 
-			counts = append(counts, hub.FacetCount{Value: v, Count: wildcard})
+			counts = append(counts, core.FacetCount{Value: v, Count: wildcard})
 		}
 	}
 
@@ -73,7 +73,7 @@ func (s *Service) expandWildcard(f hub.Facet, counts []hub.FacetCount) []hub.Fac
 		return len(choices)
 	}
 
-	slices.SortStableFunc(counts, func(a, b hub.FacetCount) int {
+	slices.SortStableFunc(counts, func(a, b core.FacetCount) int {
 		if a.Count != b.Count {
 			return cmp.Compare(b.Count, a.Count)
 		}

@@ -11,7 +11,7 @@ import (
 	"slices"
 
 	"filippo.io/age"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/rogpeppe/go-internal/lockedfile"
 )
@@ -101,7 +101,7 @@ func (f *File) Put(_ context.Context, set map[string]string, remove []string) er
 	}
 
 	if len(sealed) > maxFile {
-		return hub.Errorf(hub.TooLarge, "%s would have %d bytes; the limit is %d", f.Path(), len(sealed), maxFile).
+		return core.Errorf(core.TooLarge, "%s would have %d bytes; the limit is %d", f.Path(), len(sealed), maxFile).
 			WithHint("to delete a secret: mcpm config NAME --unset KEY")
 	}
 
@@ -118,7 +118,7 @@ func (f *File) lock() (func(), error) {
 
 	unlock, err := lockedfile.MutexAt(filepath.Join(f.Dir, "locks", "secrets.lock")).Lock()
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "%s cannot be locked: %v", f.Path(), err).WithCause(err)
+		return nil, core.Errorf(core.Invalid, "%s cannot be locked: %v", f.Path(), err).WithCause(err)
 	}
 
 	return unlock, nil
@@ -143,10 +143,10 @@ func (f *File) open(data []byte, k *key) (document, error) {
 	case errors.As(err, &other):
 		return doc, f.wrongKey(k)
 	case err != nil: // the cause contains at most a few bytes of the file
-		return doc, hub.Errorf(hub.Integrity, "%s is damaged", f.Path()).
+		return doc, core.Errorf(core.Integrity, "%s is damaged", f.Path()).
 			WithHint("restore a backup, or move the file away and set the values again with mcpm config").WithCause(errors.New("age could not read it"))
 	case doc.Version != 1:
-		return doc, hub.Errorf(hub.Invalid, "%s has version %d, which this mcpm does not support", f.Path(), doc.Version).WithHint("update mcpm")
+		return doc, core.Errorf(core.Invalid, "%s has version %d, which this mcpm does not support", f.Path(), doc.Version).WithHint("update mcpm")
 	}
 
 	if doc.Secrets == nil {
@@ -157,7 +157,7 @@ func (f *File) open(data []byte, k *key) (document, error) {
 }
 
 func (f *File) wrongKey(k *key) error {
-	e := hub.Errorf(hub.Unavailable, "%s was not encrypted with the key in %s", f.Path(), k.from)
+	e := core.Errorf(core.Unavailable, "%s was not encrypted with the key in %s", f.Path(), k.from)
 	if f.Key != "" {
 		return e.WithHint("set MCPM_SECRETS_KEY to the original key, or unset it to use %s", f.KeyPath())
 	}

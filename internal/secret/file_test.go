@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"filippo.io/age"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/secret"
 )
 
@@ -96,20 +96,20 @@ func TestFileThatCannotBeReadIsLeftAlone(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		spoil func(t *testing.T, f *secret.File)
-		kind  hub.Kind
+		kind  core.Kind
 		says  string
 	}{
-		"not age":        {func(t *testing.T, f *secret.File) { write(t, f.Path(), []byte(`{"a": "one"}`)) }, hub.Integrity, "secrets.age is damaged"},
-		"empty":          {func(t *testing.T, f *secret.File) { write(t, f.Path(), nil) }, hub.Integrity, "secrets.age is damaged"},
-		"a changed byte": {func(t *testing.T, f *secret.File) { flip(t, f.Path()) }, hub.Integrity, "secrets.age is damaged"},
-		"cut":            {func(t *testing.T, f *secret.File) { cut(t, f.Path()) }, hub.Integrity, "secrets.age is damaged"},
-		"key lost":       {func(t *testing.T, f *secret.File) { _ = os.Remove(f.KeyPath()) }, hub.Unavailable, "is missing: "},
-		"key damaged":    {func(t *testing.T, f *secret.File) { write(t, f.KeyPath(), []byte("AGE-SECRET-KEY-1XX\n")) }, hub.Integrity, "secrets.key contains no age secret key"},
-		"another key":    {func(t *testing.T, f *secret.File) { otherKey(t, f) }, hub.Unavailable, "was not encrypted with the key in"},
-		"key given":      {func(_ *testing.T, f *secret.File) { f.Key = "not the right passphrase" }, hub.Unavailable, "not encrypted with the key in MCPM_SECRETS_KEY"},
-		"short phrase":   {func(_ *testing.T, f *secret.File) { f.Key = "short" }, hub.Invalid, "has 5 characters"},
-		"broken key":     {func(_ *testing.T, f *secret.File) { f.Key = "age-secret-key-1verysecret" }, hub.Invalid, "is not a valid age secret key"},
-		"a directory":    {func(t *testing.T, f *secret.File) { _ = os.Remove(f.Path()); _ = os.Mkdir(f.Path(), 0o700) }, hub.Invalid, "is a directory"},
+		"not age":        {func(t *testing.T, f *secret.File) { write(t, f.Path(), []byte(`{"a": "one"}`)) }, core.Integrity, "secrets.age is damaged"},
+		"empty":          {func(t *testing.T, f *secret.File) { write(t, f.Path(), nil) }, core.Integrity, "secrets.age is damaged"},
+		"a changed byte": {func(t *testing.T, f *secret.File) { flip(t, f.Path()) }, core.Integrity, "secrets.age is damaged"},
+		"cut":            {func(t *testing.T, f *secret.File) { cut(t, f.Path()) }, core.Integrity, "secrets.age is damaged"},
+		"key lost":       {func(t *testing.T, f *secret.File) { _ = os.Remove(f.KeyPath()) }, core.Unavailable, "is missing: "},
+		"key damaged":    {func(t *testing.T, f *secret.File) { write(t, f.KeyPath(), []byte("AGE-SECRET-KEY-1XX\n")) }, core.Integrity, "secrets.key contains no age secret key"},
+		"another key":    {func(t *testing.T, f *secret.File) { otherKey(t, f) }, core.Unavailable, "was not encrypted with the key in"},
+		"key given":      {func(_ *testing.T, f *secret.File) { f.Key = "not the right passphrase" }, core.Unavailable, "not encrypted with the key in MCPM_SECRETS_KEY"},
+		"short phrase":   {func(_ *testing.T, f *secret.File) { f.Key = "short" }, core.Invalid, "has 5 characters"},
+		"broken key":     {func(_ *testing.T, f *secret.File) { f.Key = "age-secret-key-1verysecret" }, core.Invalid, "is not a valid age secret key"},
+		"a directory":    {func(t *testing.T, f *secret.File) { _ = os.Remove(f.Path()); _ = os.Mkdir(f.Path(), 0o700) }, core.Invalid, "is a directory"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := good(t)
@@ -120,8 +120,8 @@ func TestFileThatCannotBeReadIsLeftAlone(t *testing.T) {
 
 			errPut := f.Put(t.Context(), map[string]string{"b": "two"}, nil)
 			for _, err := range []error{errGet, errPut} {
-				if hub.KindOf(err) != c.kind || !strings.Contains(fmt.Sprint(err), c.says) {
-					t.Errorf("%v: %v", hub.KindOf(err), err)
+				if core.KindOf(err) != c.kind || !strings.Contains(fmt.Sprint(err), c.says) {
+					t.Errorf("%v: %v", core.KindOf(err), err)
 				}
 
 				if strings.Contains(fmt.Sprintf("%+v", err), "verysecret") {
@@ -188,7 +188,7 @@ func TestFileRefusesAKeyOthersCanRead(t *testing.T) {
 	}
 
 	_, err := f.Get(t.Context(), []string{"a"})
-	if hub.KindOf(err) != hub.Forbidden || !strings.Contains(err.Error(), "can be read by other users (mode 0640)") {
+	if core.KindOf(err) != core.Forbidden || !strings.Contains(err.Error(), "can be read by other users (mode 0640)") {
 		t.Error(err)
 	}
 }
@@ -222,7 +222,7 @@ func TestFileManyWriters(t *testing.T) {
 }
 
 func TestKeyIsPlain(t *testing.T) {
-	server, err := hub.ParseName("@acme/db")
+	server, err := core.ParseName("@acme/db")
 	if err != nil {
 		t.Fatal(err)
 	}

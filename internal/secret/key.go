@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 
 	"filippo.io/age"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/install"
 )
@@ -36,7 +36,7 @@ func (f *File) key(fresh bool) (*key, error) {
 	}
 
 	if text == nil && !fresh {
-		return nil, hub.Errorf(hub.Unavailable, "the key of %s is missing: %s", f.Path(), f.KeyPath()).
+		return nil, core.Errorf(core.Unavailable, "the key of %s is missing: %s", f.Path(), f.KeyPath()).
 			WithHint("restore the key file, or set MCPM_SECRETS_KEY to the original key")
 	}
 
@@ -54,7 +54,7 @@ func (f *File) key(fresh bool) (*key, error) {
 	}
 
 	if err != nil {
-		return nil, hub.Errorf(hub.Integrity, "%s contains no age secret key", f.KeyPath()).
+		return nil, core.Errorf(core.Integrity, "%s contains no age secret key", f.KeyPath()).
 			WithHint("restore a backup, or set MCPM_SECRETS_KEY")
 	}
 
@@ -65,11 +65,11 @@ func (f *File) key(fresh bool) (*key, error) {
 func (f *File) private() error {
 	info, err := os.Stat(f.KeyPath())
 	if err != nil {
-		return hub.Errorf(hub.Invalid, "%v", err).WithCause(err)
+		return core.Errorf(core.Invalid, "%v", err).WithCause(err)
 	}
 
 	if runtime.GOOS != "windows" && info.Mode().Perm()&0o077 != 0 {
-		return hub.Errorf(hub.Forbidden, "%s can be read by other users (mode %04o)", f.KeyPath(), info.Mode().Perm()).
+		return core.Errorf(core.Forbidden, "%s can be read by other users (mode %04o)", f.KeyPath(), info.Mode().Perm()).
 			WithHint("chmod 600 %s", f.KeyPath())
 	}
 
@@ -102,14 +102,14 @@ func givenKey(s string) (*key, error) {
 	if strings.HasPrefix(strings.ToUpper(strings.TrimSpace(s)), "AGE-SECRET-KEY-") {
 		k, err := parseKey(s, from)
 		if err != nil {
-			return nil, hub.Errorf(hub.Invalid, "MCPM_SECRETS_KEY is not a valid age secret key").WithHint("to create one, run age-keygen")
+			return nil, core.Errorf(core.Invalid, "MCPM_SECRETS_KEY is not a valid age secret key").WithHint("to create one, run age-keygen")
 		}
 
 		return k, nil
 	}
 
 	if n := utf8.RuneCountInString(s); n < minPassphrase {
-		return nil, hub.Errorf(hub.Invalid, "the passphrase in MCPM_SECRETS_KEY has %d characters; it needs at least %d", n, minPassphrase).
+		return nil, core.Errorf(core.Invalid, "the passphrase in MCPM_SECRETS_KEY has %d characters; it needs at least %d", n, minPassphrase).
 			WithHint("to create a key instead, run age-keygen")
 	}
 
@@ -133,7 +133,7 @@ func parseKey(text, from string) (*key, error) {
 	}
 
 	if len(ids) != 1 {
-		return nil, hub.Errorf(hub.Invalid, "%s contains %d keys", from, len(ids))
+		return nil, core.Errorf(core.Invalid, "%s contains %d keys", from, len(ids))
 	}
 
 	switch id := ids[0].(type) {
@@ -143,12 +143,12 @@ func parseKey(text, from string) (*key, error) {
 		return &key{id, id.Recipient(), from}, nil
 	}
 
-	return nil, hub.Errorf(hub.Invalid, "%s contains an unsupported key", from)
+	return nil, core.Errorf(core.Invalid, "%s contains an unsupported key", from)
 }
 
 func makePrivate(dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return hub.Errorf(hub.Invalid, "cannot create %s: %v", dir, err).WithCause(err)
+		return core.Errorf(core.Invalid, "cannot create %s: %v", dir, err).WithCause(err)
 	}
 
 	return nil

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/zalando/go-keyring"
 )
 
@@ -124,7 +124,7 @@ func bounded[T any](ctx context.Context, limit time.Duration, fn func(context.Co
 		err   error
 	}
 
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, hub.Errorf(hub.Unavailable, "the keychain did not respond within %s", limit))
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, core.Errorf(core.Unavailable, "the keychain did not respond within %s", limit))
 	defer cancel()
 
 	ch := make(chan answer, 1)
@@ -145,15 +145,15 @@ func bounded[T any](ctx context.Context, limit time.Duration, fn func(context.Co
 }
 
 func unavailable(err error) error {
-	var e *hub.Error
+	var e *core.Error
 	switch {
 	case err == nil || errors.As(err, &e) || errors.Is(err, context.Canceled):
 		return err
 	case errors.Is(err, keyring.ErrSetDataTooBig):
-		return hub.Errorf(hub.TooLarge, "the value is too long for the system keychain").WithCause(err)
+		return core.Errorf(core.TooLarge, "the value is too long for the system keychain").WithCause(err)
 	case errors.Is(err, keyring.ErrUnsupportedPlatform):
 		return errNone()
 	}
 
-	return hub.Errorf(hub.Unavailable, "keychain error: %v", err).WithCause(err)
+	return core.Errorf(core.Unavailable, "keychain error: %v", err).WithCause(err)
 }

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/zalando/go-keyring"
 )
 
@@ -112,11 +112,11 @@ func TestKeychainThatHangs(t *testing.T) {
 	start := time.Now()
 
 	_, err := k.Get(t.Context(), []string{"a"})
-	if hub.KindOf(err) != hub.Unavailable || !strings.Contains(err.Error(), "did not respond within 50ms") {
+	if core.KindOf(err) != core.Unavailable || !strings.Contains(err.Error(), "did not respond within 50ms") {
 		t.Error(err)
 	}
 
-	if err := k.Put(t.Context(), map[string]string{"a": "1"}, nil); hub.KindOf(err) != hub.Unavailable {
+	if err := k.Put(t.Context(), map[string]string{"a": "1"}, nil); core.KindOf(err) != core.Unavailable {
 		t.Error(err)
 	}
 
@@ -156,7 +156,7 @@ func TestVaultWaitsOnce(t *testing.T) {
 		}
 	}
 
-	if err := v.Remove(t.Context(), InKeychain, []string{"a"}); hub.KindOf(err) != hub.Unavailable || looks != 1 {
+	if err := v.Remove(t.Context(), InKeychain, []string{"a"}); core.KindOf(err) != core.Unavailable || looks != 1 {
 		t.Errorf("%v, asked %d times", err, looks)
 	}
 }
@@ -185,7 +185,7 @@ func TestLookAtABusThatHangs(t *testing.T) {
 	k.answer = 100 * time.Millisecond
 	start := time.Now()
 
-	if _, err := k.Get(t.Context(), []string{"a"}); hub.KindOf(err) != hub.Unavailable {
+	if _, err := k.Get(t.Context(), []string{"a"}); core.KindOf(err) != core.Unavailable {
 		t.Error(err)
 	}
 
@@ -229,7 +229,7 @@ func TestVault(t *testing.T) {
 
 			kept, err := v.Put(t.Context(), "a", "1")
 			if c.fails != "" {
-				if hub.KindOf(err) != hub.Forbidden || !strings.Contains(err.Error(), c.fails) {
+				if core.KindOf(err) != core.Forbidden || !strings.Contains(err.Error(), c.fails) {
 					t.Fatal(err)
 				}
 
@@ -256,15 +256,15 @@ func TestVault(t *testing.T) {
 	}
 
 	v := &Vault{File: &File{Dir: t.TempDir()}}
-	if _, err := v.Get(t.Context(), "elsewhere", []string{"a"}); hub.KindOf(err) != hub.Invalid {
+	if _, err := v.Get(t.Context(), "elsewhere", []string{"a"}); core.KindOf(err) != core.Invalid {
 		t.Error(err)
 	}
 
-	if _, err := v.Put(t.Context(), "a", strings.Repeat("x", MaxValue+1)); hub.KindOf(err) != hub.TooLarge {
+	if _, err := v.Put(t.Context(), "a", strings.Repeat("x", MaxValue+1)); core.KindOf(err) != core.TooLarge {
 		t.Error(err)
 	}
 
-	if _, err := ParseMode("keyring"); hub.KindOf(err) != hub.Invalid {
+	if _, err := ParseMode("keyring"); core.KindOf(err) != core.Invalid {
 		t.Error(err)
 	}
 }

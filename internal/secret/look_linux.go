@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/godbus/dbus/v5"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const (
@@ -20,12 +20,12 @@ const (
 func look(ctx context.Context, getenv func(string) string) (locked bool, err error) {
 	address := busAddress(getenv)
 	if address == "" {
-		return false, hub.Errorf(hub.Unavailable, "no keychain without a desktop session")
+		return false, core.Errorf(core.Unavailable, "no keychain without a desktop session")
 	}
 
 	conn, err := dbus.Connect(address, dbus.WithContext(ctx))
 	if err != nil {
-		return false, hub.Errorf(hub.Unavailable, "cannot connect to the session bus").WithCause(err)
+		return false, core.Errorf(core.Unavailable, "cannot connect to the session bus").WithCause(err)
 	}
 	defer conn.Close()
 
@@ -35,11 +35,11 @@ func look(ctx context.Context, getenv func(string) string) (locked bool, err err
 		if path == "" {
 			call := service.CallWithContext(ctx, "org.freedesktop.Secret.Service.ReadAlias", 0, "default")
 			if err := call.Store(&path); err != nil {
-				return false, hub.Errorf(hub.Unavailable, "no keychain found in this session").WithCause(err)
+				return false, core.Errorf(core.Unavailable, "no keychain found in this session").WithCause(err)
 			}
 
 			if path == "/" {
-				return false, hub.Errorf(hub.Unavailable, "the keychain is not set up")
+				return false, core.Errorf(core.Unavailable, "the keychain is not set up")
 			}
 		}
 
@@ -52,7 +52,7 @@ func look(ctx context.Context, getenv func(string) string) (locked bool, err err
 		}
 	}
 
-	return false, hub.Errorf(hub.Unavailable, "cannot determine whether the keychain is locked")
+	return false, core.Errorf(core.Unavailable, "cannot determine whether the keychain is locked")
 }
 
 // busAddress returns the address of the session's message bus, or "".

@@ -13,7 +13,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Place is where a secret is stored. Its text is written to config.json.
@@ -40,7 +40,7 @@ type Store interface {
 
 // Key returns the key for an input of a server in a project directory, or for all projects with "". It is printable
 // ASCII and unambiguous.
-func Key(project string, server hub.Name, input string) string {
+func Key(project string, server core.Name, input string) string {
 	key := server.String() + " " + url.PathEscape(input)
 	if project != "" {
 		key += " " + strings.ReplaceAll(url.PathEscape(project), "%2F", "/")
@@ -67,7 +67,7 @@ func ParseMode(s string) (string, error) {
 		return s, nil
 	}
 
-	return "", hub.Errorf(hub.Invalid, "MCPM_SECRETS is %q", s).WithHint("use auto, keychain, or file")
+	return "", core.Errorf(core.Invalid, "MCPM_SECRETS is %q", s).WithHint("use auto, keychain, or file")
 }
 
 // Kept is where a secret was stored. Why is the reason for not using the keychain, or nil if it was used or the file
@@ -80,7 +80,7 @@ type Kept struct {
 // Put stores a secret. If the keychain fails, it uses the file if Mode allows that.
 func (v *Vault) Put(ctx context.Context, key, value string) (Kept, error) {
 	if len(value) > MaxValue {
-		return Kept{}, hub.Errorf(hub.TooLarge, "the value has %d bytes; the limit is %d", len(value), MaxValue)
+		return Kept{}, core.Errorf(core.TooLarge, "the value has %d bytes; the limit is %d", len(value), MaxValue)
 	}
 
 	one := map[string]string{key: value}
@@ -106,7 +106,7 @@ func (v *Vault) Put(ctx context.Context, key, value string) (Kept, error) {
 
 // refused returns the error if the file must not be used instead.
 func refused(err error) error {
-	return hub.Errorf(hub.Forbidden, "cannot store the value in the system keychain: %v", err).
+	return core.Errorf(core.Forbidden, "cannot store the value in the system keychain: %v", err).
 		WithHint("to allow an encrypted file instead, set MCPM_SECRETS=auto").WithCause(err)
 }
 
@@ -138,7 +138,7 @@ func (v *Vault) at(place Place) (Store, error) {
 		return v.File, nil
 	}
 
-	return nil, hub.Errorf(hub.Invalid, "this mcpm does not support secrets stored in %.40q", string(place)).WithHint("update mcpm")
+	return nil, core.Errorf(core.Invalid, "this mcpm does not support secrets stored in %.40q", string(place)).WithHint("update mcpm")
 }
 
 func (v *Vault) keychain() Store {
@@ -155,7 +155,7 @@ func (v *Vault) keychain() Store {
 
 // give records that the keychain does not respond. This does not apply to values that are too long.
 func (v *Vault) give(err error) error {
-	if hub.KindOf(err) == hub.Unavailable {
+	if core.KindOf(err) == core.Unavailable {
 		v.down = err
 	}
 
@@ -169,4 +169,4 @@ func (n none) Get(context.Context, []string) (map[string]string, error) { return
 
 func (n none) Put(context.Context, map[string]string, []string) error { return n.why }
 
-func errNone() error { return hub.Errorf(hub.Unavailable, "this system has no keychain") }
+func errNone() error { return core.Errorf(core.Unavailable, "this system has no keychain") }

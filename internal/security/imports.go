@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/scan/imported"
 )
@@ -21,18 +21,18 @@ type upload struct {
 	Statements []imported.Statement `json:"statements,omitempty"`
 }
 
-func (s *Service) uploads() hub.Table[[]upload] {
-	return hub.Table[[]upload]{Store: s.Store, Kind: "imported reports"}
+func (s *Service) uploads() core.Table[[]upload] {
+	return core.Table[[]upload]{Store: s.Store, Kind: "imported reports"}
 }
 
 // Import stores the report of another scanner about a version, instead of that scanner's last one.
-func (s *Service) Import(ctx context.Context, actor hub.Actor, ref, version string, data []byte) (*hub.Version, error) {
+func (s *Service) Import(ctx context.Context, actor core.Actor, ref, version string, data []byte) (*core.Version, error) {
 	v, err := s.Registry.Version(ctx, ref, version)
 	if err != nil {
 		return nil, err
 	}
 
-	if err := s.Registry.Authorize(ctx, actor, hub.MayPublish, string(v.Name)); err != nil {
+	if err := s.Registry.Authorize(ctx, actor, core.MayPublish, string(v.Name)); err != nil {
 		return nil, err
 	}
 
@@ -54,7 +54,7 @@ func (s *Service) Import(ctx context.Context, actor hub.Actor, ref, version stri
 	known.Value = append(slices.DeleteFunc(known.Value, func(u upload) bool { return u.Result.Check == next.Result.Check }), next)
 
 	if len(known.Value) > maxTools || len(r.Statements) > maxStatements {
-		return nil, hub.Errorf(hub.TooLarge, "a version can have reports of %d tools, each with %d VEX statements", maxTools, maxStatements)
+		return nil, core.Errorf(core.TooLarge, "a version can have reports of %d tools, each with %d VEX statements", maxTools, maxStatements)
 	}
 
 	ev := actor.Event("security.report_imported", v.ServerID, v.Name.String()+" "+v.Version)
@@ -66,11 +66,11 @@ func (s *Service) Import(ctx context.Context, actor hub.Actor, ref, version stri
 
 	s.Registry.Changed()
 
-	return v, s.rate(hub.SeeingAll(ctx), v.ServerID)
+	return v, s.rate(core.SeeingAll(ctx), v.ServerID)
 }
 
 // addImported adds the results of other scanners to a report, and takes out the findings that their statements clear.
-func (s *Service) addImported(ctx context.Context, v *hub.Version, r *scan.Report) (all []imported.Cleared, err error) {
+func (s *Service) addImported(ctx context.Context, v *core.Version, r *scan.Report) (all []imported.Cleared, err error) {
 	known, err := row(ctx, s.uploads(), v.ID)
 	if err != nil {
 		return nil, err

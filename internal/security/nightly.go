@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const (
@@ -18,12 +18,12 @@ const (
 type round struct {
 	Number int       `json:"number,omitempty"`
 	Began  time.Time `json:"began"`
-	After  hub.Name  `json:"after,omitempty"` // the last server that a hub took
+	After  core.Name `json:"after,omitempty"` // the last server that a hub took
 	Done   bool      `json:"done,omitempty"`
 }
 
-func (s *Service) rounds() hub.Table[round] {
-	return hub.Table[round]{Store: s.Store, Kind: "nightly scans"}
+func (s *Service) rounds() core.Table[round] {
+	return core.Table[round]{Store: s.Store, Kind: "nightly scans"}
 }
 
 // ScanNightly scans the next server, and reports whether there may be more. A round that takes longer than a day goes on, so
@@ -42,7 +42,7 @@ func (s *Service) ScanNightly(ctx context.Context) (bool, error) {
 		night := s.lastNight()
 		if r.Revision == 0 && s.Now().Sub(night) > startWindow { // from now on, a night in which the hub is off is made up for
 			r.Value = round{Began: s.Now(), Done: true}
-			if err := s.rounds().Save(ctx, r, hub.Event{}); !raced(err) {
+			if err := s.rounds().Save(ctx, r, core.Event{}); !raced(err) {
 				return false, err
 			}
 
@@ -56,9 +56,9 @@ func (s *Service) ScanNightly(ctx context.Context) (bool, error) {
 		r.Value = round{Number: r.Value.Number + 1, Began: s.Now()}
 	}
 
-	query := hub.ServerQuery{Sort: hub.SortName, Limit: 1}
+	query := core.ServerQuery{Sort: core.SortName, Limit: 1}
 	if r.Value.After != "" {
-		query.After = &hub.ServerAfter{Name: r.Value.After}
+		query.After = &core.ServerAfter{Name: r.Value.After}
 	}
 
 	next, err := s.Store.List(ctx, query)
@@ -72,7 +72,7 @@ func (s *Service) ScanNightly(ctx context.Context) (bool, error) {
 		r.Value.After = next[0].Name
 	}
 
-	if err := s.rounds().Save(ctx, r, hub.Event{}); raced(err) {
+	if err := s.rounds().Save(ctx, r, core.Event{}); raced(err) {
 		return true, nil
 	} else if err != nil || r.Value.Done {
 		return false, err
@@ -82,7 +82,7 @@ func (s *Service) ScanNightly(ctx context.Context) (bool, error) {
 }
 
 // scanInRound scans the latest version of a server, and one of the others, which lockfiles still name. These take turns.
-func (s *Service) scanInRound(ctx context.Context, server *hub.Server, number int) error {
+func (s *Service) scanInRound(ctx context.Context, server *core.Server, number int) error {
 	others, err := s.Store.Versions(ctx, server.ID)
 	if err != nil {
 		return err
@@ -90,7 +90,7 @@ func (s *Service) scanInRound(ctx context.Context, server *hub.Server, number in
 
 	ids := []string{server.Latest.VersionID}
 
-	others = slices.DeleteFunc(others, func(v *hub.Version) bool { return v.ID == ids[0] || !v.State.Fetchable() })
+	others = slices.DeleteFunc(others, func(v *core.Version) bool { return v.ID == ids[0] || !v.State.Fetchable() })
 	if len(others) > 0 {
 		ids = append(ids, others[number%len(others)].ID)
 	}
@@ -98,7 +98,7 @@ func (s *Service) scanInRound(ctx context.Context, server *hub.Server, number in
 	for _, id := range ids {
 		last, err := row(ctx, s.reports(), id)
 		if err == nil && s.Now().Sub(last.Value.ScannedAt) >= nightlyAge {
-			err = s.enqueue(ctx, id, request{}, hub.Event{})
+			err = s.enqueue(ctx, id, request{}, core.Event{})
 		}
 
 		if err != nil {

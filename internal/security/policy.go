@@ -5,17 +5,17 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/scan"
 )
 
 // Policy says which versions wait for a moderator instead of being published. Those with strong evidence of malware always do.
 type Policy struct {
-	Hold          hub.Risk // findings of this severity or higher; "" for none
-	Require       []string // checks that must have run, if they apply
-	Everything    bool     // versions without a bundle wait for their full scan, too
-	AllowFailures bool     // publish although a check failed, or the advisories are outdated
+	Hold          core.Risk // findings of this severity or higher; "" for none
+	Require       []string  // checks that must have run, if they apply
+	Everything    bool      // versions without a bundle wait for their full scan, too
+	AllowFailures bool      // publish although a check failed, or the advisories are outdated
 }
 
 // verdict is what follows from a report.
@@ -26,7 +26,7 @@ type verdict struct {
 	suspicious []scan.Finding // worth a moderator's look in any case
 }
 
-func (s *Service) judge(ctx context.Context, v *hub.Version, r *stored) (verdict, error) {
+func (s *Service) judge(ctx context.Context, v *core.Version, r *stored) (verdict, error) {
 	cleared, err := s.Moderation.Cleared(ctx, v.ServerID)
 	if err != nil {
 		return verdict{}, err
@@ -39,7 +39,7 @@ func (s *Service) judge(ctx context.Context, v *hub.Version, r *stored) (verdict
 			out.evidence = append(out.evidence, f)
 		}
 
-		if f.Malicious && f.Severity.Rank() >= hub.High.Rank() {
+		if f.Malicious && f.Severity.Rank() >= core.High.Rank() {
 			out.suspicious = append(out.suspicious, f)
 		}
 	}
@@ -92,7 +92,7 @@ func (p Policy) incomplete(r *stored) string {
 // expect, so it only gets the quick checks here, and its full scan follows at once.
 func (s *Service) beforePublishing(ctx context.Context, w *registry.Work) error {
 	v := w.Version
-	if v.State == hub.InReview {
+	if v.State == core.InReview {
 		return nil // it is being approved, and its hold says whether it may be
 	}
 
@@ -116,13 +116,13 @@ func (s *Service) beforePublishing(ctx context.Context, w *registry.Work) error 
 }
 
 // act does what a stored report asks for. It can be repeated.
-func (s *Service) act(ctx context.Context, v *hub.Version, r *stored) (retry bool, err error) {
+func (s *Service) act(ctx context.Context, v *core.Version, r *stored) (retry bool, err error) {
 	judged, err := s.judge(ctx, v, r)
 	if err != nil {
 		return false, err
 	}
 
-	if v.State == hub.InReview {
+	if v.State == core.InReview {
 		return judged.retry, s.actInReview(ctx, v, judged)
 	}
 
@@ -133,7 +133,7 @@ func (s *Service) act(ctx context.Context, v *hub.Version, r *stored) (retry boo
 	return false, s.Moderation.Flag(ctx, v, trouble(judged.suspicious), judged.suspicious)
 }
 
-func (s *Service) actInReview(ctx context.Context, v *hub.Version, judged verdict) error {
+func (s *Service) actInReview(ctx context.Context, v *core.Version, judged verdict) error {
 	_, hold, err := s.Registry.Submission(ctx, v)
 
 	switch {
@@ -143,7 +143,7 @@ func (s *Service) actInReview(ctx context.Context, v *hub.Version, judged verdic
 		return s.Moderation.Unflag(ctx, v)
 	}
 
-	if err := s.Registry.Flag(ctx, hub.System(""), v.ID, judged.hold); err != nil {
+	if err := s.Registry.Flag(ctx, core.System(""), v.ID, judged.hold); err != nil {
 		return err
 	}
 

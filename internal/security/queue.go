@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const (
@@ -20,7 +20,7 @@ const (
 )
 
 // RequestRate limits the scans that one account asks for.
-var RequestRate = hub.Rate{Limit: 30, Window: time.Hour}
+var RequestRate = core.Rate{Limit: 30, Window: time.Hour}
 
 // request is a version that waits for its scan.
 type request struct {
@@ -29,15 +29,15 @@ type request struct {
 	Reuse    bool      `json:"reuse,omitempty"` // its report is new, so only the rest is left
 }
 
-func (s *Service) requests() hub.Table[request] {
-	return hub.Table[request]{Store: s.Store, Kind: "scan request"}
+func (s *Service) requests() core.Table[request] {
+	return core.Table[request]{Store: s.Store, Kind: "scan request"}
 }
 
 // Request asks for a scan of a version that the actor can see. It does nothing if others than its maintainers ask, and the last
 // scan is less than an hour old.
-func (s *Service) Request(ctx context.Context, actor hub.Actor, ref, version string) (*hub.Version, error) {
+func (s *Service) Request(ctx context.Context, actor core.Actor, ref, version string) (*core.Version, error) {
 	if actor.Anonymous() {
-		return nil, hub.Errorf(hub.Unauthenticated, "requesting a scan requires an account").WithHint("sign in: mcpm login")
+		return nil, core.Errorf(core.Unauthenticated, "requesting a scan requires an account").WithHint("sign in: mcpm login")
 	}
 
 	v, err := s.Registry.Version(ctx, ref, cmp.Or(version, "latest"))
@@ -46,7 +46,7 @@ func (s *Service) Request(ctx context.Context, actor hub.Actor, ref, version str
 	}
 
 	last, err := row(ctx, s.reports(), v.ID)
-	if err != nil || s.Now().Sub(last.Value.ScannedAt) < freshTime && !actor.May(hub.MayPublish, string(v.Name)) {
+	if err != nil || s.Now().Sub(last.Value.ScannedAt) < freshTime && !actor.May(core.MayPublish, string(v.Name)) {
 		return v, err
 	}
 
@@ -55,8 +55,8 @@ func (s *Service) Request(ctx context.Context, actor hub.Actor, ref, version str
 	return v, s.enqueue(ctx, v.ID, request{}, actor.Event("security.scan_requested", v.ServerID, v.Name.String()+" "+v.Version))
 }
 
-func (s *Service) enqueue(ctx context.Context, id string, r request, ev hub.Event) error {
-	if err := s.requests().Save(ctx, &hub.Row[request]{Key: id, Value: r}, ev); err != nil && !raced(err) {
+func (s *Service) enqueue(ctx context.Context, id string, r request, ev core.Event) error {
+	if err := s.requests().Save(ctx, &core.Row[request]{Key: id, Value: r}, ev); err != nil && !raced(err) {
 		return err
 	}
 
@@ -86,7 +86,7 @@ func (s *Service) ScanRequested(ctx context.Context) (bool, error) {
 		reuse := r.Value.Reuse
 		r.Value = request{Due: s.Now().Add(leaseTime), Attempts: r.Value.Attempts + 1}
 
-		if err := s.requests().Save(ctx, r, hub.Event{}); raced(err) {
+		if err := s.requests().Save(ctx, r, core.Event{}); raced(err) {
 			continue
 		} else if err != nil {
 			return false, err
@@ -100,7 +100,7 @@ func (s *Service) ScanRequested(ctx context.Context) (bool, error) {
 	return false, err
 }
 
-func (s *Service) finish(ctx context.Context, r *hub.Row[request], retry bool) error {
+func (s *Service) finish(ctx context.Context, r *core.Row[request], retry bool) error {
 	end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer cancel()
 	defer s.Registry.Changed()
@@ -111,16 +111,16 @@ func (s *Service) finish(ctx context.Context, r *hub.Row[request], retry bool) e
 	case retry && r.Value.Attempts < maxAttempts:
 		r.Value.Due = s.Now().Add(time.Minute << (2 * (r.Value.Attempts - 1)))
 	default:
-		return s.requests().Delete(end, r, hub.Event{})
+		return s.requests().Delete(end, r, core.Event{})
 	}
 
-	return s.requests().Save(end, r, hub.Event{})
+	return s.requests().Save(end, r, core.Event{})
 }
 
 // rescan scans a stored version, and acts on the result. retry says that it is held for something that may pass.
 func (s *Service) rescan(ctx context.Context, id string, reuse bool) (retry bool, err error) {
 	v, err := s.Store.VersionByID(ctx, id)
-	if hub.KindOf(err) == hub.NotFound || err == nil && v.State != hub.InReview && !v.State.Fetchable() && v.State != hub.Quarantined {
+	if core.KindOf(err) == core.NotFound || err == nil && v.State != core.InReview && !v.State.Fetchable() && v.State != core.Quarantined {
 		return false, nil
 	}
 
@@ -152,7 +152,7 @@ func (s *Service) rescan(ctx context.Context, id string, reuse bool) (retry bool
 	return false, s.rate(ctx, v.ServerID)
 }
 
-func (s *Service) reportFor(ctx context.Context, v *hub.Version, reuse bool) (*stored, error) {
+func (s *Service) reportFor(ctx context.Context, v *core.Version, reuse bool) (*stored, error) {
 	if known, err := row(ctx, s.reports(), v.ID); err != nil {
 		return nil, err
 	} else if reuse && known.Revision > 0 {
@@ -187,7 +187,7 @@ func (s *Service) Follow(ctx context.Context) (bool, error) {
 
 	for _, ev := range events {
 		// Old events are no news, and the nightly scans cover them. Those leave out versions in review.
-		if s.Now().Sub(ev.At) > nightlyAge && ev.Action != hub.ActionOf(hub.InReview) {
+		if s.Now().Sub(ev.At) > nightlyAge && ev.Action != core.ActionOf(core.InReview) {
 			continue
 		}
 
@@ -196,7 +196,7 @@ func (s *Service) Follow(ctx context.Context) (bool, error) {
 		}
 	}
 
-	if slices.ContainsFunc(events, func(ev hub.Event) bool { return strings.HasPrefix(ev.Action, "osv.") }) {
+	if slices.ContainsFunc(events, func(ev core.Event) bool { return strings.HasPrefix(ev.Action, "osv.") }) {
 		if err := s.eachServer(ctx, s.compareAgain); err != nil {
 			return false, err
 		}
@@ -207,20 +207,20 @@ func (s *Service) Follow(ctx context.Context) (bool, error) {
 
 // afterChange has new versions scanned, and keeps the score of a server that of its latest version. Imported versions wait for
 // the night, since a catalog has thousands.
-func (s *Service) afterChange(ctx context.Context, ev hub.Event) error {
+func (s *Service) afterChange(ctx context.Context, ev core.Event) error {
 	var before, after struct {
 		VersionID string
-		State     hub.State
+		State     core.State
 	}
 
-	if !strings.HasPrefix(ev.Action, "version.") || json.Unmarshal(ev.After, &after) != nil || after.State != hub.InReview && !after.State.Visible() {
+	if !strings.HasPrefix(ev.Action, "version.") || json.Unmarshal(ev.After, &after) != nil || after.State != core.InReview && !after.State.Visible() {
 		return nil
 	}
 
 	_ = json.Unmarshal(ev.Before, &before) // imports have none
 
 	if before.State.Pending() {
-		if err := s.enqueue(ctx, after.VersionID, request{Reuse: true}, hub.Event{}); err != nil {
+		if err := s.enqueue(ctx, after.VersionID, request{Reuse: true}, core.Event{}); err != nil {
 			return err
 		}
 	}
@@ -230,7 +230,7 @@ func (s *Service) afterChange(ctx context.Context, ev hub.Event) error {
 		err = s.rate(ctx, v.ServerID)
 	}
 
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return nil
 	}
 

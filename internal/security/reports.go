@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/notary"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/scan"
@@ -27,18 +27,18 @@ type stored struct {
 }
 
 // reports has the ID of the version as key, and no owner, since a transfer must not erase findings.
-func (s *Service) reports() hub.Table[stored] {
-	return hub.Table[stored]{Store: s.Store, Kind: "scan report"}
+func (s *Service) reports() core.Table[stored] {
+	return core.Table[stored]{Store: s.Store, Kind: "scan report"}
 }
 
-func (s *Service) histories() hub.Table[[]wire.Vulnerability] {
-	return hub.Table[[]wire.Vulnerability]{Store: s.Store, Kind: "vulnerability history"}
+func (s *Service) histories() core.Table[[]wire.Vulnerability] {
+	return core.Table[[]wire.Vulnerability]{Store: s.Store, Kind: "vulnerability history"}
 }
 
 const keptVulnerabilities = 200
 
 // keep stores a report, and returns the findings that the one before did not have.
-func (s *Service) keep(ctx context.Context, v *hub.Version, r *stored) (news []scan.Finding, err error) {
+func (s *Service) keep(ctx context.Context, v *core.Version, r *stored) (news []scan.Finding, err error) {
 	old, err := row(ctx, s.reports(), v.ID)
 	if err != nil {
 		return nil, err
@@ -53,7 +53,7 @@ func (s *Service) keep(ctx context.Context, v *hub.Version, r *stored) (news []s
 
 	old.Value = *r
 
-	return news, s.reports().Save(ctx, old, hub.Event{})
+	return news, s.reports().Save(ctx, old, core.Event{})
 }
 
 // inherit keeps the findings of checks that could not run this time, so that a server cannot get rid of them by breaking its scan.
@@ -81,7 +81,7 @@ type Status struct {
 }
 
 // Status returns the status of a version, which the caller may see. One that was never scanned gets the quick checks now.
-func (s *Service) Status(ctx context.Context, v *hub.Version) (*Status, error) {
+func (s *Service) Status(ctx context.Context, v *core.Version) (*Status, error) {
 	known, err := row(ctx, s.reports(), v.ID)
 	if err != nil {
 		return nil, err
@@ -114,7 +114,7 @@ func (s *Service) Status(ctx context.Context, v *hub.Version) (*Status, error) {
 	}
 
 	if registry.Recalled(v) {
-		recall := scan.Finding{Rule: "recall/version", Severity: hub.Critical, Confidence: scan.Certain, Malicious: true, Message: "This version is recalled. " + v.Message}
+		recall := scan.Finding{Rule: "recall/version", Severity: core.Critical, Confidence: scan.Certain, Malicious: true, Message: "This version is recalled. " + v.Message}
 		st.Report.Results = append(st.Report.Results, scan.NewResult("recall", scan.Malware, []scan.Finding{recall}))
 	}
 
@@ -140,7 +140,7 @@ func (s *Service) rate(ctx context.Context, serverID string) error {
 		return err
 	}
 
-	var rating hub.Rating
+	var rating core.Rating
 
 	if known, err := row(ctx, s.reports(), srv.Latest.VersionID); err != nil {
 		return err
@@ -164,8 +164,8 @@ func (s *Service) rate(ctx context.Context, serverID string) error {
 
 	defer s.Registry.Changed()
 
-	ev := hub.System("").Event(hub.ActionServerRated, srv.ID, srv.Name.String())
-	ev.Before, ev.After = hub.JSON(srv.Security), hub.JSON(rating)
+	ev := core.System("").Event(core.ActionServerRated, srv.ID, srv.Name.String())
+	ev.Before, ev.After = core.JSON(srv.Security), core.JSON(rating)
 
 	return s.Store.SetSecurity(ctx, srv.ID, srv.Latest.VersionID, rating, ev)
 }
@@ -183,13 +183,13 @@ func (s *Service) Vulnerabilities(ctx context.Context, serverID string) ([]wire.
 }
 
 // remember adds the vulnerabilities of the latest version to the history of its server, and closes those that are gone.
-func (s *Service) remember(ctx context.Context, v *hub.Version, r *stored) error {
+func (s *Service) remember(ctx context.Context, v *core.Version, r *stored) error {
 	history, err := row(ctx, s.histories(), v.ServerID)
 	if err != nil || !v.Latest {
 		return err
 	}
 
-	before, found := string(hub.JSON(history.Value)), map[string]bool{}
+	before, found := string(core.JSON(history.Value)), map[string]bool{}
 
 	for _, f := range r.Findings() {
 		open := func(known wire.Vulnerability) bool { return known.Advisory == f.Advisory && known.GoneIn == "" }
@@ -209,23 +209,23 @@ func (s *Service) remember(ctx context.Context, v *hub.Version, r *stored) error
 		}
 	}
 
-	if history.Value = history.Value[max(0, len(history.Value)-keptVulnerabilities):]; string(hub.JSON(history.Value)) == before {
+	if history.Value = history.Value[max(0, len(history.Value)-keptVulnerabilities):]; string(core.JSON(history.Value)) == before {
 		return nil
 	}
 
-	return s.histories().Save(ctx, history, hub.Event{})
+	return s.histories().Save(ctx, history, core.Event{})
 }
 
 // tell sends severe new findings to the maintainers of a server.
-func (s *Service) tell(ctx context.Context, v *hub.Version, news []scan.Finding) {
-	news = slices.DeleteFunc(news, func(f scan.Finding) bool { return f.Severity.Rank() < hub.High.Rank() })
+func (s *Service) tell(ctx context.Context, v *core.Version, news []scan.Finding) {
+	news = slices.DeleteFunc(news, func(f scan.Finding) bool { return f.Severity.Rank() < core.High.Rank() })
 	if len(news) == 0 || v.Mirrored || !v.State.Resolvable() {
 		return
 	}
 
 	var b strings.Builder
 
-	named, more := hub.First(news, 10)
+	named, more := core.First(news, 10)
 	for _, f := range named {
 		fmt.Fprintf(&b, "%s: %s\n", f.Severity, f.Message)
 	}
@@ -234,6 +234,6 @@ func (s *Service) tell(ctx context.Context, v *hub.Version, news []scan.Finding)
 		fmt.Fprintf(&b, "and %d more\n", more)
 	}
 
-	s.Registry.Notify(ctx, hub.MayMaintain, string(v.Name), hub.Notice{Subject: fmt.Sprintf("%s %s has %s", v.Name, v.Version, hub.Plural(len(news), "new security finding")),
+	s.Registry.Notify(ctx, core.MayMaintain, string(v.Name), core.Notice{Subject: fmt.Sprintf("%s %s has %s", v.Name, v.Version, core.Plural(len(news), "new security finding")),
 		Text: fmt.Sprintf("%s\n%s/servers/%s/security", b.String(), s.BaseURL, v.Name)})
 }

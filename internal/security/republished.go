@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/bundle"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/registry"
 )
@@ -22,14 +22,14 @@ const maxCompared = 10
 
 // repeatsRecalled returns why a new version must wait for a moderator, or "": it runs the same code as a recalled version of its
 // server, so publishing it would lift the recall.
-func (s *Service) repeatsRecalled(ctx context.Context, v *hub.Version) (string, error) {
+func (s *Service) repeatsRecalled(ctx context.Context, v *core.Version) (string, error) {
 	if !v.State.Pending() {
 		return "", nil
 	}
 
-	all, err := s.Store.Versions(hub.SeeingAll(ctx), v.ServerID)
-	if all = slices.DeleteFunc(all, func(old *hub.Version) bool { return !registry.Recalled(old) }); len(all) == 0 || err != nil {
-		if hub.KindOf(err) == hub.NotFound { // its first version
+	all, err := s.Store.Versions(core.SeeingAll(ctx), v.ServerID)
+	if all = slices.DeleteFunc(all, func(old *core.Version) bool { return !registry.Recalled(old) }); len(all) == 0 || err != nil {
+		if core.KindOf(err) == core.NotFound { // its first version
 			return "", nil
 		}
 
@@ -55,15 +55,15 @@ var numbered = []string{"server.json", "package.json", "pyproject.toml"}
 
 // codeOf returns a digest of what a version runs and tells the model, without its number. It is "" for a remote server, which is
 // fixed at its own end.
-func (s *Service) codeOf(ctx context.Context, v *hub.Version) (string, error) {
+func (s *Service) codeOf(ctx context.Context, v *core.Version) (string, error) {
 	m, _, err := manifest.Parse(v.Manifest)
 	if err != nil || !slices.ContainsFunc(slices.Collect(maps.Values(m.Servers)), func(e manifest.ServerSpec) bool { return e.Command != "" || e.Package != nil }) {
 		return "", err
 	}
 
-	files := map[string]string{"": string(hub.JSON([]any{m.Servers, m.Permissions, m.Dependencies}))}
+	files := map[string]string{"": string(core.JSON([]any{m.Servers, m.Permissions, m.Dependencies}))}
 	if v.Bundle == nil {
-		return string(hub.JSON(files)), nil
+		return string(core.JSON(files)), nil
 	}
 
 	r, err := s.Registry.OpenBundle(ctx, v)
@@ -94,5 +94,5 @@ func (s *Service) codeOf(ctx context.Context, v *hub.Version) (string, error) {
 		return err
 	})
 
-	return string(hub.JSON(files)), err
+	return string(core.JSON(files)), err
 }

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/scan/checks"
@@ -28,7 +28,7 @@ const (
 
 // scan checks a version. If the scanner dies, the report says that its checks failed. An error means that the hub itself
 // could not go on.
-func (s *Service) scan(ctx context.Context, v *hub.Version, full bool) (*stored, error) {
+func (s *Service) scan(ctx context.Context, v *core.Version, full bool) (*stored, error) {
 	m, _, err := manifest.Parse(v.Manifest)
 	if err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ func (s *Service) scan(ctx context.Context, v *hub.Version, full bool) (*stored,
 }
 
 // history returns the facts of the previous version, or nil.
-func (s *Service) history(ctx context.Context, v *hub.Version) (*scan.History, error) {
+func (s *Service) history(ctx context.Context, v *core.Version) (*scan.History, error) {
 	before, err := s.Previous(ctx, v)
 	if before == nil {
 		return nil, err
@@ -94,10 +94,10 @@ func (s *Service) history(ctx context.Context, v *hub.Version) (*scan.History, e
 }
 
 // Previous returns the version that was published before another, or nil.
-func (s *Service) Previous(ctx context.Context, v *hub.Version) (*hub.Version, error) {
+func (s *Service) Previous(ctx context.Context, v *core.Version) (*core.Version, error) {
 	if v.PublishedAt.IsZero() {
 		latest, err := s.Store.Version(ctx, v.ServerID, "latest", false)
-		if hub.KindOf(err) == hub.NotFound {
+		if core.KindOf(err) == core.NotFound {
 			return nil, nil
 		}
 
@@ -116,7 +116,7 @@ func (s *Service) Previous(ctx context.Context, v *hub.Version) (*hub.Version, e
 }
 
 // inChild runs the full scan. It logs why it failed, since that can name paths of this machine.
-func (s *Service) inChild(ctx context.Context, v *hub.Version, m *manifest.Manifest, options checks.Options) (r *scan.Report, err error) {
+func (s *Service) inChild(ctx context.Context, v *core.Version, m *manifest.Manifest, options checks.Options) (r *scan.Report, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, scanTime, fmt.Errorf("it took more than %s", scanTime))
 	defer cancel()
 	defer context.AfterFunc(s.stopped, cancel)()
@@ -148,7 +148,7 @@ func (s *Service) inChild(ctx context.Context, v *hub.Version, m *manifest.Manif
 	}
 
 	// Reasons can have the paths of the scan.
-	if err := json.Unmarshal(bytes.ReplaceAll(out, bytes.Trim(hub.JSON(dir), `"`), []byte("…")), &r); err != nil || r == nil || len(r.Results) != len(checks.Names()) {
+	if err := json.Unmarshal(bytes.ReplaceAll(out, bytes.Trim(core.JSON(dir), `"`), []byte("…")), &r); err != nil || r == nil || len(r.Results) != len(checks.Names()) {
 		return nil, errors.Join(errors.New("its report is incomplete"), err)
 	}
 
@@ -156,7 +156,7 @@ func (s *Service) inChild(ctx context.Context, v *hub.Version, m *manifest.Manif
 }
 
 // copyFiles writes what only this hub has into the directory of a job.
-func (s *Service) copyFiles(ctx context.Context, v *hub.Version, m *manifest.Manifest, job *checks.Job) error {
+func (s *Service) copyFiles(ctx context.Context, v *core.Version, m *manifest.Manifest, job *checks.Job) error {
 	n := 0
 	write := func(r io.Reader) (string, error) {
 		n++
@@ -219,7 +219,7 @@ func (s *Service) run(ctx context.Context, job checks.Job) ([]byte, error) {
 		return nil, err
 	}
 
-	_, _ = in.Write(hub.JSON(job)) // Wait says why it did not read
+	_, _ = in.Write(core.JSON(job)) // Wait says why it did not read
 
 	if err := cmd.Wait(); err != nil {
 		return nil, fmt.Errorf("%w: %s", err, strings.TrimSpace(string(log.text)))

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/scan/checks"
 )
@@ -23,7 +23,7 @@ func (s *Service) CorrectScores(ctx context.Context) (more bool, err error) {
 
 	removed := 0
 
-	err = s.eachServer(ctx, func(ctx context.Context, srv *hub.Server) error {
+	err = s.eachServer(ctx, func(ctx context.Context, srv *core.Server) error {
 		if !srv.Security.Known {
 			return nil
 		}
@@ -49,33 +49,33 @@ func (s *Service) CorrectScores(ctx context.Context) (more bool, err error) {
 	}
 
 	done.Value = scoreRules
-	if err := s.scoreEditions().Save(ctx, done, hub.Event{}); !raced(err) {
+	if err := s.scoreEditions().Save(ctx, done, core.Event{}); !raced(err) {
 		return false, err
 	}
 
 	return false, nil
 }
 
-func (s *Service) scoreEditions() hub.Table[int] {
-	return hub.Table[int]{Store: s.Store, Kind: "score rules"}
+func (s *Service) scoreEditions() core.Table[int] {
+	return core.Table[int]{Store: s.Store, Kind: "score rules"}
 }
 
-func (s *Service) eachServer(ctx context.Context, fn func(context.Context, *hub.Server) error) error {
-	ctx = hub.SeeingAll(ctx)
+func (s *Service) eachServer(ctx context.Context, fn func(context.Context, *core.Server) error) error {
+	ctx = core.SeeingAll(ctx)
 
-	for query := (hub.ServerQuery{Sort: hub.SortName, Limit: 100}); ; {
+	for query := (core.ServerQuery{Sort: core.SortName, Limit: 100}); ; {
 		page, err := s.Store.List(ctx, query)
 		if err != nil || len(page) == 0 {
 			return err
 		}
 
 		for _, srv := range page {
-			if err := fn(ctx, srv); err != nil && hub.KindOf(err) != hub.NotFound {
+			if err := fn(ctx, srv); err != nil && core.KindOf(err) != core.NotFound {
 				return err
 			}
 		}
 
-		query.After = &hub.ServerAfter{Name: page[len(page)-1].Name}
+		query.After = &core.ServerAfter{Name: page[len(page)-1].Name}
 	}
 }
 
@@ -90,7 +90,7 @@ func treeOf(packages []scan.Package) (tree []string) {
 }
 
 // compareAgain requests a scan of a server if new advisories change what its last report says.
-func (s *Service) compareAgain(ctx context.Context, srv *hub.Server) error {
+func (s *Service) compareAgain(ctx context.Context, srv *core.Server) error {
 	known, err := row(ctx, s.reports(), srv.Latest.VersionID)
 	if err != nil || known.Value.Count == 0 {
 		return err
@@ -117,7 +117,7 @@ func (s *Service) compareAgain(ctx context.Context, srv *hub.Server) error {
 		return nil
 	}
 
-	return s.enqueue(ctx, srv.Latest.VersionID, request{}, hub.Event{})
+	return s.enqueue(ctx, srv.Latest.VersionID, request{}, core.Event{})
 }
 
 func advisoriesIn(r *scan.Report) (ids []string) {

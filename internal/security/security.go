@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/notary"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/scan/checks"
@@ -19,11 +19,11 @@ import (
 
 // Store is what the service reads and writes besides the registry.
 type Store interface {
-	hub.Records
-	hub.Servers
-	hub.Versions
-	hub.Ratings
-	hub.Events
+	core.Records
+	core.Servers
+	core.Versions
+	core.Ratings
+	core.Events
 }
 
 // Config configures a Service.
@@ -67,7 +67,7 @@ func New(c Config) *Service {
 	s := &Service{Config: c, wake: make(chan struct{}, 1)}
 	s.stopped, s.stop = context.WithCancel(context.Background())
 
-	stage := registry.Stage{Name: "security", State: hub.Scanning, Check: s.beforePublishing}
+	stage := registry.Stage{Name: "security", State: core.Scanning, Check: s.beforePublishing}
 	if s.full() {
 		stage.Time = scanTime + time.Minute
 	}
@@ -141,14 +141,16 @@ func (s *Service) repeat(ctx context.Context, what string, pause time.Duration, 
 }
 
 // row returns a stored row, or a new one with that key.
-func row[T any](ctx context.Context, t hub.Table[T], key string) (*hub.Row[T], error) {
+func row[T any](ctx context.Context, t core.Table[T], key string) (*core.Row[T], error) {
 	r, err := t.Get(ctx, key)
-	if hub.KindOf(err) == hub.NotFound {
-		return &hub.Row[T]{Key: key}, nil
+	if core.KindOf(err) == core.NotFound {
+		return &core.Row[T]{Key: key}, nil
 	}
 
 	return r, err
 }
 
 // raced reports whether another hub changed a row first.
-func raced(err error) bool { return hub.KindOf(err) == hub.Conflict || hub.KindOf(err) == hub.Exists }
+func raced(err error) bool {
+	return core.KindOf(err) == core.Conflict || core.KindOf(err) == core.Exists
+}

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/migrate"
 )
 
@@ -56,7 +56,7 @@ func (d *draft) agent(program, verb string, args []string, depth int) error {
 
 	switch {
 	case d.ID == "" && len(behind) == 0:
-		return hub.Errorf(hub.Invalid, "the command adds %s without a command or URL", shown(d.Name)).WithHint("copy the whole command")
+		return core.Errorf(core.Invalid, "the command adds %s without a command or URL", shown(d.Name)).WithHint("copy the whole command")
 	case verb == "add-json" && len(behind) > 0:
 		return d.addJSON(behind[0])
 	case d.ID == "" && !isWeb(behind[0]):
@@ -139,7 +139,7 @@ func (d *draft) addJSON(text string) error {
 	}
 
 	if len(all) != 1 {
-		return hub.Errorf(hub.Invalid, "%s is not the JSON of one server", shown(text)).WithHint(`use '{"command": "npx", "args": ["-y", "PACKAGE"]}'`)
+		return core.Errorf(core.Invalid, "%s is not the JSON of one server", shown(text)).WithHint(`use '{"command": "npx", "args": ["-y", "PACKAGE"]}'`)
 	}
 
 	if all[0].Problem != nil {
@@ -183,7 +183,7 @@ func editor(words []string) ([]Server, error) {
 	}
 
 	if len(out) == 0 {
-		return nil, hub.Errorf(hub.Invalid, "the %s command has no option --add-mcp with JSON", shown(words[0])).WithHint(examples)
+		return nil, core.Errorf(core.Invalid, "the %s command has no option --add-mcp with JSON", shown(words[0])).WithHint(examples)
 	}
 
 	out[0].Unused = append(out[0].Unused, other.unused...)

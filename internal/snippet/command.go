@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/migrate"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -68,7 +68,7 @@ func command(words []string) ([]Server, error) {
 
 	switch name := migrate.Program(words[0]); {
 	case len(words) > maxWords:
-		return nil, hub.Errorf(hub.TooLarge, "the command has %d words; at most %d are allowed", len(words), maxWords)
+		return nil, core.Errorf(core.TooLarge, "the command has %d words; at most %d are allowed", len(words), maxWords)
 	case name == "mcpm" && len(words) > 2 && slices.Contains([]string{"install", "i", "add"}, words[1]):
 		rest := slices.DeleteFunc(slices.Clone(words[2:]), func(w string) bool { return w == "-g" || w == "--global" || w == "-y" || w == "--yes" })
 		if len(rest) > 0 && migrate.Program(rest[0]) != "mcpm" {
@@ -99,11 +99,11 @@ func (d *draft) start(words []string, depth int) error {
 	}
 
 	if len(words) == 0 {
-		return hub.Errorf(hub.Invalid, "the command names no program").WithHint(examples)
+		return core.Errorf(core.Invalid, "the command names no program").WithHint(examples)
 	}
 
 	if depth > maxWraps {
-		return hub.Errorf(hub.Invalid, "the command has more than %d commands inside of each other", maxWraps)
+		return core.Errorf(core.Invalid, "the command has more than %d commands inside of each other", maxWraps)
 	}
 
 	if len(words) == 1 && strings.Contains(words[0], " ") { // a quoted command
@@ -146,7 +146,7 @@ func (d *draft) unwrapServer(depth int) error {
 	case d.Type == model.RegistryTypeNPM && d.ID == "@modelcontextprotocol/inspector":
 		given, words, err := inspectorOptions.read("the inspector", d.Args)
 		if err != nil || len(words) == 0 {
-			return hub.Errorf(hub.Invalid, "%s is a program to test servers, not a server", shown(d.ID)).WithHint(examples)
+			return core.Errorf(core.Invalid, "%s is a program to test servers, not a server", shown(d.ID)).WithHint(examples)
 		}
 
 		if d.agentValues(given); d.Transport != "" {
@@ -160,7 +160,7 @@ func (d *draft) unwrapServer(depth int) error {
 		return localProject("npm:PACKAGE")
 	case d.Type == model.RegistryTypeNPM && (d.ID == "@smithery/cli" || d.ID == "smithery"):
 		if len(d.Args) < 2 || d.Args[0] != "run" && d.Args[0] != "install" || strings.HasPrefix(d.Args[1], "-") {
-			return hub.Errorf(hub.Invalid, "%s is the Smithery CLI, not a server", shown(d.ID)).WithHint("mcpm install npm:PACKAGE")
+			return core.Errorf(core.Invalid, "%s is the Smithery CLI, not a server", shown(d.ID)).WithHint("mcpm install npm:PACKAGE")
 		}
 
 		d.skip(slices.DeleteFunc(slices.Clone(d.Args[2:]), func(w string) bool { return !strings.HasPrefix(w, "-") })...)
@@ -176,7 +176,7 @@ var inspectorOptions = options{valued: words("-e --transport --header"), plain: 
 
 // local returns the error for a program that is not in a package.
 func local(name string, args []string) error {
-	err := hub.Errorf(hub.Invalid, "%s is a local program, not a package", shown(name))
+	err := core.Errorf(core.Invalid, "%s is a local program, not a package", shown(name))
 	if i := slices.Index(args, "-m"); strings.HasPrefix(migrate.Program(name), "python") && i >= 0 && i+1 < len(args) {
 		return err.WithHint("mcpm install pypi:%s", strings.ReplaceAll(strings.Split(args[i+1], ".")[0], "_", "-"))
 	}
@@ -247,7 +247,7 @@ func (d *draft) bridge() error {
 	}
 
 	if !isWeb(address) {
-		return hub.Errorf(hub.Invalid, "%s has no URL", shown(d.ID)).WithHint("mcpm install https://HOST/mcp")
+		return core.Errorf(core.Invalid, "%s has no URL", shown(d.ID)).WithHint("mcpm install https://HOST/mcp")
 	}
 
 	if err := checkURL(address); err != nil {

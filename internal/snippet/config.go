@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/migrate"
@@ -33,7 +33,7 @@ func configuration(text string, document bool) ([]Server, error) {
 
 		raw, err := h.JSON([]byte(text))
 		if err != nil {
-			return nil, hub.Errorf(hub.Malformed, "the text is not valid TOML: %v", err).WithHint("copy the whole part that starts with [mcp_servers")
+			return nil, core.Errorf(core.Malformed, "the text is not valid TOML: %v", err).WithHint("copy the whole part that starts with [mcp_servers")
 		}
 
 		return servers(string(raw), document)
@@ -56,13 +56,13 @@ func configuration(text string, document bool) ([]Server, error) {
 	)
 
 	found, err := objects(text)
-	if hub.KindOf(err) == hub.TooLarge {
+	if core.KindOf(err) == core.TooLarge {
 		return nil, err
 	}
 
 	for _, object := range found {
 		all, err := servers(object, document)
-		if hub.KindOf(err) == hub.Malformed {
+		if core.KindOf(err) == core.Malformed {
 			if err = (&mistake{err, unkeyed(text, object)}); !document && entryRE.MatchString(object) {
 				broken = append(broken, Server{Name: "a part of the text", Problem: err})
 			}
@@ -139,7 +139,7 @@ func objects(text string) ([]string, error) {
 			}
 
 			if out = append(out, object); len(out) > maxObjects {
-				return nil, hub.Errorf(hub.TooLarge, "the text has more than %d JSON objects", maxObjects)
+				return nil, core.Errorf(core.TooLarge, "the text has more than %d JSON objects", maxObjects)
 			}
 		case c == '"':
 			i = endOfString(text, i)
@@ -151,7 +151,7 @@ func objects(text string) ([]string, error) {
 	}
 
 	if depth > 0 {
-		err := hub.Errorf(hub.Malformed, "the JSON is not complete: %d closing braces are missing", depth).WithHint("copy it up to its last brace")
+		err := core.Errorf(core.Malformed, "the JSON is not complete: %d closing braces are missing", depth).WithHint("copy it up to its last brace")
 		return out, &mistake{err, text[start:]}
 	}
 

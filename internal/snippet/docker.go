@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/migrate"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -29,9 +29,9 @@ func (d *draft) docker(args []string) error {
 
 	switch {
 	case len(args) > 0 && args[0] == "mcp":
-		return hub.Errorf(hub.Invalid, "the command starts the Docker MCP gateway, not a server").WithHint("mcpm install oci:mcp/NAME")
+		return core.Errorf(core.Invalid, "the command starts the Docker MCP gateway, not a server").WithHint("mcpm install oci:mcp/NAME")
 	case len(args) < 2 || args[0] != "run" && args[0] != "pull":
-		return hub.Errorf(hub.Invalid, "the Docker command does not run an image").WithHint("mcpm install oci:IMAGE")
+		return core.Errorf(core.Invalid, "the Docker command does not run an image").WithHint("mcpm install oci:IMAGE")
 	}
 
 	rest := args[1:]
@@ -159,7 +159,7 @@ func mount(s string) (Mount, bool) {
 func (d *draft) image(ref string) error {
 	ref = strings.TrimPrefix(ref, "docker://")
 	if !imageRE.MatchString(ref) || len(ref) > maxName {
-		return hub.Errorf(hub.Invalid, "%s is not a container image", shown(ref)).WithHint("mcpm install oci:mcp/time")
+		return core.Errorf(core.Invalid, "%s is not a container image", shown(ref)).WithHint("mcpm install oci:mcp/time")
 	}
 
 	name, tag, digest := migrate.SplitImage(ref)

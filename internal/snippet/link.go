@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 )
@@ -78,7 +78,7 @@ func installLink(s string, depth int) ([]Server, error) {
 		return others("id name url type")(linkEntry(get("name"), map[string]any{"url": get("url"), "type": get("type")}))
 	}
 
-	return nil, hub.Errorf(hub.Invalid, "the link %s has no configuration of a server", shown(s)).WithHint("copy the whole link")
+	return nil, core.Errorf(core.Invalid, "the link %s has no configuration of a server", shown(s)).WithHint("copy the whole link")
 }
 
 func linkEntry(name string, entry map[string]any) ([]Server, error) {
@@ -106,7 +106,7 @@ func linkConfig(name, config, inputs string) ([]Server, error) {
 
 		decoded, err := base64.RawStdEncoding.DecodeString(plain)
 		if err != nil {
-			return nil, hub.Errorf(hub.Invalid, "the link has a configuration that is neither JSON nor Base64: %s", shown(config)).WithHint("copy the whole link")
+			return nil, core.Errorf(core.Invalid, "the link has a configuration that is neither JSON nor Base64: %s", shown(config)).WithHint("copy the whole link")
 		}
 
 		config = string(decoded)
@@ -130,7 +130,7 @@ func linkConfig(name, config, inputs string) ([]Server, error) {
 	}
 
 	if len(all) == 0 {
-		return nil, hub.Errorf(hub.Invalid, "the link has no server").WithHint("copy the whole link")
+		return nil, core.Errorf(core.Invalid, "the link has no server").WithHint("copy the whole link")
 	}
 
 	if len(all) == 1 && name != "" {

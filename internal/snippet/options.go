@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // options are the options of a program. Others are errors, because they may have a value, which would then be taken for
@@ -40,10 +40,10 @@ func (o options) read(name string, args []string) (given []option, rest []string
 			continue
 		case slices.Contains(o.flags, flag):
 		case !o.any && !slices.Contains(o.valued, flag):
-			return nil, nil, hub.Errorf(hub.Invalid, "%s has the option %s, which is not supported", name, shown(flag)).
+			return nil, nil, core.Errorf(core.Invalid, "%s has the option %s, which is not supported", name, shown(flag)).
 				WithHint("remove the option if the server works without it")
 		case !joined && len(args) == 0:
-			return nil, nil, hub.Errorf(hub.Invalid, "%s has no value for the option %s", name, shown(flag)).WithHint("copy the whole command")
+			return nil, nil, core.Errorf(core.Invalid, "%s has no value for the option %s", name, shown(flag)).WithHint("copy the whole command")
 		case !joined:
 			value, args = args[0], args[1:]
 		}

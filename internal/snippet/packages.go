@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -30,7 +30,7 @@ func (d *draft) npx(args []string) error {
 		case o.name == "--registry":
 			d.Registry, err = o.value, cmp.Or(err, checkURL(o.value))
 		case (o.name == "-p" || o.name == "--package") && spec != "":
-			err = hub.Errorf(hub.Invalid, "the command has two packages, %s and %s", shown(spec), shown(o.value)).WithHint("mcpm install npm:PACKAGE")
+			err = core.Errorf(core.Invalid, "the command has two packages, %s and %s", shown(spec), shown(o.value)).WithHint("mcpm install npm:PACKAGE")
 		case o.name == "-p" || o.name == "--package":
 			spec = o.value
 		default:
@@ -65,7 +65,7 @@ func (d *draft) npx(args []string) error {
 }
 
 func noPackage(program, hint string) error {
-	return hub.Errorf(hub.Invalid, "the %s command names no package", program).WithHint("mcpm install %s", hint)
+	return core.Errorf(core.Invalid, "the %s command names no package", program).WithHint("mcpm install %s", hint)
 }
 
 // npm reads npm exec, pnpm dlx and the like, and npm install.
@@ -92,7 +92,7 @@ func (d *draft) npm(args []string) error {
 func (d *draft) onlyPackage(hint string) error {
 	for _, a := range d.Args {
 		if !strings.HasPrefix(a, "-") {
-			return hub.Errorf(hub.Invalid, "the command installs several packages, %s and %s", shown(d.ID), shown(a)).WithHint("mcpm install %s", hint)
+			return core.Errorf(core.Invalid, "the command installs several packages, %s and %s", shown(d.ID), shown(a)).WithHint("mcpm install %s", hint)
 		}
 	}
 
@@ -140,7 +140,7 @@ func (d *draft) npmPackage(spec string) error {
 
 	parts := npmRE.FindStringSubmatch(spec)
 	if parts == nil || len(spec) > maxName {
-		return hub.Errorf(hub.Invalid, "%s is not an npm package", shown(spec)).WithHint("mcpm install npm:@scope/package@^1.2")
+		return core.Errorf(core.Invalid, "%s is not an npm package", shown(spec)).WithHint("mcpm install npm:@scope/package@^1.2")
 	}
 
 	d.Type, d.ID, d.Version = model.RegistryTypeNPM, parts[1], strings.TrimSpace(parts[2])
@@ -227,7 +227,7 @@ func (d *draft) pip(args []string) error {
 }
 
 func localProject(hint string) error {
-	return hub.Errorf(hub.Invalid, "the command runs a local project, not a package").WithHint("mcpm install %s", hint)
+	return core.Errorf(core.Invalid, "the command runs a local project, not a package").WithHint("mcpm install %s", hint)
 }
 
 // pypiPackage reads PACKAGE[EXTRAS][@RANGE or ==VERSION], or a repository.
@@ -242,7 +242,7 @@ func (d *draft) pypiPackage(spec string) error {
 
 	parts := pypiRE.FindStringSubmatch(spec)
 	if parts == nil || len(spec) > maxName {
-		return hub.Errorf(hub.Invalid, "%s is not a PyPI package", shown(spec)).WithHint("mcpm install pypi:package==1.2")
+		return core.Errorf(core.Invalid, "%s is not a PyPI package", shown(spec)).WithHint("mcpm install pypi:package==1.2")
 	}
 
 	version := strings.TrimSpace(parts[3] + parts[4])

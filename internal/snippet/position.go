@@ -3,7 +3,7 @@ package snippet
 import (
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 )
 
@@ -26,7 +26,7 @@ func (m *mistake) in(text string) error {
 	before := text[:at]
 	blank := strings.Repeat("\n", strings.Count(before, "\n")) + strings.Repeat(" ", at-strings.LastIndexByte(before, '\n')-1)
 
-	if _, err := jsonc.Parse("the JSON", []byte(blank+m.part), true); hub.KindOf(err) == hub.Malformed {
+	if _, err := jsonc.Parse("the JSON", []byte(blank+m.part), true); core.KindOf(err) == core.Malformed {
 		return err
 	}
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/google/go-containerregistry/pkg/name"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/migrate"
 	"github.com/mcphub/mcphub/internal/report"
@@ -76,10 +76,10 @@ func (d *draft) reference(s string) error {
 	case webLike(s) && gitLink("https://"+s):
 		return d.page("https://" + s)
 	case webLike(s):
-		return hub.Errorf(hub.Invalid, "%s can be a URL or a container image", shown(s)).WithHint("mcpm install %s or mcpm install %s", report.Quote("https://"+s), report.Quote("oci:"+s))
+		return core.Errorf(core.Invalid, "%s can be a URL or a container image", shown(s)).WithHint("mcpm install %s or mcpm install %s", report.Quote("https://"+s), report.Quote("oci:"+s))
 	}
 
-	return hub.Errorf(hub.Invalid, "%s is not a package, command or URL", shown(s)).WithHint(examples)
+	return core.Errorf(core.Invalid, "%s is not a package, command or URL", shown(s)).WithHint(examples)
 }
 
 func (d *draft) archive(s string) error {
@@ -98,16 +98,16 @@ func (d *draft) archive(s string) error {
 func checkURL(s string) error {
 	u, err := url.Parse(s)
 	if err == nil && u.User != nil {
-		return hub.Errorf(hub.Invalid, "the URL of %s contains a password", shown(u.Host)).WithHint("remove it from the URL")
+		return core.Errorf(core.Invalid, "the URL of %s contains a password", shown(u.Host)).WithHint("remove it from the URL")
 	}
 
 	switch {
 	case err != nil && Placeholder(s) && !strings.Contains(s, "@"):
-		return hub.Errorf(hub.Invalid, "the URL %s contains a placeholder", shown(s)).WithHint("replace it with your own value")
+		return core.Errorf(core.Invalid, "the URL %s contains a placeholder", shown(s)).WithHint("replace it with your own value")
 	case err != nil || !isWeb(s) || u.Host == "" || strings.ContainsAny(s, " \t\n"):
-		return hub.Errorf(hub.Invalid, "this is not an http or https URL").WithHint("mcpm install https://HOST/mcp")
+		return core.Errorf(core.Invalid, "this is not an http or https URL").WithHint("mcpm install https://HOST/mcp")
 	case len(s) > 4096:
-		return hub.Errorf(hub.TooLarge, "the URL has %d characters; at most 4096 are allowed", len(s))
+		return core.Errorf(core.TooLarge, "the URL has %d characters; at most 4096 are allowed", len(s))
 	}
 
 	return nil
@@ -162,7 +162,7 @@ func (d *draft) page(address string) error {
 	case isSite(u, name.DefaultRegistry) && (at(0) == "r" || at(0) == "_" || at(0) == "mcp" && at(1) == "server"):
 		return d.imagePage(parts)
 	case isSite(u, model.RegistryURLGitHub) && slices.Contains(parts, "pkgs"):
-		return hub.Errorf(hub.Invalid, "the page of a GitHub package does not have the name of its registry").
+		return core.Errorf(core.Invalid, "the page of a GitHub package does not have the name of its registry").
 			WithHint("copy the docker pull or npm install command from the page")
 	case isSite(u, migrate.SmitheryAddress("")) && (at(0) == "server" || at(0) == "servers") && at(1) != "":
 		d.remote(migrate.SmitheryAddress(strings.Join(parts[1:], "/")))
@@ -202,7 +202,7 @@ func (d *draft) imagePage(parts []string) error {
 		return d.image("mcp/" + parts[2])
 	}
 
-	return hub.Errorf(hub.Invalid, "this page is not about one image").WithHint("mcpm install oci:IMAGE")
+	return core.Errorf(core.Invalid, "this page is not about one image").WithHint("mcpm install oci:IMAGE")
 }
 
 var (
@@ -236,7 +236,7 @@ func (d *draft) clone(args []string) error {
 		}
 	}
 
-	return hub.Errorf(hub.Invalid, "the Git command does not clone a repository").WithHint("mcpm install https://HOST/OWNER/REPOSITORY")
+	return core.Errorf(core.Invalid, "the Git command does not clone a repository").WithHint("mcpm install https://HOST/OWNER/REPOSITORY")
 }
 
 // repository reads the URL of a repository or of a page in it, with a revision and directory as npm, pip, GitHub and
@@ -300,7 +300,7 @@ func (d *draft) repository(s string) error {
 	}
 
 	if len(parts) < 2 || revision != "" && !refRE.MatchString(revision) || d.Path != "" && (!refRE.MatchString(d.Path) || strings.Contains(d.Path, "..")) {
-		return hub.Errorf(hub.Invalid, "%s is not a repository", shown(s)).WithHint("mcpm install https://HOST/OWNER/REPOSITORY")
+		return core.Errorf(core.Invalid, "%s is not a repository", shown(s)).WithHint("mcpm install https://HOST/OWNER/REPOSITORY")
 	}
 
 	d.Type, d.ID, d.Version = Git, "https://"+strings.ToLower(u.Host)+"/"+strings.Join(parts, "/"), revision

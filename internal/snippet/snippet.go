@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/migrate"
@@ -93,9 +93,9 @@ func parse(args []string) ([]Server, error) {
 
 	switch {
 	case len(args) == 0:
-		return nil, hub.Errorf(hub.Invalid, "no server is given").WithHint(examples)
+		return nil, core.Errorf(core.Invalid, "no server is given").WithHint(examples)
 	case size > MaxText || len(args) > maxWords:
-		return nil, hub.Errorf(hub.TooLarge, "the arguments have %d words and %d bytes; at most %d and %d are allowed", len(args), size, maxWords, MaxText)
+		return nil, core.Errorf(core.TooLarge, "the arguments have %d words and %d bytes; at most %d and %d are allowed", len(args), size, maxWords, MaxText)
 	}
 
 	if words := withoutPrompt(args); len(words) > 1 && startsCommand(words) {
@@ -125,7 +125,7 @@ func argument(a string) ([]Server, error) {
 
 	s, err := hubName(a)
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "%s is not a server, package, command or URL", shown(a)).WithHint(examples)
+		return nil, core.Errorf(core.Invalid, "%s is not a server, package, command or URL", shown(a)).WithHint(examples)
 	}
 
 	return []Server{s}, nil
@@ -135,21 +135,21 @@ var rangeRE = lazyregexp.New(`^[\w.+^~<>=|*, -]*$`)
 
 // hubName reads NAME[@RANGE], or ALIAS@mcpm:NAME[@RANGE].
 func hubName(a string) (Server, error) {
-	alias, name, ok := strings.Cut(a, "@"+hub.AliasPrefix)
+	alias, name, ok := strings.Cut(a, "@"+core.AliasPrefix)
 	if !ok {
 		alias, name = "", a
 	}
 
 	version := ""
-	if i := strings.LastIndex(name, "@"+hub.LocalPrefix); i > 0 {
+	if i := strings.LastIndex(name, "@"+core.LocalPrefix); i > 0 {
 		name, version = name[:i], name[i+1:]
 	} else if i := strings.LastIndexByte(name, '@'); i > 0 {
 		name, version = name[:i], name[i+1:]
 	}
 
-	n, err := hub.ParseLocalName(name)
-	if err == nil && !rangeRE.MatchString(strings.TrimPrefix(version, hub.LocalPrefix)) {
-		err = hub.Errorf(hub.Invalid, "%s is not a version range", shown(version))
+	n, err := core.ParseLocalName(name)
+	if err == nil && !rangeRE.MatchString(strings.TrimPrefix(version, core.LocalPrefix)) {
+		err = core.Errorf(core.Invalid, "%s is not a version range", shown(version))
 	}
 
 	return Server{Type: Hub, Name: alias, ID: n.String(), Version: version}, err
@@ -159,17 +159,17 @@ func hubName(a string) (Server, error) {
 // commands and configurations, and returns servers that occur several times once.
 func ParseText(text []byte) ([]Server, error) {
 	if len(text) > MaxText {
-		return nil, hub.Errorf(hub.TooLarge, "the text has %d bytes; at most %d are allowed", len(text), MaxText)
+		return nil, core.Errorf(core.TooLarge, "the text has %d bytes; at most %d are allowed", len(text), MaxText)
 	}
 
 	decoded, err := input.Text(text)
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "the text %v", err).WithHint(input.SaveAsUTF8)
+		return nil, core.Errorf(core.Invalid, "the text %v", err).WithHint(input.SaveAsUTF8)
 	}
 
 	s := strings.TrimSpace(clean.Replace(colors.ReplaceAllString(string(decoded), "")))
 	if s == "" {
-		return nil, hub.Errorf(hub.Invalid, "the text is empty").WithHint(examples)
+		return nil, core.Errorf(core.Invalid, "the text is empty").WithHint(examples)
 	}
 
 	out, err := read(s)
@@ -203,7 +203,7 @@ var clean = strings.NewReplacer("\r\n", "\n", "\r", "\n", "\u00a0", " ", "\u202f
 
 // hinted adds a hint to an error of a parser that has none.
 func hinted(err error) error {
-	var e *hub.Error
+	var e *core.Error
 	if errors.As(err, &e) && e.Hint == "" {
 		return e.WithHint("copy the whole text, or use the name of the package: mcpm install npm:PACKAGE")
 	}
@@ -214,7 +214,7 @@ func hinted(err error) error {
 const examples = "use a name, package, command or URL, such as mcpm install npm:@playwright/mcp"
 
 func tooMany(n int) error {
-	return hub.Errorf(hub.TooLarge, "the text has %d or more servers; at most %d are allowed", n, MaxServers).WithHint("copy only the part about the server that you need")
+	return core.Errorf(core.TooLarge, "the text has %d or more servers; at most %d are allowed", n, MaxServers).WithHint("copy only the part about the server that you need")
 }
 
 // Is reports whether an argument is for this package, and not NAME[@RANGE] of a server on a hub or an alias. It is true
@@ -298,11 +298,11 @@ func (d *draft) finish() (Server, error) {
 	}
 
 	if len(words) > maxWords {
-		return Server{}, hub.Errorf(hub.TooLarge, "the server has %d arguments and values; at most %d are allowed", len(words), maxWords)
+		return Server{}, core.Errorf(core.TooLarge, "the server has %d arguments and values; at most %d are allowed", len(words), maxWords)
 	}
 
 	if i := slices.IndexFunc(words, hidden); i >= 0 {
-		return Server{}, hub.Errorf(hub.Invalid, "%s contains control characters", shown(words[i])).WithHint("remove them from the text")
+		return Server{}, core.Errorf(core.Invalid, "%s contains control characters", shown(words[i])).WithHint("remove them from the text")
 	}
 
 	for _, group := range []struct {

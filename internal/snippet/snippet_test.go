@@ -12,7 +12,7 @@ import (
 	"unicode/utf16"
 
 	"github.com/google/go-containerregistry/pkg/name"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/migrate"
 	"github.com/mcphub/mcphub/internal/snippet"
@@ -360,7 +360,7 @@ func TestHostile(t *testing.T) {
 		}
 	}
 
-	if _, err := snippet.ParseText(make([]byte, snippet.MaxText+1)); hub.KindOf(err) != hub.TooLarge {
+	if _, err := snippet.ParseText(make([]byte, snippet.MaxText+1)); core.KindOf(err) != core.TooLarge {
 		t.Error(err)
 	}
 }
@@ -382,7 +382,7 @@ func FuzzParseText(f *testing.F) {
 
 	f.Fuzz(func(t *testing.T, text string) {
 		all, err := snippet.ParseText([]byte(text))
-		if e := (*hub.Error)(nil); err != nil && (!errors.As(err, &e) || e.Kind == "" || e.Hint == "") {
+		if e := (*core.Error)(nil); err != nil && (!errors.As(err, &e) || e.Kind == "" || e.Hint == "") {
 			t.Errorf("%v is not an error for users", err)
 		}
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/migrate"
 )
@@ -33,11 +33,11 @@ func read(s string) ([]Server, error) {
 		{code, configured | started}, {pieces(install), started}, {code, installed}, {pieces(remote), started},
 	} {
 		all, err := serversIn(stage.pieces, stage.want)
-		if len(all) > 0 || hub.KindOf(err) == hub.TooLarge {
+		if len(all) > 0 || core.KindOf(err) == core.TooLarge {
 			return all, err
 		}
 
-		if failed == nil || hub.KindOf(err) == hub.Malformed {
+		if failed == nil || core.KindOf(err) == core.Malformed {
 			failed = cmp.Or(err, failed)
 		}
 
@@ -54,7 +54,7 @@ func read(s string) ([]Server, error) {
 
 	start := strings.Join(strings.Fields(s[:min(len(s), 400)]), " ")
 
-	return nil, hub.Errorf(hub.Invalid, "no server found in %s", shown(strings.ToValidUTF8(start, ""))).WithHint(examples)
+	return nil, core.Errorf(core.Invalid, "no server found in %s", shown(strings.ToValidUTF8(start, ""))).WithHint(examples)
 }
 
 // evidence says how likely a part of a text is about its server. READMEs also install and start tools for developers.
@@ -107,7 +107,7 @@ func serversIn(all []piece, want evidence) ([]Server, error) {
 
 	for i, p := range all {
 		found, err := p.servers(want)
-		if failed == nil || hub.KindOf(err) == hub.TooLarge {
+		if failed == nil || core.KindOf(err) == core.TooLarge {
 			failed = cmp.Or(err, failed)
 		}
 
@@ -123,7 +123,7 @@ func serversIn(all []piece, want evidence) ([]Server, error) {
 			return nil, tooMany(len(out))
 		}
 
-		if hub.KindOf(failed) == hub.TooLarge {
+		if core.KindOf(failed) == core.TooLarge {
 			return nil, failed
 		}
 	}
@@ -155,7 +155,7 @@ func (p piece) servers(want evidence) ([]Server, error) {
 	if p.text != "" && strings.IndexByte("{[\"", p.text[0]) < 0 {
 		all := commands(p.lines)
 		if len(all) > maxCommands {
-			return nil, hub.Errorf(hub.TooLarge, "the text has %d commands; at most %d are allowed", len(all), maxCommands).WithHint("copy only the part about the server that you need")
+			return nil, core.Errorf(core.TooLarge, "the text has %d commands; at most %d are allowed", len(all), maxCommands).WithHint("copy only the part about the server that you need")
 		}
 
 		for _, line := range all {

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 )
 
@@ -36,7 +36,7 @@ func commandLines(text string) [][]string {
 func Words(line string) ([]string, error) {
 	lines := commandLines("server " + line)
 	if len(lines) != 1 || len(lines[0]) > maxWords {
-		return nil, hub.Errorf(hub.Invalid, "%s is not one list of arguments; put special characters in quotes", shown(line))
+		return nil, core.Errorf(core.Invalid, "%s is not one list of arguments; put special characters in quotes", shown(line))
 	}
 
 	return lines[0][1:], nil

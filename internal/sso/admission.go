@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // gap is why a provider may not have named all groups of a user.
@@ -20,7 +20,7 @@ type gap struct {
 // admit decides whether a user who signed in at a provider may go on. Groups that a provider left out take nothing away.
 func (s *Service) admit(ctx context.Context, p *Provider, user *profile, requestID string) error {
 	row, err := s.identities.Get(ctx, p.key(user))
-	if err != nil && hub.KindOf(err) != hub.NotFound {
+	if err != nil && core.KindOf(err) != core.NotFound {
 		return err
 	}
 
@@ -39,12 +39,12 @@ func (s *Service) admit(ctx context.Context, p *Provider, user *profile, request
 		}
 	}
 
-	return hub.Errorf(hub.Forbidden, "your account at %s is not in a group that can use this hub", p.Name).WithHint("ask an administrator of this hub")
+	return core.Errorf(core.Forbidden, "your account at %s is not in a group that can use this hub", p.Name).WithHint("ask an administrator of this hub")
 }
 
 // admitUnsure refuses a user whose groups are incomplete, unless those that are known explain all that the user has. row is nil
 // for a new user.
-func (s *Service) admitUnsure(ctx context.Context, p *Provider, user *profile, row *hub.Row[Identity], outside bool, requestID string) error {
+func (s *Service) admitUnsure(ctx context.Context, p *Provider, user *profile, row *core.Row[Identity], outside bool, requestID string) error {
 	loses, err := s.wouldLose(ctx, p, user, row)
 	if err != nil {
 		return err
@@ -63,11 +63,11 @@ func (s *Service) admitUnsure(ctx context.Context, p *Provider, user *profile, r
 		}
 	}
 
-	return hub.Errorf(hub.Forbidden, "%s did not tell the hub your groups: %s", p.Name, user.Gap.cause).WithHint("tell an administrator of this hub: %s", user.Gap.fix)
+	return core.Errorf(core.Forbidden, "%s did not tell the hub your groups: %s", p.Name, user.Gap.cause).WithHint("tell an administrator of this hub: %s", user.Gap.fix)
 }
 
 // wouldLose reports whether applying a user's groups would take a role or a membership away.
-func (s *Service) wouldLose(ctx context.Context, p *Provider, user *profile, row *hub.Row[Identity]) (bool, error) {
+func (s *Service) wouldLose(ctx context.Context, p *Provider, user *profile, row *core.Row[Identity]) (bool, error) {
 	if row == nil {
 		return false, nil
 	}
@@ -75,22 +75,22 @@ func (s *Service) wouldLose(ctx context.Context, p *Provider, user *profile, row
 	have, err := s.Store.MembershipsOf(ctx, row.Owner)
 	want := p.affiliations(user)
 
-	return row.Value.Admin && !p.member(user, p.admins...) || slices.ContainsFunc(have, func(m hub.Member) bool {
-		return m.Source == p.ID && !slices.ContainsFunc(want, func(a hub.Affiliation) bool {
+	return row.Value.Admin && !p.member(user, p.admins...) || slices.ContainsFunc(have, func(m core.Member) bool {
+		return m.Source == p.ID && !slices.ContainsFunc(want, func(a core.Affiliation) bool {
 			return a.Organization == m.Organization && (m.Team() == "" && a.Role == m.Role || m.Team() != "" && a.Team == m.Team())
 		})
 	}), err
 }
 
 // turnAway ends the access of a user who is in none of the required groups.
-func (s *Service) turnAway(ctx context.Context, p *Provider, row *hub.Row[Identity], requestID string) error {
+func (s *Service) turnAway(ctx context.Context, p *Provider, row *core.Row[Identity], requestID string) error {
 	ctx = context.WithoutCancel(ctx) // hanging up must not keep the keys
 
 	if err := s.suspend(ctx, p, row, requestID); err != nil {
 		return err
 	}
 
-	if err := s.Auth.RevokeAll(ctx, hub.System(requestID), row.Owner, refusedBy(p)); err != nil {
+	if err := s.Auth.RevokeAll(ctx, core.System(requestID), row.Owner, refusedBy(p)); err != nil {
 		return err
 	}
 
@@ -101,7 +101,7 @@ func (s *Service) turnAway(ctx context.Context, p *Provider, row *hub.Row[Identi
 func refusedBy(p *Provider) string { return "refused by the provider " + p.ID }
 
 // suspend disables the account of an identity, unless it existed without the provider and has another way to sign in.
-func (s *Service) suspend(ctx context.Context, p *Provider, row *hub.Row[Identity], requestID string) error {
+func (s *Service) suspend(ctx context.Context, p *Provider, row *core.Row[Identity], requestID string) error {
 	acc, err := s.Store.Account(ctx, row.Owner)
 	if err != nil || acc.Disabled {
 		return err
@@ -113,7 +113,7 @@ func (s *Service) suspend(ctx context.Context, p *Provider, row *hub.Row[Identit
 			return err
 		}
 
-		if _, err := s.otherWays(ctx, acc, rows, p.in(rows)); hub.KindOf(err) != hub.Conflict {
+		if _, err := s.otherWays(ctx, acc, rows, p.in(rows)); core.KindOf(err) != core.Conflict {
 			return err
 		}
 	}
@@ -123,9 +123,9 @@ func (s *Service) suspend(ctx context.Context, p *Provider, row *hub.Row[Identit
 	return s.Store.SuspendAccount(ctx, acc.ID, standingEvent(acc, true, refusedBy(p), requestID))
 }
 
-func standingEvent(acc *hub.Account, disabled bool, reason, requestID string) hub.Event {
-	ev := hub.System(requestID).Event(hub.ActionAccountUpdated, acc.ID, acc.Name)
-	ev.Before, ev.After, ev.Reason = hub.JSON(map[string]bool{"disabled": !disabled}), hub.JSON(map[string]bool{"disabled": disabled}), reason
+func standingEvent(acc *core.Account, disabled bool, reason, requestID string) core.Event {
+	ev := core.System(requestID).Event(core.ActionAccountUpdated, acc.ID, acc.Name)
+	ev.Before, ev.After, ev.Reason = core.JSON(map[string]bool{"disabled": !disabled}), core.JSON(map[string]bool{"disabled": disabled}), reason
 
 	return ev
 }
@@ -134,7 +134,7 @@ func standingEvent(acc *hub.Account, disabled bool, reason, requestID string) hu
 const recentEvents = 1000
 
 // readmit enables an account that was disabled only because this provider refused it. It fails for other disabled accounts.
-func (s *Service) readmit(ctx context.Context, p *Provider, acc *hub.Account, requestID string) error {
+func (s *Service) readmit(ctx context.Context, p *Provider, acc *core.Account, requestID string) error {
 	if !acc.Disabled {
 		return nil
 	}
@@ -144,11 +144,11 @@ func (s *Service) readmit(ctx context.Context, p *Provider, acc *hub.Account, re
 		return err
 	}
 
-	last := slices.IndexFunc(events, func(ev hub.Event) bool {
-		return ev.Action == hub.ActionAccountUpdated && ev.Subject == acc.ID && bytes.Contains(ev.After, []byte(`"disabled"`))
+	last := slices.IndexFunc(events, func(ev core.Event) bool {
+		return ev.Action == core.ActionAccountUpdated && ev.Subject == acc.ID && bytes.Contains(ev.After, []byte(`"disabled"`))
 	})
 	if last < 0 || events[last].Reason != refusedBy(p) {
-		return hub.Errorf(hub.Forbidden, "this account is disabled").WithHint("ask an administrator of this hub")
+		return core.Errorf(core.Forbidden, "this account is disabled").WithHint("ask an administrator of this hub")
 	}
 
 	acc.Disabled = false
@@ -181,7 +181,7 @@ func (s *Service) WarnOfAccounts(ctx context.Context) error {
 	return nil
 }
 
-func (s *Service) warnOf(ctx context.Context, p *Provider, acc *hub.Account) error {
+func (s *Service) warnOf(ctx context.Context, p *Provider, acc *core.Account) error {
 	if acc.Email == "" {
 		s.Log.WarnContext(ctx, "an account of an identity provider has no email address, so it can't publish", "account", acc.Name, "provider", p.ID,
 			"fix", "have the provider send email_verified or xms_edov, or add the option emails-verified; the next sign-in adds the address")
@@ -197,7 +197,7 @@ func (s *Service) warnOf(ctx context.Context, p *Provider, acc *hub.Account) err
 	}
 
 	sessions, err := s.Store.SessionsOf(ctx, acc.ID, s.Now())
-	if err == nil && !slices.ContainsFunc(sessions, func(t *hub.Token) bool {
+	if err == nil && !slices.ContainsFunc(sessions, func(t *core.Token) bool {
 		return t.Login.Method == p.ID && s.Now().Sub(t.Login.Started) < auth.RefreshTTL
 	}) {
 		s.Log.WarnContext(ctx, "an account has API keys, but no session from the last 30 days with the provider that must admit it", "account", acc.Name,

@@ -4,16 +4,16 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/sso"
 	"github.com/mcphub/mcphub/internal/sso/ssotest"
 )
 
 // key returns a function that reports whether a new API key of an account works.
-func (f *fixture) key(acc *hub.Account) func() bool {
+func (f *fixture) key(acc *core.Account) func() bool {
 	f.Helper()
 
-	_, secret, err := f.Auth.IssueKey(f.Context(), hub.System(""), acc.ID, "ci", []hub.Scope{hub.ScopeRead}, 0)
+	_, secret, err := f.Auth.IssueKey(f.Context(), core.System(""), acc.ID, "ci", []core.Scope{core.ScopeRead}, 0)
 	f.must(err)
 
 	return func() bool {
@@ -45,13 +45,13 @@ func TestRefusalEndsAccess(t *testing.T) {
 		t.Error("the key outlives a refusal")
 	}
 
-	f.refused(f.Unlink(t.Context(), f.session(acc, hub.Login{}), "acme"), "can't unlink")
+	f.refused(f.Unlink(t.Context(), f.session(acc, core.Login{}), "acme"), "can't unlink")
 	f.noSignIn(out, "not in a group")
-	f.must(f.Auth.SetDisabled(t.Context(), hub.System(""), acc, true))
+	f.must(f.Auth.SetDisabled(t.Context(), core.System(""), acc, true))
 	f.noSignIn(in, "disabled")
 
-	boss := f.local("boss", hub.RoleAdmin)
-	_, err := f.try(f.session(boss, hub.Login{}), sso.Link, user("boss", "groups", "staff"))
+	boss := f.local("boss", core.RoleAdmin)
+	_, err := f.try(f.session(boss, core.Login{}), sso.Link, user("boss", "groups", "staff"))
 	f.must(err)
 
 	works = f.key(boss)
@@ -73,7 +73,7 @@ func TestGroupsThatAreLeftOut(t *testing.T) {
 	} {
 		f.noSignIn(answer, want)
 
-		if acc, err := f.Store.Account(t.Context(), "ada"); err != nil || acc.Role != hub.RoleAdmin || !works() {
+		if acc, err := f.Store.Account(t.Context(), "ada"); err != nil || acc.Role != core.RoleAdmin || !works() {
 			t.Errorf("%s: %+v, %v", want, acc, err)
 		}
 	}
@@ -84,7 +84,7 @@ func TestGroupsThatAreLeftOut(t *testing.T) {
 	f.signIn(user("ada", "groups", "admins"))
 	f.noSignIn(user("ada", "hasgroups", true), "too many groups")
 
-	if f.signIn(user("ada")).Account.Role != hub.RoleUser {
+	if f.signIn(user("ada")).Account.Role != core.RoleUser {
 		t.Error("a user without groups stays an administrator")
 	}
 }

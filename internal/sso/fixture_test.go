@@ -13,7 +13,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/auth"
 	"github.com/mcphub/mcphub/internal/backend/sqlstore"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/sso"
 	"github.com/mcphub/mcphub/internal/sso/ssotest"
 )
@@ -27,7 +27,7 @@ type fixture struct {
 	provider *ssotest.Provider
 	passed   atomic.Int64
 	mail     []string // "address: subject"
-	teams    []hub.Affiliation
+	teams    []core.Affiliation
 }
 
 func newFixture(t *testing.T, options string, signUp auth.SignUp) *fixture {
@@ -52,13 +52,13 @@ func newFixture(t *testing.T, options string, signUp auth.SignUp) *fixture {
 
 	f.Service = sso.New(sso.Config{
 		Providers: providers, Store: store, Auth: accounts, HTTP: &http.Client{}, BaseURL: "https://hub.example.com", Now: now,
-		Affiliate: func(_ context.Context, _, _ string, want []hub.Affiliation) error { f.teams = want; return nil },
+		Affiliate: func(_ context.Context, _, _ string, want []core.Affiliation) error { f.teams = want; return nil },
 	})
 
 	return f
 }
 
-func (f *fixture) Mail(_ context.Context, address string, n hub.Notice) {
+func (f *fixture) Mail(_ context.Context, address string, n core.Notice) {
 	f.mail = append(f.mail, address+": "+n.Subject)
 }
 
@@ -79,7 +79,7 @@ func (f *fixture) refused(err error, text string) {
 }
 
 // visit goes to the provider, and returns the browser's secret and the query of the callback.
-func (f *fixture) visit(actor hub.Actor, purpose sso.Purpose, user claims) (string, url.Values) {
+func (f *fixture) visit(actor core.Actor, purpose sso.Purpose, user claims) (string, url.Values) {
 	f.Helper()
 	f.provider.SetUser(user)
 
@@ -96,7 +96,7 @@ func (f *fixture) visit(actor hub.Actor, purpose sso.Purpose, user claims) (stri
 	return secret, back.Query()
 }
 
-func (f *fixture) try(actor hub.Actor, purpose sso.Purpose, user claims) (*sso.Result, error) {
+func (f *fixture) try(actor core.Actor, purpose sso.Purpose, user claims) (*sso.Result, error) {
 	f.Helper()
 	secret, q := f.visit(actor, purpose, user)
 
@@ -105,7 +105,7 @@ func (f *fixture) try(actor hub.Actor, purpose sso.Purpose, user claims) (*sso.R
 
 func (f *fixture) signIn(user claims) *sso.Result {
 	f.Helper()
-	result, err := f.try(hub.Actor{}, sso.SignIn, user)
+	result, err := f.try(core.Actor{}, sso.SignIn, user)
 	f.must(err)
 
 	return result
@@ -113,11 +113,11 @@ func (f *fixture) signIn(user claims) *sso.Result {
 
 func (f *fixture) noSignIn(user claims, text string) {
 	f.Helper()
-	_, err := f.try(hub.Actor{}, sso.SignIn, user)
+	_, err := f.try(core.Actor{}, sso.SignIn, user)
 	f.refused(err, text)
 }
 
-func (f *fixture) session(acc *hub.Account, l hub.Login) hub.Actor {
+func (f *fixture) session(acc *core.Account, l core.Login) core.Actor {
 	f.Helper()
 	session, err := f.Auth.StartSession(f.Context(), acc, l, nil, "")
 	f.must(err)
@@ -128,11 +128,11 @@ func (f *fixture) session(acc *hub.Account, l hub.Login) hub.Actor {
 }
 
 // local creates an account with a password.
-func (f *fixture) local(name string, role hub.Role) *hub.Account {
+func (f *fixture) local(name string, role core.Role) *core.Account {
 	f.Helper()
 
-	acc := &hub.Account{ID: hub.NewID(), Name: name, Email: name + "@example.com", PasswordHash: "set", Role: role}
-	f.must(f.Store.CreateAccount(f.Context(), acc, hub.Event{}))
+	acc := &core.Account{ID: core.NewID(), Name: name, Email: name + "@example.com", PasswordHash: "set", Role: role}
+	f.must(f.Store.CreateAccount(f.Context(), acc, core.Event{}))
 
 	return acc
 }

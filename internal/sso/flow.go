@@ -8,7 +8,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"golang.org/x/oauth2"
 )
 
@@ -42,12 +42,12 @@ type flow struct {
 // Result is the end of a visit to a provider.
 type Result struct {
 	Next    string
-	Account *hub.Account // to sign in, with Login; nil for other purposes
-	Login   hub.Login
+	Account *core.Account // to sign in, with Login; nil for other purposes
+	Login   core.Login
 }
 
 // Begin returns the URL to send the browser to, and the secret that the same browser must bring to Finish.
-func (s *Service) Begin(ctx context.Context, actor hub.Actor, id string, purpose Purpose, next string) (address, secret string, err error) {
+func (s *Service) Begin(ctx context.Context, actor core.Actor, id string, purpose Purpose, next string) (address, secret string, err error) {
 	p, err := s.provider(id)
 	if err != nil {
 		return "", "", err
@@ -77,7 +77,7 @@ func (s *Service) Begin(ctx context.Context, actor hub.Actor, id string, purpose
 		options = append(options, oauth2.SetAuthURLParam("prompt", "login"), oauth2.SetAuthURLParam("max_age", "0"))
 	}
 
-	return config.AuthCodeURL(f.State, options...), s.Auth.Encrypt("sso "+p.ID, string(hub.JSON(f))), nil
+	return config.AuthCodeURL(f.State, options...), s.Auth.Encrypt("sso "+p.ID, string(core.JSON(f))), nil
 }
 
 func (s *Service) providerContext(ctx context.Context) (context.Context, context.CancelFunc) {
@@ -87,7 +87,7 @@ func (s *Service) providerContext(ctx context.Context) (context.Context, context
 func (s *Service) oauthConfig(ctx context.Context, p *Provider) (*oauth2.Config, error) {
 	endpoint, err := p.protocol.endpoint(ctx)
 	if err != nil {
-		return nil, hub.Errorf(hub.Unavailable, "cannot reach %s", p.Name).WithHint("try again, or tell an administrator of this hub").WithCause(err)
+		return nil, core.Errorf(core.Unavailable, "cannot reach %s", p.Name).WithHint("try again, or tell an administrator of this hub").WithCause(err)
 	}
 
 	// Each provider has its own callback, so that one cannot pass for another.
@@ -97,7 +97,7 @@ func (s *Service) oauthConfig(ctx context.Context, p *Provider) (*oauth2.Config,
 }
 
 // Finish takes the query with which a provider sent the browser back, and does what Begin was called for.
-func (s *Service) Finish(ctx context.Context, actor hub.Actor, id, secret string, q url.Values) (*Result, error) {
+func (s *Service) Finish(ctx context.Context, actor core.Actor, id, secret string, q url.Values) (*Result, error) {
 	p, err := s.provider(id)
 	if err != nil {
 		return nil, err
@@ -117,7 +117,7 @@ func (s *Service) Finish(ctx context.Context, actor hub.Actor, id, secret string
 		return nil, err
 	}
 
-	out := &Result{Next: f.Next, Login: hub.Login{Method: p.ID, Factor: max(user.Factor, p.factor), At: s.Now()}}
+	out := &Result{Next: f.Next, Login: core.Login{Method: p.ID, Factor: max(user.Factor, p.factor), At: s.Now()}}
 	if !user.At.IsZero() && user.At.Before(out.Login.At) {
 		out.Login.At = user.At
 	}
@@ -127,7 +127,7 @@ func (s *Service) Finish(ctx context.Context, actor hub.Actor, id, secret string
 		err = s.linkOwn(ctx, actor, p, user)
 	case Confirm:
 		if p.asksAgain() && user.At.Before(f.Started.Add(-clockSkew)) {
-			return nil, hub.Errorf(hub.Forbidden, "%s did not ask you to sign in again", p.Name).WithHint("sign out there, and try again")
+			return nil, core.Errorf(core.Forbidden, "%s did not ask you to sign in again", p.Name).WithHint("sign out there, and try again")
 		}
 
 		err = s.confirm(ctx, actor, p, user, out.Login)
@@ -138,14 +138,14 @@ func (s *Service) Finish(ctx context.Context, actor hub.Actor, id, secret string
 	return out, err
 }
 
-func (s *Service) openFlow(actor hub.Actor, p *Provider, secret string, q url.Values) (*flow, error) {
+func (s *Service) openFlow(actor core.Actor, p *Provider, secret string, q url.Values) (*flow, error) {
 	f := &flow{}
 
 	text, ok := s.Auth.Decrypt("sso "+p.ID, secret)
 	ok = ok && json.Unmarshal([]byte(text), f) == nil && subtle.ConstantTimeCompare([]byte(f.State), []byte(q.Get("state"))) == 1
 
 	if !ok || s.Now().Sub(f.Started) > FlowTTL || f.Purpose != SignIn && (f.Session == "" || f.Session != actor.SessionID) {
-		return nil, hub.Errorf(hub.Forbidden, "this sign-in has expired, or began in another browser").WithHint("sign in again")
+		return nil, core.Errorf(core.Forbidden, "this sign-in has expired, or began in another browser").WithHint("sign in again")
 	}
 
 	return f, nil
@@ -153,7 +153,7 @@ func (s *Service) openFlow(actor hub.Actor, p *Provider, secret string, q url.Va
 
 func (s *Service) exchange(ctx context.Context, p *Provider, f *flow, q url.Values) (*profile, error) {
 	if q.Has("error") {
-		return nil, hub.Errorf(hub.Forbidden, "%s did not sign you in: %.50q", p.Name, q.Get("error")).WithHint("try again, or sign in another way")
+		return nil, core.Errorf(core.Forbidden, "%s did not sign you in: %.50q", p.Name, q.Get("error")).WithHint("try again, or sign in another way")
 	}
 
 	ctx, cancel := s.providerContext(ctx)
@@ -164,7 +164,7 @@ func (s *Service) exchange(ctx context.Context, p *Provider, f *flow, q url.Valu
 		return nil, err
 	}
 
-	failed := hub.Errorf(hub.Forbidden, "cannot verify the sign-in with %s", p.Name).WithHint("try again, or tell an administrator of this hub")
+	failed := core.Errorf(core.Forbidden, "cannot verify the sign-in with %s", p.Name).WithHint("try again, or tell an administrator of this hub")
 
 	token, err := config.Exchange(ctx, q.Get("code"), oauth2.VerifierOption(f.Verifier))
 	if err != nil {

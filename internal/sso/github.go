@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub/neterr"
+	"github.com/mcphub/mcphub/internal/lib/neterr"
 	"github.com/mcphub/mcphub/internal/safehttp"
 	"golang.org/x/oauth2"
 )

@@ -4,18 +4,18 @@ import (
 	"context"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // applyGroups gives an account the role and the memberships of the user's groups, and takes back those of groups they left. An
 // administrator who was never in an admin group stays one.
-func (s *Service) applyGroups(ctx context.Context, p *Provider, row *hub.Row[Identity], acc *hub.Account, user *profile, requestID string) error {
+func (s *Service) applyGroups(ctx context.Context, p *Provider, row *core.Row[Identity], acc *core.Account, user *profile, requestID string) error {
 	was, is := row.Value.Admin, p.member(user, p.admins...)
 
 	// The record says "admin" whenever the role may come from it, so that a failure in between cannot leave a role forever.
 	if is && !was {
 		row.Value.Admin = true
-		if err := s.identities.Save(ctx, row, hub.Event{}); err != nil {
+		if err := s.identities.Save(ctx, row, core.Event{}); err != nil {
 			return err
 		}
 	}
@@ -28,7 +28,7 @@ func (s *Service) applyGroups(ctx context.Context, p *Provider, row *hub.Row[Ide
 
 	if was && !is {
 		row.Value.Admin = false
-		if err := s.identities.Save(ctx, row, hub.Event{}); err != nil {
+		if err := s.identities.Save(ctx, row, core.Event{}); err != nil {
 			return err
 		}
 	}
@@ -37,7 +37,7 @@ func (s *Service) applyGroups(ctx context.Context, p *Provider, row *hub.Row[Ide
 }
 
 // affiliations returns the memberships that a user's groups give.
-func (p *Provider) affiliations(user *profile) (want []hub.Affiliation) {
+func (p *Provider) affiliations(user *profile) (want []core.Affiliation) {
 	for _, m := range p.memberships {
 		if p.member(user, m.group) {
 			want = append(want, m.Affiliation)
@@ -47,7 +47,7 @@ func (p *Provider) affiliations(user *profile) (want []hub.Affiliation) {
 	return want
 }
 
-func (s *Service) withdrawGroups(ctx context.Context, p *Provider, row *hub.Row[Identity], requestID string) error {
+func (s *Service) withdrawGroups(ctx context.Context, p *Provider, row *core.Row[Identity], requestID string) error {
 	acc, err := s.Store.Account(ctx, row.Owner)
 	if err != nil {
 		return err
@@ -56,23 +56,23 @@ func (s *Service) withdrawGroups(ctx context.Context, p *Provider, row *hub.Row[
 	return s.applyGroups(ctx, p, row, acc, &profile{}, requestID)
 }
 
-func (s *Service) setRole(ctx context.Context, p *Provider, row *hub.Row[Identity], acc *hub.Account, admin bool, requestID string) error {
+func (s *Service) setRole(ctx context.Context, p *Provider, row *core.Row[Identity], acc *core.Account, admin bool, requestID string) error {
 	all, err := s.identities.List(ctx, acc.ID)
 	if err != nil {
 		return err
 	}
 
-	role := hub.RoleUser
-	if admin || slices.ContainsFunc(all, func(other *hub.Row[Identity]) bool { return other.Key != row.Key && other.Value.Admin }) {
-		role = hub.RoleAdmin
+	role := core.RoleUser
+	if admin || slices.ContainsFunc(all, func(other *core.Row[Identity]) bool { return other.Key != row.Key && other.Value.Admin }) {
+		role = core.RoleAdmin
 	}
 
 	if acc.Role == role {
 		return nil
 	}
 
-	ev := hub.System(requestID).Event(hub.ActionAccountUpdated, acc.ID, acc.Name)
-	ev.Before, ev.After = hub.JSON(map[string]any{"role": acc.Role}), hub.JSON(map[string]any{"role": role})
+	ev := core.System(requestID).Event(core.ActionAccountUpdated, acc.ID, acc.Name)
+	ev.Before, ev.After = core.JSON(map[string]any{"role": acc.Role}), core.JSON(map[string]any{"role": role})
 	ev.Reason = "groups at " + p.Name
 
 	acc.Role = role

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Events.
@@ -33,8 +33,8 @@ func (p *Provider) key(user *profile) string {
 }
 
 // in returns the identity at the provider, or nil.
-func (p *Provider) in(rows []*hub.Row[Identity]) *hub.Row[Identity] {
-	if i := slices.IndexFunc(rows, func(r *hub.Row[Identity]) bool { return r.Value.Issuer == p.issuer }); i >= 0 {
+func (p *Provider) in(rows []*core.Row[Identity]) *core.Row[Identity] {
+	if i := slices.IndexFunc(rows, func(r *core.Row[Identity]) bool { return r.Value.Issuer == p.issuer }); i >= 0 {
 		return rows[i]
 	}
 
@@ -64,7 +64,7 @@ func (s *Service) Linkages(ctx context.Context, accountID string) ([]Linkage, er
 }
 
 // linkOwn adds an identity to the account that is signed in.
-func (s *Service) linkOwn(ctx context.Context, actor hub.Actor, p *Provider, user *profile) error {
+func (s *Service) linkOwn(ctx context.Context, actor core.Actor, p *Provider, user *profile) error {
 	if _, err := s.link(ctx, actor, p, user); err != nil {
 		return err
 	}
@@ -75,14 +75,14 @@ func (s *Service) linkOwn(ctx context.Context, actor hub.Actor, p *Provider, use
 }
 
 // link adds an identity to an account that existed before, and tells its owner.
-func (s *Service) link(ctx context.Context, actor hub.Actor, p *Provider, user *profile) (*hub.Row[Identity], error) {
+func (s *Service) link(ctx context.Context, actor core.Actor, p *Provider, user *profile) (*core.Row[Identity], error) {
 	rows, err := s.identities.List(ctx, actor.AccountID)
 	if err != nil {
 		return nil, err
 	}
 
 	if p.in(rows) != nil { // for example, an address that has passed to a new employee
-		return nil, hub.Errorf(hub.Exists, "this account is already linked to a user at %s", p.Name).WithHint("sign in to it, and unlink that user first")
+		return nil, core.Errorf(core.Exists, "this account is already linked to a user at %s", p.Name).WithHint("sign in to it, and unlink that user first")
 	}
 
 	row, err := s.saveIdentity(ctx, actor, p, user, false)
@@ -93,24 +93,24 @@ func (s *Service) link(ctx context.Context, actor hub.Actor, p *Provider, user *
 	return row, err
 }
 
-func (s *Service) saveIdentity(ctx context.Context, actor hub.Actor, p *Provider, user *profile, created bool) (*hub.Row[Identity], error) {
-	row := &hub.Row[Identity]{Key: p.key(user), Owner: actor.AccountID, Value: Identity{
+func (s *Service) saveIdentity(ctx context.Context, actor core.Actor, p *Provider, user *profile, created bool) (*core.Row[Identity], error) {
+	row := &core.Row[Identity]{Key: p.key(user), Owner: actor.AccountID, Value: Identity{
 		Issuer: p.issuer, Subject: user.Subject, Created: created, Label: fmt.Sprintf("%.254s", cmp.Or(user.Email, user.Username, user.Subject)),
 	}}
 
 	ev := actor.Event(ActionLinked, actor.AccountID, p.Name)
-	ev.After = hub.JSON(map[string]string{"issuer": p.issuer, "subject": user.Subject})
+	ev.After = core.JSON(map[string]string{"issuer": p.issuer, "subject": user.Subject})
 
 	err := s.identities.Save(ctx, row, ev)
-	if hub.KindOf(err) == hub.Exists {
-		return nil, hub.Errorf(hub.Exists, "this user at %s is linked to another account", p.Name).WithHint("sign in with %s, and unlink it there first", p.Name)
+	if core.KindOf(err) == core.Exists {
+		return nil, core.Errorf(core.Exists, "this user at %s is linked to another account", p.Name).WithHint("sign in with %s, and unlink it there first", p.Name)
 	}
 
 	return row, err
 }
 
 // Unlink removes the actor's identity at a provider, and what its groups gave them. It keeps the last way to sign in.
-func (s *Service) Unlink(ctx context.Context, actor hub.Actor, id string) error {
+func (s *Service) Unlink(ctx context.Context, actor core.Actor, id string) error {
 	acc, err := s.Auth.ConfirmedAccount(ctx, actor)
 	if err != nil {
 		return err
@@ -129,7 +129,7 @@ func (s *Service) Unlink(ctx context.Context, actor hub.Actor, id string) error 
 	}
 
 	if row.Value.Created && len(p.required) > 0 { // otherwise the account would outlast the user's place in the group
-		return hub.Errorf(hub.Conflict, "%s decides who can use this account, so you can't unlink it", p.Name).WithHint("ask an administrator of this hub")
+		return core.Errorf(core.Conflict, "%s decides who can use this account, so you can't unlink it", p.Name).WithHint("ask an administrator of this hub")
 	}
 
 	kept, err := s.otherWays(ctx, acc, rows, row)
@@ -142,7 +142,7 @@ func (s *Service) Unlink(ctx context.Context, actor hub.Actor, id string) error 
 	}
 
 	ev := actor.Event(ActionUnlinked, acc.ID, p.Name)
-	ev.Before = hub.JSON(map[string]string{"issuer": p.issuer, "subject": row.Value.Subject})
+	ev.Before = core.JSON(map[string]string{"issuer": p.issuer, "subject": row.Value.Subject})
 
 	if err := s.Store.WriteRecords(ctx, ev, append(kept, s.identities.Deleting(row))...); err != nil {
 		return err
@@ -155,7 +155,7 @@ func (s *Service) Unlink(ctx context.Context, actor hub.Actor, id string) error 
 
 // otherWays fails unless an account can sign in without an identity. It returns changes that write the other identities as they
 // are, so that two requests cannot each remove one of the last two.
-func (s *Service) otherWays(ctx context.Context, acc *hub.Account, rows []*hub.Row[Identity], without *hub.Row[Identity]) (kept []hub.RecordChange, err error) {
+func (s *Service) otherWays(ctx context.Context, acc *core.Account, rows []*core.Row[Identity], without *core.Row[Identity]) (kept []core.RecordChange, err error) {
 	for _, row := range rows {
 		if row != without && slices.ContainsFunc(s.Providers, func(p *Provider) bool { return p.issuer == row.Value.Issuer }) {
 			kept = append(kept, s.identities.Saving(row))
@@ -167,16 +167,16 @@ func (s *Service) otherWays(ctx context.Context, acc *hub.Account, rows []*hub.R
 		return nil, err
 	}
 
-	local := !s.Auth.ProvidersOnly() && (acc.PasswordHash != "" || factors.Strongest == hub.PasskeyFactor)
+	local := !s.Auth.ProvidersOnly() && (acc.PasswordHash != "" || factors.Strongest == core.PasskeyFactor)
 	if len(kept) == 0 && !local {
-		return nil, hub.Errorf(hub.Conflict, "you can't unlink your only way to sign in").WithHint("add another one first")
+		return nil, core.Errorf(core.Conflict, "you can't unlink your only way to sign in").WithHint("add another one first")
 	}
 
 	return kept, nil
 }
 
-func (s *Service) notify(ctx context.Context, actor hub.Actor, subject, text string) {
-	s.Auth.Notify(ctx, actor.AccountID, hub.Notice{
+func (s *Service) notify(ctx context.Context, actor core.Actor, subject, text string) {
+	s.Auth.Notify(ctx, actor.AccountID, core.Notice{
 		Subject: subject, Text: text + "\n\nIf you did not expect this, review your account: " + s.BaseURL + "/account/connections",
 	})
 }

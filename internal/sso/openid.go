@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"golang.org/x/oauth2"
 )
 
@@ -225,17 +225,17 @@ func (c claims) list(name string) (all []string) {
 
 // factorOf reads the authentication methods of RFC 8176, and those of OpenID's EAP profile for methods that resist phishing.
 // "hwk" does not prove that: providers also send it for push notifications.
-func factorOf(methods []string) hub.Factor {
+func factorOf(methods []string) core.Factor {
 	has := func(names ...string) bool {
 		return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(methods, name) })
 	}
 
 	switch {
 	case has("phr", "phrh", "fido"):
-		return hub.PasskeyFactor
+		return core.PasskeyFactor
 	case has("mfa"), has("pwd", "pin") && has("otp", "hwk", "swk", "sc"):
-		return hub.SecondFactor
+		return core.SecondFactor
 	}
 
-	return hub.OneFactor
+	return core.OneFactor
 }

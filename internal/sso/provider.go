@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Types of providers.
@@ -30,7 +30,7 @@ type Provider struct {
 	emailsVerified         bool     // addresses count as verified unless the provider says otherwise
 	omitsEmpty             bool     // a missing claim means that the user has no groups
 	tenants                []string // that a multi-tenant issuer admits; all if it is empty
-	factor                 hub.Factor
+	factor                 core.Factor
 
 	groupsClaim      string
 	required, admins []string
@@ -41,14 +41,14 @@ type Provider struct {
 // membership is what the members of a group get.
 type membership struct {
 	group string
-	hub.Affiliation
+	core.Affiliation
 }
 
 var (
 	idRE         = regexp.MustCompile(`^[a-z][a-z0-9-]{0,29}$`)
 	membershipRE = regexp.MustCompile(`^(.+):([a-z0-9-]+)(?:/([a-z0-9-]+))?:([a-z]+)$`)
 
-	factors = map[string]hub.Factor{"one": hub.OneFactor, "second": hub.SecondFactor, "passkey": hub.PasskeyFactor}
+	factors = map[string]core.Factor{"one": core.OneFactor, "second": core.SecondFactor, "passkey": core.PasskeyFactor}
 )
 
 // ParseProviders reads descriptions such as "id=github client-id=ID client-secret=SECRET". Values are percent-encoded where they
@@ -67,7 +67,7 @@ func ParseProviders(descriptions []string) ([]*Provider, error) {
 		}
 
 		if problem != "" {
-			return nil, hub.Errorf(hub.Invalid, "sign-in provider %d: %s", i+1, problem).
+			return nil, core.Errorf(core.Invalid, "sign-in provider %d: %s", i+1, problem).
 				WithHint("example: id=acme issuer=https://sso.example.com client-id=ID client-secret=SECRET")
 		}
 
@@ -135,11 +135,11 @@ func (p *Provider) set(name, value string) (problem string) {
 
 func (p *Provider) addMembership(value string) (problem string) {
 	m := membershipRE.FindStringSubmatch(value)
-	if m == nil || !slices.Contains(hub.MemberRoles, hub.MemberRole(m[4])) {
+	if m == nil || !slices.Contains(core.MemberRoles, core.MemberRole(m[4])) {
 		return "group=" + value + " must be GROUP:ORGANIZATION[/TEAM]:ROLE, with the role owner, maintainer, publisher, reader, or auditor"
 	}
 
-	p.memberships = append(p.memberships, membership{m[1], hub.Affiliation{Organization: m[2], Team: m[3], Role: hub.MemberRole(m[4])}})
+	p.memberships = append(p.memberships, membership{m[1], core.Affiliation{Organization: m[2], Team: m[3], Role: core.MemberRole(m[4])}})
 
 	return ""
 }
@@ -198,7 +198,7 @@ func (p *Provider) check() (problem string) {
 
 func secure(address string) bool {
 	u, err := url.Parse(address)
-	return err == nil && u.Host != "" && (u.Scheme == "https" || u.Scheme == "http" && hub.Loopback(u.Host))
+	return err == nil && u.Host != "" && (u.Scheme == "https" || u.Scheme == "http" && core.Loopback(u.Host))
 }
 
 // multiTenant reports whether the issuer is one of Entra ID's addresses for all tenants, each of which signs as its own issuer.

@@ -8,13 +8,13 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // signIn returns the account of a provider's user, which it creates if that is allowed.
-func (s *Service) signIn(ctx context.Context, p *Provider, user *profile, requestID string) (*hub.Account, error) {
+func (s *Service) signIn(ctx context.Context, p *Provider, user *profile, requestID string) (*core.Account, error) {
 	row, err := s.identities.Get(ctx, p.key(user))
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		row, err = s.firstSignIn(ctx, p, user, requestID)
 	}
 
@@ -38,9 +38,9 @@ func (s *Service) signIn(ctx context.Context, p *Provider, user *profile, reques
 	return acc, s.applyGroups(ctx, p, row, acc, user, requestID)
 }
 
-func (s *Service) firstSignIn(ctx context.Context, p *Provider, user *profile, requestID string) (*hub.Row[Identity], error) {
+func (s *Service) firstSignIn(ctx context.Context, p *Provider, user *profile, requestID string) (*core.Row[Identity], error) {
 	if user.Unsure != nil {
-		return nil, hub.Errorf(hub.Unavailable, "cannot ask %s whether your email address is verified", p.Name).
+		return nil, core.Errorf(core.Unavailable, "cannot ask %s whether your email address is verified", p.Name).
 			WithHint("try again, or tell an administrator of this hub").WithCause(user.Unsure)
 	}
 
@@ -50,12 +50,12 @@ func (s *Service) firstSignIn(ctx context.Context, p *Provider, user *profile, r
 	}
 
 	if acc != nil {
-		return s.link(ctx, hub.Actor{AccountID: acc.ID, Name: acc.Name, RequestID: requestID}, p, user)
+		return s.link(ctx, core.Actor{AccountID: acc.ID, Name: acc.Name, RequestID: requestID}, p, user)
 	}
 
 	if !p.company {
 		if user.Email == "" {
-			return nil, hub.Errorf(hub.Forbidden, "your account at %s has no verified email address", p.Name).
+			return nil, core.Errorf(core.Forbidden, "your account at %s has no verified email address", p.Name).
 				WithHint("verify it there and try again, or tell an administrator of this hub").
 				WithCause(errors.New("no verified address; Entra ID must send the optional claims email and xms_edov, or the provider needs the option emails-verified"))
 		}
@@ -71,18 +71,18 @@ func (s *Service) firstSignIn(ctx context.Context, p *Provider, user *profile, r
 		return nil, err
 	}
 
-	return s.saveIdentity(ctx, hub.Actor{AccountID: acc.ID, Name: acc.Name, RequestID: requestID}, p, user, true)
+	return s.saveIdentity(ctx, core.Actor{AccountID: acc.ID, Name: acc.Name, RequestID: requestID}, p, user, true)
 }
 
 // sameEmail returns the account with the user's address, or nil. A match is only enough if the operator trusts the provider, and
 // both sides have verified the address: otherwise, either side could claim the other's account.
-func (s *Service) sameEmail(ctx context.Context, p *Provider, user *profile) (*hub.Account, error) {
+func (s *Service) sameEmail(ctx context.Context, p *Provider, user *profile) (*core.Account, error) {
 	if !strings.Contains(user.Email, "@") { // the store would also find names and IDs
 		return nil, nil
 	}
 
 	acc, err := s.Store.Account(ctx, user.Email)
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return nil, nil
 	}
 
@@ -97,8 +97,8 @@ func (s *Service) sameEmail(ctx context.Context, p *Provider, user *profile) (*h
 
 	// ToLower turns some other letters into those of ASCII, such as the Kelvin sign.
 	same := len(user.Email) == len(acc.Email) && strings.EqualFold(user.Email, acc.Email)
-	if !p.trustEmail || !verified || !same || acc.Disabled || acc.Role == hub.RoleOrganization {
-		return nil, hub.Errorf(hub.Exists, "an account with the email address %s already exists", user.Email).
+	if !p.trustEmail || !verified || !same || acc.Disabled || acc.Role == core.RoleOrganization {
+		return nil, core.Errorf(core.Exists, "an account with the email address %s already exists", user.Email).
 			WithHint("sign in to that account, and link %s under Connections", p.Name)
 	}
 
@@ -106,18 +106,18 @@ func (s *Service) sameEmail(ctx context.Context, p *Provider, user *profile) (*h
 }
 
 // adoptEmail gives the user's verified address to an account that was created without one, and so cannot publish.
-func (s *Service) adoptEmail(ctx context.Context, acc *hub.Account, user *profile, requestID string) error {
+func (s *Service) adoptEmail(ctx context.Context, acc *core.Account, user *profile, requestID string) error {
 	if a, err := mail.ParseAddress(user.Email); acc.Email != "" || err != nil || a.Address != user.Email {
 		return nil
 	}
 
 	changed := *acc
 	changed.Email = strings.ToLower(user.Email)
-	ev := hub.System(requestID).Event(auth.ActionEmailChanged, acc.ID, acc.Name)
-	ev.After = hub.JSON(map[string]string{"email": changed.Email})
+	ev := core.System(requestID).Event(auth.ActionEmailChanged, acc.ID, acc.Name)
+	ev.After = core.JSON(map[string]string{"email": changed.Email})
 
 	err := s.Store.UpdateAccount(ctx, &changed, ev)
-	if hub.KindOf(err) == hub.Exists {
+	if core.KindOf(err) == core.Exists {
 		s.Log.WarnContext(ctx, "an account has no email address, because another account has that of its user", "account", acc.Name, "email", changed.Email,
 			"fix", "if both are the same person, they can link the provider to the other account under Connections")
 
@@ -132,10 +132,10 @@ func (s *Service) adoptEmail(ctx context.Context, acc *hub.Account, user *profil
 }
 
 // confirm records in the actor's session that they have just signed in again.
-func (s *Service) confirm(ctx context.Context, actor hub.Actor, p *Provider, user *profile, proof hub.Login) error {
+func (s *Service) confirm(ctx context.Context, actor core.Actor, p *Provider, user *profile, proof core.Login) error {
 	row, err := s.identities.Get(ctx, p.key(user))
-	if hub.KindOf(err) == hub.NotFound || err == nil && (row.Owner != actor.AccountID || !actor.InPerson()) {
-		return hub.Errorf(hub.Forbidden, "this account at %s is not linked to %s", p.Name, actor.Name).WithHint("sign in there with the linked account")
+	if core.KindOf(err) == core.NotFound || err == nil && (row.Owner != actor.AccountID || !actor.InPerson()) {
+		return core.Errorf(core.Forbidden, "this account at %s is not linked to %s", p.Name, actor.Name).WithHint("sign in there with the linked account")
 	}
 
 	if err != nil {
@@ -151,7 +151,7 @@ func (s *Service) confirm(ctx context.Context, actor hub.Actor, p *Provider, use
 	l.At, l.Factor, l.Recovery = proof.At, proof.Factor, false
 
 	ev := actor.Event(auth.ActionSessionConfirmed, actor.AccountID, actor.Name)
-	ev.Before, ev.After = hub.JSON(actor.Login), hub.JSON(l)
+	ev.Before, ev.After = core.JSON(actor.Login), core.JSON(l)
 
 	if err := s.Store.WriteRecords(ctx, ev); err != nil {
 		return err

@@ -9,18 +9,18 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"golang.org/x/oauth2"
 )
 
 // Store is the part of the store that this package uses.
 type Store interface {
-	hub.Accounts
-	hub.Sessions
-	hub.Tokens
-	hub.Records
-	hub.Members
-	hub.Succession
+	core.Accounts
+	core.Sessions
+	core.Tokens
+	core.Records
+	core.Members
+	core.Succession
 }
 
 // Config configures signing in.
@@ -34,13 +34,13 @@ type Config struct {
 	Log       *slog.Logger // nil for none
 
 	// Affiliate makes the memberships that a source gave an account equal to want.
-	Affiliate func(ctx context.Context, accountID, source string, want []hub.Affiliation) error
+	Affiliate func(ctx context.Context, accountID, source string, want []core.Affiliation) error
 }
 
 // Service signs users in.
 type Service struct {
 	Config
-	identities hub.Table[Identity]
+	identities core.Table[Identity]
 }
 
 // New returns a Service. It does not connect to providers, so the hub starts while one is down.
@@ -49,7 +49,7 @@ func New(c Config) *Service {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
 
-	return &Service{Config: c, identities: hub.Table[Identity]{Store: c.Store, Kind: "identity"}}
+	return &Service{Config: c, identities: core.Table[Identity]{Store: c.Store, Kind: "identity"}}
 }
 
 // profile is what a provider says about a user.
@@ -58,7 +58,7 @@ type profile struct {
 	Username string
 	Email    string // only if the provider verified it
 	Groups   []string
-	Factor   hub.Factor
+	Factor   core.Factor
 	At       time.Time // when the user signed in there; zero if unknown
 
 	Gap    *gap  // why Groups may be incomplete; nil if they are all
@@ -78,5 +78,5 @@ func (s *Service) provider(id string) (*Provider, error) {
 		}
 	}
 
-	return nil, hub.Errorf(hub.NotFound, "this hub has no sign-in provider %.50q", id).WithHint("choose one on the sign-in page")
+	return nil, core.Errorf(core.NotFound, "this hub has no sign-in provider %.50q", id).WithHint("choose one on the sign-in page")
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/sso"
 )
 
@@ -26,7 +26,7 @@ func TestIdentityIsTheSubject(t *testing.T) {
 	f.noSignIn(user("ada", "sub", "successor"), "already exists")
 
 	first.Account.Disabled = true
-	f.must(f.Store.UpdateAccount(t.Context(), first.Account, hub.Event{}))
+	f.must(f.Store.UpdateAccount(t.Context(), first.Account, core.Event{}))
 	f.noSignIn(user("ada"), "disabled")
 }
 
@@ -38,11 +38,11 @@ func TestSignUpPolicy(t *testing.T) {
 
 func TestSameEmailNeedsTrust(t *testing.T) {
 	f := newFixture(t, "company", auth.SignUpOpen)
-	f.local("ada", hub.RoleUser)
+	f.local("ada", core.RoleUser)
 	f.noSignIn(user("ada"), "already exists")
 
 	f = newFixture(t, "company trust-email", auth.SignUpOpen)
-	ada := f.local("ada", hub.RoleUser)
+	ada := f.local("ada", core.RoleUser)
 
 	if f.signIn(user("ada", "sub", "other", "email_verified", false)).Account.ID == ada.ID {
 		t.Error("an unverified address signs in to its account")
@@ -63,12 +63,12 @@ func TestInvalidResponses(t *testing.T) {
 	}
 
 	finish := func(secret string, q map[string][]string) error {
-		_, err := f.Finish(t.Context(), hub.Actor{}, "acme", secret, q)
+		_, err := f.Finish(t.Context(), core.Actor{}, "acme", secret, q)
 		return err
 	}
 
-	mine, myQuery := f.visit(hub.Actor{}, sso.SignIn, user("ada"))
-	theirs, theirQuery := f.visit(hub.Actor{}, sso.SignIn, user("ada"))
+	mine, myQuery := f.visit(core.Actor{}, sso.SignIn, user("ada"))
+	theirs, theirQuery := f.visit(core.Actor{}, sso.SignIn, user("ada"))
 	f.refused(finish("", myQuery), "another browser")
 	f.refused(finish(theirs, myQuery), "another browser")
 	f.refused(finish(mine, map[string][]string{"state": myQuery["state"], "error": {"access_denied"}}), "access_denied")
@@ -83,14 +83,14 @@ func TestGroups(t *testing.T) {
 	f := newFixture(t, "company require-group=staff admin-group=hub%20admins group=eng:acme/backend:publisher group=audit:acme:auditor", "")
 	f.noSignIn(user("eve", "groups", []string{"Staff"}), "not in a group")
 
-	role := func(groups ...string) hub.Role { return f.signIn(user("ada", "groups", groups)).Account.Role }
-	backend := []hub.Affiliation{{Organization: "acme", Team: "backend", Role: hub.Publisher}}
+	role := func(groups ...string) core.Role { return f.signIn(user("ada", "groups", groups)).Account.Role }
+	backend := []core.Affiliation{{Organization: "acme", Team: "backend", Role: core.Publisher}}
 
-	if r := role("staff", "hub admins", "eng"); r != hub.RoleAdmin || !slices.Equal(f.teams, backend) {
+	if r := role("staff", "hub admins", "eng"); r != core.RoleAdmin || !slices.Equal(f.teams, backend) {
 		t.Errorf("with groups: %s, %v", r, f.teams)
 	}
 
-	if r := role("staff"); r != hub.RoleUser || f.teams != nil {
+	if r := role("staff"); r != core.RoleUser || f.teams != nil {
 		t.Errorf("after leaving them: %s, %v", r, f.teams)
 	}
 
@@ -102,14 +102,14 @@ func TestGroups(t *testing.T) {
 
 	f.noSignIn(user("ada", "groups", []string{}), "not in a group")
 
-	if acc, err := f.Store.Account(t.Context(), "ada"); err != nil || acc.Role != hub.RoleUser || f.teams != nil {
+	if acc, err := f.Store.Account(t.Context(), "ada"); err != nil || acc.Role != core.RoleUser || f.teams != nil {
 		t.Errorf("after leaving the company: %+v, %v, %v", acc, f.teams, err)
 	}
 
-	_, err := f.try(f.session(f.local("boss", hub.RoleAdmin), hub.Login{}), sso.Link, user("boss", "groups", "staff"))
+	_, err := f.try(f.session(f.local("boss", core.RoleAdmin), core.Login{}), sso.Link, user("boss", "groups", "staff"))
 	f.must(err)
 
-	if f.signIn(user("boss", "groups", "staff")).Account.Role != hub.RoleAdmin {
+	if f.signIn(user("boss", "groups", "staff")).Account.Role != core.RoleAdmin {
 		t.Error("an administrator loses a role that no group gave")
 	}
 }
@@ -117,13 +117,13 @@ func TestGroups(t *testing.T) {
 func TestFactor(t *testing.T) {
 	f := newFixture(t, "company", "")
 
-	for amr, want := range map[string]hub.Factor{"pwd": hub.OneFactor, "otp": hub.OneFactor, "pwd otp": hub.SecondFactor, "mfa hwk": hub.SecondFactor, "phr": hub.PasskeyFactor} {
+	for amr, want := range map[string]core.Factor{"pwd": core.OneFactor, "otp": core.OneFactor, "pwd otp": core.SecondFactor, "mfa hwk": core.SecondFactor, "phr": core.PasskeyFactor} {
 		if got := f.signIn(user("ada", "amr", strings.Fields(amr))).Login.Factor; got != want {
 			t.Errorf("amr %s is factor %d, want %d", amr, got, want)
 		}
 	}
 
-	if got := newFixture(t, "company factor=second", "").signIn(user("ada")).Login.Factor; got != hub.SecondFactor {
+	if got := newFixture(t, "company factor=second", "").signIn(user("ada")).Login.Factor; got != core.SecondFactor {
 		t.Errorf("the setting gives factor %d", got)
 	}
 }
@@ -146,20 +146,20 @@ func TestConfirm(t *testing.T) {
 	session, err := f.Store.Session(t.Context(), actor.SessionID, f.Now())
 	f.must(err)
 
-	if l := session.Login; !l.At.Equal(f.Now()) || l.Factor != hub.OneFactor || !l.Started.Equal(began) {
+	if l := session.Login; !l.At.Equal(f.Now()) || l.Factor != core.OneFactor || !l.Started.Equal(began) {
 		t.Errorf("%+v", l)
 	}
 }
 
 func TestLinkAndUnlink(t *testing.T) {
 	f := newFixture(t, "company admin-group=admins", "")
-	acc := f.local("ada", hub.RoleUser)
-	ada := f.session(acc, hub.Login{})
+	acc := f.local("ada", core.RoleUser)
+	ada := f.session(acc, core.Login{})
 
-	_, _, err := f.Begin(t.Context(), f.session(acc, hub.Login{At: f.Now().Add(-time.Hour)}), "acme", sso.Link, "/")
+	_, _, err := f.Begin(t.Context(), f.session(acc, core.Login{At: f.Now().Add(-time.Hour)}), "acme", sso.Link, "/")
 	f.refused(err, "recent sign-in")
 
-	eve := f.session(f.signIn(user("eve")).Account, hub.Login{})
+	eve := f.session(f.signIn(user("eve")).Account, core.Login{})
 	f.refused(f.Unlink(t.Context(), eve, "acme"), "only way to sign in")
 	_, err = f.try(ada, sso.Link, user("eve"))
 	f.refused(err, "linked to another account")
@@ -171,13 +171,13 @@ func TestLinkAndUnlink(t *testing.T) {
 	_, err = f.Finish(t.Context(), ada, "acme", secret, q)
 	f.must(err)
 
-	if got := f.signIn(work).Account; got.ID != acc.ID || got.Role != hub.RoleAdmin {
+	if got := f.signIn(work).Account; got.ID != acc.ID || got.Role != core.RoleAdmin {
 		t.Errorf("the linked user signs in as %+v", got)
 	}
 
 	f.must(f.Unlink(t.Context(), ada, "acme"))
 
-	if got, err := f.Store.Account(t.Context(), acc.ID); err != nil || got.Role != hub.RoleUser || f.signIn(work).Account.ID == acc.ID {
+	if got, err := f.Store.Account(t.Context(), acc.ID); err != nil || got.Role != core.RoleUser || f.signIn(work).Account.ID == acc.ID {
 		t.Errorf("after unlinking: %+v, %v", got, err)
 	}
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/launcher/learn"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
@@ -106,15 +106,15 @@ func (u uses) addTo(m *manifest.Manifest) {
 }
 
 // usesIn reads the code of a package, without its dependencies.
-func usesIn(tree string, name hub.Name) uses {
+func usesIn(tree string, name core.Name) uses {
 	dirs := []string{tree}
 
 	kind, identifier := name.Package()
-	if kind == hub.NPMPackage {
+	if kind == core.NPMPackage {
 		dirs = []string{filepath.Join(tree, "node_modules", filepath.FromSlash(identifier))}
 	}
 
-	if kind == hub.PyPIPackage {
+	if kind == core.PyPIPackage {
 		project, _, _ := strings.Cut(identifier, "[")
 		dirs = pythonDirs(tree, project)
 	}
@@ -152,7 +152,7 @@ func usesIn(tree string, name hub.Name) uses {
 	}
 
 	if len(u.hosts) > maxHosts {
-		own, _, _ := strings.Cut(hub.Nickname(string(name)), "-")
+		own, _, _ := strings.Cut(core.Nickname(string(name)), "-")
 		u.hosts = slices.DeleteFunc(u.hosts, func(host string) bool { return !strings.Contains(host, own) })
 		u.hosts = u.hosts[:min(len(u.hosts), maxHosts)] // the user is asked when the server needs another one
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/launcher/learn"
 	"github.com/mcphub/mcphub/internal/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -43,10 +43,10 @@ func notProposed(l *learn.Learned) (out []string) {
 
 // ownDirs returns permissions for the new directories with its name that a server created in the home directory. Without
 // them, its data would be lost when it ends.
-func ownDirs(name hub.Name, home string, written []string) (out []manifest.PathPermission) {
+func ownDirs(name core.Name, home string, written []string) (out []manifest.PathPermission) {
 	for _, path := range written {
 		_, err := os.Lstat(path)
-		own := strings.Contains(strings.ReplaceAll(strings.ToLower(filepath.Base(path)), "_", "-"), hub.Nickname(string(name)))
+		own := strings.Contains(strings.ReplaceAll(strings.ToLower(filepath.Base(path)), "_", "-"), core.Nickname(string(name)))
 
 		if f := (manifest.PathPermission{Path: Place{Home: home}.portable(path), Access: "write"}); err != nil && own && sandboxpolicy.DataDir(home, path) &&
 			!(learn.Place{Home: home}).Foreign(path) && !slices.Contains(out, f) {
@@ -62,7 +62,7 @@ var places = []string{"path", "paths", "file", "files", "filepath", "filepaths",
 
 // projectFiles returns the permission that a server needs if its tools take files, which a start does not show: the project.
 // The user sees it before agreeing.
-func projectFiles(tools []hub.Capability) manifest.Permissions {
+func projectFiles(tools []core.Capability) manifest.Permissions {
 	if !slices.ContainsFunc(tools, takesFiles) {
 		return manifest.Permissions{}
 	}
@@ -70,7 +70,7 @@ func projectFiles(tools []hub.Capability) manifest.Permissions {
 	return manifest.Permissions{Filesystem: []manifest.PathPermission{{Path: "${workspace}", Access: "write"}}}
 }
 
-func takesFiles(c hub.Capability) bool {
+func takesFiles(c core.Capability) bool {
 	var schema struct {
 		Properties map[string]struct {
 			Type        any    `json:"type"`
@@ -78,7 +78,7 @@ func takesFiles(c hub.Capability) bool {
 		} `json:"properties"`
 	}
 
-	if c.Type != hub.Tool || json.Unmarshal(c.Schema, &schema) != nil {
+	if c.Type != core.Tool || json.Unmarshal(c.Schema, &schema) != nil {
 		return false
 	}
 

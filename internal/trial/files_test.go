@@ -3,7 +3,7 @@ package trial
 import (
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
@@ -20,7 +20,7 @@ func TestProjectFiles(t *testing.T) {
 		`{"properties": []}`: false,
 		``:                   false,
 	} {
-		tools := []hub.Capability{{Type: hub.Prompt, Name: "p"}, {Type: hub.Tool, Name: "t", Schema: []byte(schema)}}
+		tools := []core.Capability{{Type: core.Prompt, Name: "p"}, {Type: core.Tool, Name: "t", Schema: []byte(schema)}}
 		if got := projectFiles(tools); (len(got.Filesystem) == 1) != want {
 			t.Errorf("%s: %+v", schema, got)
 		}

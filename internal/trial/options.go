@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/snippet"
@@ -95,13 +95,13 @@ func ofSettings(p *manifest.Permissions) (out *manifest.Permissions) {
 
 // Described reports whether the manifest of a package is made from its options. Servers of hubs and repositories bring
 // their own.
-func Described(name hub.Name) bool {
+func Described(name core.Name) bool {
 	kind, _ := name.Package()
-	return kind != "" && kind != hub.GitPackage
+	return kind != "" && kind != core.GitPackage
 }
 
 // FromOptions returns the request for a package with the options in a project's mcp.json.
-func FromOptions(name hub.Name, o *manifest.Options, at Place) (*Request, error) {
+func FromOptions(name core.Name, o *manifest.Options, at Place) (*Request, error) {
 	r := &Request{Given: map[string]string{}, Options: o, at: at, written: true}
 
 	var err error
@@ -143,7 +143,7 @@ func (r *Request) runner(p *model.Package, words []string) error {
 			a.InputWithVariables = r.mount(m)
 		case strings.HasPrefix(word, "-"):
 		case p.RegistryType == model.RegistryTypeOCI: // it would be taken for the image
-			return hub.Errorf(hub.Invalid, "the runner option %.80q does not start with a dash", word).WithHint("write an option and its value as --NAME=VALUE")
+			return core.Errorf(core.Invalid, "the runner option %.80q does not start with a dash", word).WithHint("write an option and its value as --NAME=VALUE")
 		default:
 			a = model.Argument{Type: model.ArgumentTypePositional, InputWithVariables: fixed(word)}
 		}

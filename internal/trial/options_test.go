@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/snippet"
 )
 
@@ -39,7 +39,7 @@ func TestOptionsGiveTheSameServer(t *testing.T) {
 			t.Errorf("%s: mcp.json gets %s", text, written)
 		}
 
-		second, err := FromOptions(hub.Name(first.Draft.Name), first.Options, at)
+		second, err := FromOptions(core.Name(first.Draft.Name), first.Options, at)
 		if err != nil {
 			t.Fatal(err)
 		}

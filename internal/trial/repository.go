@@ -9,16 +9,16 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/bundle"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
 // fromRepository returns the manifest in a commit. If it starts files of the repository, they become a bundle in the
 // store, as if the commit had been published.
-func (t *Trial) fromRepository(ctx context.Context, name hub.Name, commit string) (*manifest.Manifest, *install.Locked, error) {
+func (t *Trial) fromRepository(ctx context.Context, name core.Name, commit string) (*manifest.Manifest, *install.Locked, error) {
 	_, identifier := name.Package()
-	source := hub.ParseGitSource(identifier)
+	source := core.ParseGitSource(identifier)
 
 	root, err := os.MkdirTemp("", "mcpm-git-*")
 	if err != nil {
@@ -54,7 +54,7 @@ func (t *Trial) fromRepository(ctx context.Context, name hub.Name, commit string
 }
 
 // manifestIn reads the mcp.json of a server, or else its server.json.
-func manifestIn(dir string, source hub.GitSource) (*manifest.Manifest, error) {
+func manifestIn(dir string, source core.GitSource) (*manifest.Manifest, error) {
 	m, _, problem := install.ReadManifest(install.Project{Dir: dir}) // it may be the file of an AI application
 
 	if problem != nil || m == nil || len(m.Servers) == 0 {
@@ -68,7 +68,7 @@ func manifestIn(dir string, source hub.GitSource) (*manifest.Manifest, error) {
 		}
 
 		if text == nil {
-			return nil, hub.Errorf(hub.NotFound, "%s has no mcp.json or server.json that describes a server", source).
+			return nil, core.Errorf(core.NotFound, "%s has no mcp.json or server.json that describes a server", source).
 				WithHint("use the command in its README: mcpm install -- npx -y PACKAGE")
 		}
 
@@ -80,9 +80,9 @@ func manifestIn(dir string, source hub.GitSource) (*manifest.Manifest, error) {
 		m = manifest.FromServerJSON(described)
 	}
 
-	issues := slices.DeleteFunc(m.Validate(manifest.ForProject), func(i hub.Issue) bool { return i.Severity != hub.SeverityError || i.Path == "name" })
+	issues := slices.DeleteFunc(m.Validate(manifest.ForProject), func(i core.Issue) bool { return i.Severity != core.SeverityError || i.Path == "name" })
 	if len(issues) > 0 {
-		return nil, hub.Errorf(hub.Invalid, "the manifest in %s is invalid", source).WithIssues(issues).WithHint("contact its authors, or use another revision")
+		return nil, core.Errorf(core.Invalid, "the manifest in %s is invalid", source).WithIssues(issues).WithHint("contact its authors, or use another revision")
 	}
 
 	return m, nil

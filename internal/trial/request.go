@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -111,23 +111,23 @@ func (r *Request) ofRepository(s snippet.Server, shared map[string]string) {
 	slices.Sort(r.Unused)
 }
 
-func nameOf(s snippet.Server, at Place) (hub.Name, error) {
+func nameOf(s snippet.Server, at Place) (core.Name, error) {
 	id := s.ID + s.Extras
 
 	switch {
 	case s.Type == snippet.Git:
-		id = hub.GitSource{URL: s.ID, Revision: s.Version, Dir: s.Path}.String()
+		id = core.GitSource{URL: s.ID, Revision: s.Version, Dir: s.Path}.String()
 	case s.Type == snippet.Remote:
 		id, _, _ = strings.Cut(id, "?") // the query may have a key
-	case s.Type == hub.OCIPackage && strings.HasPrefix(s.Version, "sha256:"):
+	case s.Type == core.OCIPackage && strings.HasPrefix(s.Version, "sha256:"):
 		id += "@" + s.Version
-	case s.Type == hub.OCIPackage && s.Version != "":
+	case s.Type == core.OCIPackage && s.Version != "":
 		id += ":" + s.Version
-	case s.Type == hub.MCPBPackage && !strings.Contains(id, "://"):
-		id = hub.FileURL(strings.TrimPrefix(Place{Workspace: at.Workspace}.portable(at.absolute(id)), "${workspace}/"))
+	case s.Type == core.MCPBPackage && !strings.Contains(id, "://"):
+		id = core.FileURL(strings.TrimPrefix(Place{Workspace: at.Workspace}.portable(at.absolute(id)), "${workspace}/"))
 	}
 
-	return hub.PackageName(s.Type, id)
+	return core.PackageName(s.Type, id)
 }
 
 func (r *Request) allowHost(rule string) {
@@ -211,7 +211,7 @@ func variableIn(name string, in model.Input) model.InputWithVariables {
 
 // accessOf returns the access to the paths that a server is given. Those of a container are not on this machine.
 func accessOf(s snippet.Server) string {
-	if s.Type == hub.OCIPackage {
+	if s.Type == core.OCIPackage {
 		return ""
 	}
 

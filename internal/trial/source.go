@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/bundle"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
@@ -40,7 +40,7 @@ func ProposeForSource(m *manifest.Manifest, dir string, files []bundle.File) {
 func (t *Trial) ProposeForPackage(m *manifest.Manifest, e *install.Locked) error {
 	p := m.Servers["default"].Package
 
-	err := t.readCode(hub.Name(p.RegistryType+":"+p.Identifier), m, e)
+	err := t.readCode(core.Name(p.RegistryType+":"+p.Identifier), m, e)
 	m.Permissions = widest(m.Permissions, projectFiles(manifest.CapabilitiesOf(m)))
 
 	return err

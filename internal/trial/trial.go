@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/launcher/learn"
@@ -35,21 +35,21 @@ type Trial struct {
 	Report   report.Reporter
 
 	// Known returns the manifest of an earlier version, with its arguments, settings, and permissions. It may be nil.
-	Known func(name hub.Name) *manifest.Manifest
+	Known func(name core.Name) *manifest.Manifest
 
 	Request *Request // what the user asks for now, or nil
 	NoStart bool     // only read the code
 }
 
 // Offer returns the versions of a package.
-func (t *Trial) Offer(ctx context.Context, name hub.Name) (*resolve.Offer, error) {
+func (t *Trial) Offer(ctx context.Context, name core.Name) (*resolve.Offer, error) {
 	return t.Launcher.Packages.Offer(ctx, name)
 }
 
 // Describe downloads and starts a version of a package, and returns its manifest and its locked packages.
-func (t *Trial) Describe(ctx context.Context, name hub.Name, version string) (*manifest.Manifest, *install.Locked, error) {
+func (t *Trial) Describe(ctx context.Context, name core.Name, version string) (*manifest.Manifest, *install.Locked, error) {
 	kind, identifier := name.Package()
-	if kind == hub.GitPackage {
+	if kind == core.GitPackage {
 		return t.fromRepository(ctx, name, version)
 	}
 
@@ -58,11 +58,11 @@ func (t *Trial) Describe(ctx context.Context, name hub.Name, version string) (*m
 		return nil, nil, err
 	}
 
-	if kind == hub.RemotePackage {
+	if kind == core.RemotePackage {
 		return m, nil, nil // it may need a sign-in first
 	}
 
-	if p := m.Servers["default"].Package; kind == hub.MCPBPackage && p != nil {
+	if p := m.Servers["default"].Package; kind == core.MCPBPackage && p != nil {
 		if p.FileSHA256, err = t.Launcher.Packages.ArchiveDigest(ctx, identifier); err != nil {
 			return nil, nil, err
 		}
@@ -91,7 +91,7 @@ func (t *Trial) Describe(ctx context.Context, name hub.Name, version string) (*m
 }
 
 // readCode adds permissions for what the code of a package uses.
-func (t *Trial) readCode(name hub.Name, m *manifest.Manifest, e *install.Locked) error {
+func (t *Trial) readCode(name core.Name, m *manifest.Manifest, e *install.Locked) error {
 	for i := range e.Artifacts {
 		art := &e.Artifacts[i]
 		if !art.Here(install.Platform) {
@@ -110,7 +110,7 @@ func (t *Trial) readCode(name hub.Name, m *manifest.Manifest, e *install.Locked)
 }
 
 // draft returns the manifest of a version without what only a start shows.
-func (t *Trial) draft(name hub.Name, version string) (*manifest.Manifest, error) {
+func (t *Trial) draft(name core.Name, version string) (*manifest.Manifest, error) {
 	if r := t.Request; r != nil {
 		return next(r.Draft, version), nil
 	}
@@ -144,7 +144,7 @@ func next(old *manifest.Manifest, version string) *manifest.Manifest {
 }
 
 // start starts a server, and adds what it shows to the manifest.
-func (t *Trial) start(ctx context.Context, name hub.Name, m *manifest.Manifest, e *install.Locked) error {
+func (t *Trial) start(ctx context.Context, name core.Name, m *manifest.Manifest, e *install.Locked) error {
 	if t.BeforeStart != nil {
 		t.BeforeStart(ctx)
 	}
@@ -179,7 +179,7 @@ func (t *Trial) start(ctx context.Context, name hub.Name, m *manifest.Manifest, 
 	m.Permissions = widest(m.Permissions, first.needs)
 
 	if len(first.refused) > 0 {
-		t.Report.Warnf("%s also tried to use %s. mcpm does not propose this; if the server needs it, use mcpm allow", name, report.Clean(hub.Some(first.refused, maxHosts)))
+		t.Report.Warnf("%s also tried to use %s. mcpm does not propose this; if the server needs it, use mcpm allow", name, report.Clean(core.Some(first.refused, maxHosts)))
 	}
 
 	if first.report == nil {
@@ -258,7 +258,7 @@ type outcome struct {
 }
 
 // once starts a server with the permissions in its manifest.
-func (t *Trial) once(ctx context.Context, name hub.Name, m *manifest.Manifest, e *install.Locked) (*outcome, error) {
+func (t *Trial) once(ctx context.Context, name core.Name, m *manifest.Manifest, e *install.Locked) (*outcome, error) {
 	ln := *t.Launcher
 	ln.Getenv = t.getenv(m)
 
@@ -268,7 +268,7 @@ func (t *Trial) once(ctx context.Context, name hub.Name, m *manifest.Manifest, e
 	}
 
 	l, err := ln.Launch(ctx, t.Project, name, m, options)
-	if hub.KindOf(err) == hub.Forbidden { // such as a container that mounts a directory to write
+	if core.KindOf(err) == core.Forbidden { // such as a container that mounts a directory to write
 		return &outcome{failure: err}, nil
 	}
 
@@ -314,7 +314,7 @@ var complaint = lazyregexp.New(`(?i)requir|missing|\bset\b|provide|variable|\ben
 
 // settingsIn returns the environment variables that a server misses, according to its output.
 func settingsIn(err error, getenv func(string) string) []string {
-	var known *hub.Error
+	var known *core.Error
 	if !errors.As(err, &known) {
 		return nil
 	}

@@ -7,14 +7,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
 func TestHostsIn(t *testing.T) {
 	for name, tt := range map[string]struct {
-		pkg   hub.Name
+		pkg   core.Name
 		files map[string]string
 		want  string
 	}{
@@ -53,7 +53,7 @@ func TestHostsIn(t *testing.T) {
 }
 
 func TestSettingsIn(t *testing.T) {
-	err := hub.Errorf(hub.Unavailable, "no answer").WithIssues([]hub.Issue{
+	err := core.Errorf(core.Unavailable, "no answer").WithIssues([]core.Issue{
 		{Message: "Error [ERR_MODULE_NOT_FOUND]: TICKETS_TOKEN is missing"}, {Message: "set TICKETS_TOKEN or TICKETS_FILE; HOME_SET is fine"},
 	})
 	known := func(name string) string { return map[string]string{"HOME_SET": "x"}[name] }

@@ -12,7 +12,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // maxSignatures limits the work that an envelope can cause.
@@ -107,7 +107,9 @@ func (e *Envelope) signatureOf(public []byte) *Signature {
 }
 
 // Broken returns an error about evidence that does not verify.
-func Broken(format string, args ...any) *hub.Error { return hub.Errorf(hub.Integrity, format, args...) }
+func Broken(format string, args ...any) *core.Error {
+	return core.Errorf(core.Integrity, format, args...)
+}
 
 func publicOf(key ed25519.PrivateKey) Bytes {
 	return bytes.Clone(key.Public().(ed25519.PublicKey))

@@ -12,7 +12,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Types of keys in signed notes, see c2sp.org/signed-note.
@@ -50,7 +50,7 @@ func parseNoteKey(text string, kind byte, of string) (NoteKey, error) {
 		}
 	}
 
-	return NoteKey{}, hub.Errorf(hub.Invalid, "%.160q is not the key of a %s", text, of).WithHint("copy the whole key, in the form NAME+ID+KEY")
+	return NoteKey{}, core.Errorf(core.Invalid, "%.160q is not the key of a %s", text, of).WithHint("copy the whole key, in the form NAME+ID+KEY")
 }
 
 // IsKeyName reports whether a text can be the name of a NoteKey.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 )
 
@@ -71,7 +71,7 @@ func ParseAge(text string) (age time.Duration, ok bool) {
 func ParsePolicies(data []byte, source string) ([]*Policy, error) {
 	list, err := parsePolicies(data)
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "the policy of %s is invalid: %.300s", source, strings.TrimPrefix(err.Error(), "json: ")).
+		return nil, core.Errorf(core.Invalid, "the policy of %s is invalid: %.300s", source, strings.TrimPrefix(err.Error(), "json: ")).
 			WithHint("a policy can have servers, exceptions, witnessQuorum, and these rules: %s", strings.Join(ruleNames(), ", "))
 	}
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 )
 
@@ -50,7 +50,7 @@ func FirstRoot(rootKey, signingKey ed25519.PrivateKey, now time.Time) []byte {
 	r := Root{Version: 1, Created: now.UTC().Truncate(time.Second), RootKey: publicOf(rootKey), Keys: []Key{{Public: publicOf(signingKey)}}}
 	r.Origin = originOf(r.RootKey)
 
-	return hub.JSON(Seal(RootType, hub.JSON(r), rootKey))
+	return core.JSON(Seal(RootType, core.JSON(r), rootKey))
 }
 
 // Rotate returns the signed successor of r. With revoke, signatures of all earlier keys become invalid.
@@ -64,7 +64,7 @@ func (r *Root) Rotate(oldRootKey, rootKey, signingKey ed25519.PrivateKey, revoke
 
 	next.Keys = append(next.Keys, Key{Public: publicOf(signingKey)})
 
-	return hub.JSON(Seal(RootType, hub.JSON(next), oldRootKey, rootKey))
+	return core.JSON(Seal(RootType, core.JSON(next), oldRootKey, rootKey))
 }
 
 // ParseRoot parses a trust root that is signed by its own root key. That shows that it is intact, but not whose it is:
@@ -136,12 +136,12 @@ func Follow(trusted *Root, chain []json.RawMessage) (*Root, error) {
 }
 
 // OtherHub returns the error about a hub whose identity is not the known one.
-func OtherHub(known, got string) *hub.Error {
+func OtherHub(known, got string) *core.Error {
 	return Broken("the identity of the hub changed from %s to %.80s", known, got)
 }
 
 // Bytes returns the root in the form that ParseRoot reads.
-func (r *Root) Bytes() []byte { return hub.JSON(r.envelope) }
+func (r *Root) Bytes() []byte { return core.JSON(r.envelope) }
 
 // Current returns the key with which the hub signs now.
 func (r *Root) Current() Key { return r.Keys[len(r.Keys)-1] }

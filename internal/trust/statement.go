@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 )
 
 // Types of the documents about a version.
@@ -66,7 +66,7 @@ type Subject struct {
 }
 
 // NewStatement returns the statement about a manifest and its bundle, which may be nil.
-func NewStatement(p Publication, manifestDigest string, b *hub.Bundle) *Statement {
+func NewStatement(p Publication, manifestDigest string, b *core.Bundle) *Statement {
 	s := &Statement{Type: StatementType, PredicateType: PublicationType, Predicate: p}
 	s.Subject = []Subject{{"mcp.json", map[string]string{"sha256": strings.TrimPrefix(manifestDigest, "sha256:")}}}
 
@@ -142,7 +142,7 @@ func NewBundle(e *Envelope) []byte {
 	b.Material.PublicKey.Hint = e.Signatures[0].KeyID
 	b.Envelope.Signatures = []Signature{{Sig: e.Signatures[0].Sig}} // Sigstore tools skip signatures with other IDs than theirs
 
-	return hub.JSON(b)
+	return core.JSON(b)
 }
 
 // OpenBundle verifies a Sigstore bundle of the hub, and returns its statement. It fails with Integrity.

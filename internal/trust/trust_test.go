@@ -10,7 +10,7 @@ import (
 	"time"
 	"unicode/utf16"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/trust"
 	"golang.org/x/mod/sumdb/note"
 	"golang.org/x/mod/sumdb/tlog"
@@ -34,9 +34,9 @@ func follow(t testing.TB, chain ...json.RawMessage) *trust.Root {
 // proofOf returns the proof in a log with one entry.
 func proofOf(root *trust.Root) *trust.Proof {
 	s := trust.NewStatement(trust.Publication{Hub: root.Origin, Name: "@acme/db", Version: "1.0.0", PublishedAt: now}, "sha256:00", nil)
-	tree := tlog.Tree{N: 1, Hash: tlog.RecordHash(hub.JSON(s.Entry(hub.JSON(s))))}
+	tree := tlog.Tree{N: 1, Hash: tlog.RecordHash(core.JSON(s.Entry(core.JSON(s))))}
 
-	return &trust.Proof{Statement: string(hub.JSON(s)), Checkpoint: trust.NewCheckpoint(root.Origin, tree, key(2), now).String()}
+	return &trust.Proof{Statement: string(core.JSON(s)), Checkpoint: trust.NewCheckpoint(root.Origin, tree, key(2), now).String()}
 }
 
 // TestEveryByteCounts changes each byte of each signed thing.
@@ -60,7 +60,7 @@ func TestEveryByteCounts(t *testing.T) {
 	}{
 		"root":       {first, func(b []byte) error { _, err := trust.ParseRoot(b); return err }},
 		"next root":  {root.Rotate(key(1), key(3), key(4), false, now), func(b []byte) error { _, err := trust.Follow(root, []json.RawMessage{b}); return err }},
-		"document":   {hub.JSON(trust.Seal("text/plain", []byte("a"), key(2))), func(b []byte) error { _, err := root.Open(b, "text/plain"); return err }},
+		"document":   {core.JSON(trust.Seal("text/plain", []byte("a"), key(2))), func(b []byte) error { _, err := root.Open(b, "text/plain"); return err }},
 		"bundle":     {trust.NewBundle(trust.Seal(trust.InTotoType, []byte(proof.Statement), key(2))), func(b []byte) error { _, err := root.OpenBundle(b); return err }},
 		"statement":  {[]byte(proof.Statement), func(b []byte) error { return verify(trust.Proof{Statement: string(b), Checkpoint: proof.Checkpoint}) }},
 		"checkpoint": {[]byte(proof.Checkpoint), func(b []byte) error { return verify(trust.Proof{Statement: proof.Statement, Checkpoint: string(b)}) }},
@@ -73,7 +73,7 @@ func TestEveryByteCounts(t *testing.T) {
 			changed := bytes.Clone(tt.text)
 			changed[i] ^= 1
 
-			if err := tt.check(changed); hub.KindOf(err) != hub.Integrity {
+			if err := tt.check(changed); core.KindOf(err) != core.Integrity {
 				t.Errorf("%s with another byte %d: %v", name, i, err)
 			}
 		}
@@ -101,11 +101,11 @@ func TestRotation(t *testing.T) {
 		}
 	}
 
-	if _, err := follow(t, first).Open(hub.JSON(trust.Seal("a", nil, key(4))), "a"); !errors.Is(err, trust.ErrUnknownKey) {
+	if _, err := follow(t, first).Open(core.JSON(trust.Seal("a", nil, key(4))), "a"); !errors.Is(err, trust.ErrUnknownKey) {
 		t.Errorf("a newer key: %v", err)
 	}
 
-	if _, err := rotated.Open(hub.JSON(trust.Seal("a", nil, key(4))), "b"); err == nil {
+	if _, err := rotated.Open(core.JSON(trust.Seal("a", nil, key(4))), "b"); err == nil {
 		t.Error("a document passes as another type")
 	}
 
@@ -198,7 +198,7 @@ func TestPolicyFiles(t *testing.T) {
 		`{"credentials": ["password"]}`, `{"minimumReleaseAge": "week"}`, `{"witnesses": ["a+b+c"]}`, `{"witnessQuorum": 1}`, `{"hubs": ["example.com"]}`,
 		`{"exceptions": [{"server": "*", "rule": "requireLog"}]}`, `{"exceptions": [{"server": "*", "rule": "all", "reason": "r"}]}`,
 	} {
-		if _, err := trust.ParsePolicies([]byte(invalid), "test"); hub.KindOf(err) != hub.Invalid {
+		if _, err := trust.ParsePolicies([]byte(invalid), "test"); core.KindOf(err) != core.Invalid {
 			t.Errorf("%q: %v", invalid, err)
 		}
 	}
@@ -208,7 +208,7 @@ func FuzzFormats(f *testing.F) {
 	first := trust.FirstRoot(key(1), key(2), now)
 	root := follow(f, first)
 
-	for _, seed := range [][]byte{first, hub.JSON(proofOf(root)), []byte(proofOf(root).Checkpoint), []byte(`{"publishers": ["@a*"]}`)} {
+	for _, seed := range [][]byte{first, core.JSON(proofOf(root)), []byte(proofOf(root).Checkpoint), []byte(`{"publishers": ["@a*"]}`)} {
 		f.Add(seed)
 	}
 

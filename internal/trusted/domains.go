@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 )
 
@@ -36,18 +36,18 @@ func Reverse(name string) string {
 
 // domainNamespace parses a namespace that a domain can prove.
 func domainNamespace(text string) (string, error) {
-	namespace, err := hub.ParseScope(text)
+	namespace, err := core.ParseScope(text)
 	if err != nil {
 		return "", err
 	}
 
 	top, _, dotted := strings.Cut(namespace, ".")
 	if !dotted || strings.Trim(top, "0123456789") == "" {
-		return "", hub.Errorf(hub.Invalid, "%q is not a reverse domain name", namespace).WithHint("for example.com, use com.example")
+		return "", core.Errorf(core.Invalid, "%q is not a reverse domain name", namespace).WithHint("for example.com, use com.example")
 	}
 
 	if strings.HasPrefix(namespace+".", githubPrefix) { // anyone who can push to a GitHub Pages site controls its files
-		return "", hub.Errorf(hub.Invalid, "%s can only be verified with GitHub", namespace)
+		return "", core.Errorf(core.Invalid, "%s can only be verified with GitHub", namespace)
 	}
 
 	return namespace, nil
@@ -61,14 +61,14 @@ func (s *Service) records(ctx context.Context, method Method, domain string) ([]
 	if method == ByDNS {
 		records, err := s.LookupTXT(ctx, domain+".") // the dot keeps the resolver from trying search domains
 		if err != nil {
-			return nil, hub.Errorf(hub.Invalid, "found no TXT records for %s", domain).WithHint("new records can take some minutes to appear").WithCause(err)
+			return nil, core.Errorf(core.Invalid, "found no TXT records for %s", domain).WithHint("new records can take some minutes to appear").WithCause(err)
 		}
 
 		return records, nil
 	}
 
 	address := "https://" + domain + ProofPath
-	unreadable := hub.Errorf(hub.Invalid, "cannot read %s", address).WithHint("serve it with status 200, without a redirect, and with at most %d bytes", maxProofFile)
+	unreadable := core.Errorf(core.Invalid, "cannot read %s", address).WithHint("serve it with status 200, without a redirect, and with at most %d bytes", maxProofFile)
 
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {

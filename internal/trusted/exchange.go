@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // JobTTL is the lifetime of the token of a CI job.
@@ -16,7 +16,7 @@ const JobTTL = 15 * time.Minute
 // Unauthenticated if that is invalid or used, and with Forbidden if no trusted publisher matches. The errors are the same
 // whether or not the server exists.
 func (s *Service) Exchange(ctx context.Context, server, token, requestID string) (*Token, error) {
-	name, err := hub.ParseMirrorName(server)
+	name, err := core.ParseMirrorName(server)
 	if err != nil {
 		return nil, err
 	}
@@ -26,7 +26,7 @@ func (s *Service) Exchange(ctx context.Context, server, token, requestID string)
 		return nil, err
 	}
 
-	asked, name := name, hub.Name(current)
+	asked, name := name, core.Name(current)
 
 	claimed, err := claimedIssuer(token)
 	if err != nil {
@@ -39,7 +39,7 @@ func (s *Service) Exchange(ctx context.Context, server, token, requestID string)
 	}
 
 	if issuer == nil {
-		return nil, hub.Errorf(hub.Unauthenticated, "%s does not accept tokens of the issuer %.100q", Shown(asked.Scope()), claimed).
+		return nil, core.Errorf(core.Unauthenticated, "%s does not accept tokens of the issuer %.100q", Shown(asked.Scope()), claimed).
 			WithHint("add the issuer at %s/account/publishing", s.BaseURL)
 	}
 
@@ -65,7 +65,7 @@ func (s *Service) Exchange(ctx context.Context, server, token, requestID string)
 }
 
 // match returns the publisher of a server that a job is. Of several, one that can only stage takes precedence.
-func (s *Service) match(ctx context.Context, asked, name hub.Name, id *identity) (*hub.Row[Publisher], error) {
+func (s *Service) match(ctx context.Context, asked, name core.Name, id *identity) (*core.Row[Publisher], error) {
 	b := id.build()
 
 	rows, err := s.publishersIn(ctx, name.Scope(), func(p *Publisher) bool { return p.matches(id, b) })
@@ -74,7 +74,7 @@ func (s *Service) match(ctx context.Context, asked, name hub.Name, id *identity)
 	}
 
 	var (
-		found *hub.Row[Publisher]
+		found *core.Row[Publisher]
 		ended error
 	)
 
@@ -84,7 +84,7 @@ func (s *Service) match(ctx context.Context, asked, name hub.Name, id *identity)
 		}
 
 		switch err := s.inForce(ctx, r); {
-		case hub.KindOf(err) == hub.Forbidden:
+		case core.KindOf(err) == core.Forbidden:
 			ended = err
 		case err != nil:
 			return nil, err
@@ -101,7 +101,7 @@ func (s *Service) match(ctx context.Context, asked, name hub.Name, id *identity)
 		return nil, ended
 	}
 
-	e := hub.Errorf(hub.Forbidden, "no trusted publisher of %s matches this job", asked).WithHint("add one at %s/account/publishing", s.BaseURL)
+	e := core.Errorf(core.Forbidden, "no trusted publisher of %s matches this job", asked).WithHint("add one at %s/account/publishing", s.BaseURL)
 	if id.issuer.Kind != Generic {
 		e.Message += ": repository " + b.Repository + " (ID " + b.RepositoryID + ", owner ID " + b.OwnerID + "), workflow " +
 			cmp.Or(b.Workflow, "from another repository") + ", environment " + cmp.Or(b.Environment, "none")
@@ -110,7 +110,7 @@ func (s *Service) match(ctx context.Context, asked, name hub.Name, id *identity)
 	return nil, e
 }
 
-func (p *Publisher) matches(id *identity, b *hub.Build) bool {
+func (p *Publisher) matches(id *identity, b *core.Build) bool {
 	if p.Issuer != id.issuer {
 		return false
 	}
@@ -131,23 +131,23 @@ func (p *Publisher) matches(id *identity, b *hub.Build) bool {
 	return p.RepositoryID == b.RepositoryID && p.OwnerID == b.OwnerID && p.Workflow == id.workflow() && inEnvironment
 }
 
-func (s *Service) jobToken(ctx context.Context, row *hub.Row[Publisher], b *hub.Build, requestID string) (*Token, error) {
+func (s *Service) jobToken(ctx context.Context, row *core.Row[Publisher], b *core.Build, requestID string) (*Token, error) {
 	p := &row.Value
 
 	// Store the ID of a server that did not exist when the publisher was added. A concurrent job stores the same.
-	if err := s.publishers().Save(ctx, row, hub.Event{}); err != nil && hub.KindOf(err) != hub.Conflict {
+	if err := s.publishers().Save(ctx, row, core.Event{}); err != nil && core.KindOf(err) != core.Conflict {
 		return nil, err
 	}
 
-	action := hub.MayPublish
+	action := core.MayPublish
 	if p.StageOnly {
-		action = hub.MayStage
+		action = core.MayStage
 	}
 
-	guest := hub.Guest{ID: jobPrefix + p.ID, Publisher: p.ID, Grants: []hub.Grant{{Target: string(p.Server), Role: hub.Publisher}},
+	guest := core.Guest{ID: jobPrefix + p.ID, Publisher: p.ID, Grants: []core.Grant{{Target: string(p.Server), Role: core.Publisher}},
 		Owners: map[string]string{strings.ToLower(p.Server.Scope()): row.Owner}}
 
-	t, secret, err := s.Auth.IssueGuestToken(ctx, "CI job of "+cmp.Or(b.Repository, b.Issuer), guest, []hub.Permission{action}, b, JobTTL, requestID)
+	t, secret, err := s.Auth.IssueGuestToken(ctx, "CI job of "+cmp.Or(b.Repository, b.Issuer), guest, []core.Permission{action}, b, JobTTL, requestID)
 	if err != nil {
 		return nil, err
 	}

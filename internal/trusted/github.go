@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 )
 
@@ -34,7 +34,7 @@ func (a githubAccount) proof() Proof {
 func (s *Service) githubAccounts(ctx context.Context, token string) ([]githubAccount, error) {
 	const pageSize, maxPages = 100, 10
 
-	refused := hub.Errorf(hub.Invalid, "GitHub does not accept this token").WithHint("use an access token with the scope read:org")
+	refused := core.Errorf(core.Invalid, "GitHub does not accept this token").WithHint("use an access token with the scope read:org")
 	if !githubTokenRE.MatchString(token) {
 		return nil, refused
 	}
@@ -84,5 +84,5 @@ func (s *Service) githubAccounts(ctx context.Context, token string) ([]githubAcc
 }
 
 func githubFailed(status int) error {
-	return hub.Errorf(hub.Unavailable, "GitHub answered with status %d", status).WithHint("try again later")
+	return core.Errorf(core.Unavailable, "GitHub answered with status %d", status).WithHint("try again later")
 }

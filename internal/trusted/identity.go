@@ -16,7 +16,7 @@ import (
 	"unicode"
 
 	"github.com/coreos/go-oidc/v3/oidc"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const (
@@ -58,7 +58,7 @@ func (s *Service) verifier(ctx context.Context, i Issuer) (*oidc.IDTokenVerifier
 
 	provider, err := oidc.NewProvider(oidc.ClientContext(ctx, s.clientFor(i)), i.URL)
 	if err != nil {
-		return nil, hub.Errorf(hub.Unavailable, "cannot read the OpenID configuration of %s", i.URL).WithHint("try again later").WithCause(err)
+		return nil, core.Errorf(core.Unavailable, "cannot read the OpenID configuration of %s", i.URL).WithHint("try again later").WithCause(err)
 	}
 
 	v = provider.Verifier(&oidc.Config{SkipClientIDCheck: true, Now: s.Now}) // verify checks the audience, which has two forms
@@ -92,7 +92,7 @@ func claimedIssuer(token string) (string, error) {
 		}
 	}
 
-	return "", hub.Errorf(hub.Unauthenticated, "the identity token is not a JWT with an issuer").WithHint("send the OIDC token of the CI job")
+	return "", core.Errorf(core.Unauthenticated, "the identity token is not a JWT with an issuer").WithHint("send the OIDC token of the CI job")
 }
 
 // verify checks the signature, the lifetime, and the audience of a token.
@@ -110,16 +110,16 @@ func (s *Service) verify(ctx context.Context, i Issuer, token string) (*identity
 	}
 
 	if err != nil {
-		return nil, hub.Errorf(hub.Unauthenticated, "the identity token is invalid or expired").WithHint("get a new one from %s", i.URL).WithCause(err)
+		return nil, core.Errorf(core.Unauthenticated, "the identity token is invalid or expired").WithHint("get a new one from %s", i.URL).WithCause(err)
 	}
 
 	if len(t.Audience) != 1 || !s.isAudience(t.Audience[0]) { // a token for several audiences could be replayed by the others
-		return nil, hub.Errorf(hub.Unauthenticated, "the identity token has the audience %.200q", strings.Join(t.Audience, ", ")).
+		return nil, core.Errorf(core.Unauthenticated, "the identity token has the audience %.200q", strings.Join(t.Audience, ", ")).
 			WithHint("request one with the audience %s", s.BaseURL)
 	}
 
 	if t.Expiry.Sub(s.Now()) > maxLifetime {
-		return nil, hub.Errorf(hub.Unauthenticated, "the identity token is valid for more than 24 hours").WithHint("lower the timeout of the job")
+		return nil, core.Errorf(core.Unauthenticated, "the identity token is valid for more than 24 hours").WithHint("lower the timeout of the job")
 	}
 
 	id := &identity{issuer: i, expires: t.Expiry}
@@ -179,11 +179,11 @@ func (id *identity) workflow() string {
 }
 
 // build describes the job for people.
-func (id *identity) build() *hub.Build {
+func (id *identity) build() *core.Build {
 	text := func(s string) string { return clip(s, 300) }
 	claim := func(name string) string { return text(id.claim(name)) }
 
-	b := &hub.Build{Issuer: id.issuer.URL, Subject: claim("sub")}
+	b := &core.Build{Issuer: id.issuer.URL, Subject: claim("sub")}
 	if id.issuer.Kind == Generic {
 		return b
 	}
@@ -206,7 +206,7 @@ func (id *identity) build() *hub.Build {
 // checkTrigger refuses jobs that anyone can start with a pull request, and that have the rights of the repository.
 func (id *identity) checkTrigger() error {
 	if id.issuer.Kind == GitHub && id.claim("event_name") == "pull_request_target" {
-		return hub.Errorf(hub.Forbidden, "workflows that run on pull_request_target can't publish").WithHint("publish on push, release, or workflow_dispatch")
+		return core.Errorf(core.Forbidden, "workflows that run on pull_request_target can't publish").WithHint("publish on push, release, or workflow_dispatch")
 	}
 
 	return nil

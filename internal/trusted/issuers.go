@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Kind says which claims the tokens of an issuer have.
@@ -33,26 +33,26 @@ const maxIssuers = 10 // of a namespace
 // Validate fails with Invalid unless the issuer has a known kind and a plain https URL.
 func (i Issuer) Validate() error {
 	if i.Kind != GitHub && i.Kind != GitLab && i.Kind != Generic {
-		return hub.Errorf(hub.Invalid, "unknown kind of issuer %.40q: use github, gitlab or oidc", i.Kind)
+		return core.Errorf(core.Invalid, "unknown kind of issuer %.40q: use github, gitlab or oidc", i.Kind)
 	}
 
 	u, err := url.Parse(i.URL)
 	if err != nil || len(i.URL) > 300 || u.Host == "" || u.User != nil || strings.ContainsAny(i.URL, "?# ") ||
-		u.Scheme != "https" && (u.Scheme != "http" || !hub.Loopback(u.Host)) {
-		return hub.Errorf(hub.Invalid, "the issuer %.100q is not an https URL without a query", i.URL).WithHint("use the claim iss of its tokens")
+		u.Scheme != "https" && (u.Scheme != "http" || !core.Loopback(u.Host)) {
+		return core.Errorf(core.Invalid, "the issuer %.100q is not an https URL without a query", i.URL).WithHint("use the claim iss of its tokens")
 	}
 
 	return nil
 }
 
 // issuerLists has the issuers of each namespace. A row counts while its owner owns the namespace.
-func (s *Service) issuerLists() hub.Table[[]Issuer] {
-	return hub.Table[[]Issuer]{Store: s.Store, Kind: "list of issuers"}
+func (s *Service) issuerLists() core.Table[[]Issuer] {
+	return core.Table[[]Issuer]{Store: s.Store, Kind: "list of issuers"}
 }
 
 // issuerList is the row of a namespace, whose key is not always its name.
 type issuerList struct {
-	*hub.Row[[]Issuer]
+	*core.Row[[]Issuer]
 	namespace string
 }
 
@@ -68,8 +68,8 @@ func (s *Service) issuersOf(ctx context.Context, namespace string) (*issuerList,
 	}
 
 	row, err := s.issuerLists().Get(ctx, key)
-	if hub.KindOf(err) == hub.NotFound {
-		row, err = &hub.Row[[]Issuer]{Key: key, Owner: owner}, nil
+	if core.KindOf(err) == core.NotFound {
+		row, err = &core.Row[[]Issuer]{Key: key, Owner: owner}, nil
 	}
 
 	if err == nil && row.Owner != owner {
@@ -103,7 +103,7 @@ type Settings struct {
 }
 
 // SettingsOf returns the rules of a namespace that the actor may manage.
-func (s *Service) SettingsOf(ctx context.Context, actor hub.Actor, namespace string) (*Settings, error) {
+func (s *Service) SettingsOf(ctx context.Context, actor core.Actor, namespace string) (*Settings, error) {
 	row, err := s.managedIssuers(ctx, actor, namespace)
 	if err != nil {
 		return nil, err
@@ -115,12 +115,12 @@ func (s *Service) SettingsOf(ctx context.Context, actor hub.Actor, namespace str
 }
 
 // AllSettings returns the rules of all namespaces that the actor manages through a role.
-func (s *Service) AllSettings(ctx context.Context, actor hub.Actor) ([]*Settings, error) {
+func (s *Service) AllSettings(ctx context.Context, actor core.Actor) ([]*Settings, error) {
 	var out []*Settings
 
-	for _, namespace := range namespacesWith(actor, hub.MayManage) {
+	for _, namespace := range namespacesWith(actor, core.MayManage) {
 		settings, err := s.SettingsOf(ctx, actor, namespace)
-		if hub.KindOf(err) == hub.Forbidden { // it manages only some servers there
+		if core.KindOf(err) == core.Forbidden { // it manages only some servers there
 			continue
 		}
 
@@ -134,13 +134,13 @@ func (s *Service) AllSettings(ctx context.Context, actor hub.Actor) ([]*Settings
 	return out, nil
 }
 
-func (s *Service) managedIssuers(ctx context.Context, actor hub.Actor, namespace string) (*issuerList, error) {
+func (s *Service) managedIssuers(ctx context.Context, actor core.Actor, namespace string) (*issuerList, error) {
 	namespace, err := s.Registry.CurrentScope(ctx, namespace)
 	if err != nil {
 		return nil, err
 	}
 
-	if err := s.Registry.Authorize(ctx, actor, hub.MayManage, namespace); err != nil {
+	if err := s.Registry.Authorize(ctx, actor, core.MayManage, namespace); err != nil {
 		return nil, err
 	}
 
@@ -148,7 +148,7 @@ func (s *Service) managedIssuers(ctx context.Context, actor hub.Actor, namespace
 }
 
 // AddIssuer lets the trusted publishers of a namespace use an issuer. It fails with Invalid if the issuer does not answer.
-func (s *Service) AddIssuer(ctx context.Context, actor hub.Actor, namespace string, i Issuer) error {
+func (s *Service) AddIssuer(ctx context.Context, actor core.Actor, namespace string, i Issuer) error {
 	row, err := s.managedIssuers(ctx, actor, namespace)
 	if err != nil {
 		return err
@@ -159,15 +159,15 @@ func (s *Service) AddIssuer(ctx context.Context, actor hub.Actor, namespace stri
 	}
 
 	if slices.ContainsFunc(slices.Concat(s.Issuers, row.Value), func(have Issuer) bool { return have.URL == i.URL }) {
-		return hub.Errorf(hub.Exists, "%s can already use the issuer %s", Shown(row.namespace), i.URL)
+		return core.Errorf(core.Exists, "%s can already use the issuer %s", Shown(row.namespace), i.URL)
 	}
 
 	if len(row.Value) >= maxIssuers {
-		return hub.Errorf(hub.Conflict, "%s has %d issuers, which is the maximum", Shown(row.namespace), maxIssuers).WithHint("remove one first")
+		return core.Errorf(core.Conflict, "%s has %d issuers, which is the maximum", Shown(row.namespace), maxIssuers).WithHint("remove one first")
 	}
 
 	if _, err := s.verifier(ctx, i); err != nil {
-		return hub.Errorf(hub.Invalid, "cannot read the OpenID configuration of %s", i.URL).
+		return core.Errorf(core.Invalid, "cannot read the OpenID configuration of %s", i.URL).
 			WithHint("check the URL; only the operator of the hub can add issuers in private networks").WithCause(err)
 	}
 
@@ -175,7 +175,7 @@ func (s *Service) AddIssuer(ctx context.Context, actor hub.Actor, namespace stri
 }
 
 // RemoveIssuer removes an issuer from a namespace. Its trusted publishers stop working.
-func (s *Service) RemoveIssuer(ctx context.Context, actor hub.Actor, namespace, url string) error {
+func (s *Service) RemoveIssuer(ctx context.Context, actor core.Actor, namespace, url string) error {
 	row, err := s.managedIssuers(ctx, actor, namespace)
 	if err != nil {
 		return err
@@ -183,15 +183,15 @@ func (s *Service) RemoveIssuer(ctx context.Context, actor hub.Actor, namespace, 
 
 	rest := slices.DeleteFunc(slices.Clone(row.Value), func(i Issuer) bool { return i.URL == url })
 	if len(rest) == len(row.Value) {
-		return hub.Errorf(hub.NotFound, "%s has no issuer %.100q", Shown(row.namespace), url)
+		return core.Errorf(core.NotFound, "%s has no issuer %.100q", Shown(row.namespace), url)
 	}
 
 	return s.saveIssuers(ctx, actor, row, rest)
 }
 
-func (s *Service) saveIssuers(ctx context.Context, actor hub.Actor, row *issuerList, list []Issuer) error {
+func (s *Service) saveIssuers(ctx context.Context, actor core.Actor, row *issuerList, list []Issuer) error {
 	ev := actor.Event(ActionIssuersChanged, row.namespace, Shown(row.namespace))
-	ev.Before, ev.After = hub.JSON(row.Value), hub.JSON(list)
+	ev.Before, ev.After = core.JSON(row.Value), core.JSON(list)
 	row.Value = list
 
 	return s.issuerLists().Save(ctx, row.Row, ev)

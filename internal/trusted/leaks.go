@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // How long the keys of scanners are kept, and how soon an unknown ID makes the hub fetch them again.
@@ -35,10 +35,10 @@ type scannerKeys struct {
 // Unauthenticated unless a scanner signed the body.
 func (s *Service) ReportLeaks(ctx context.Context, keyID, signature string, body []byte, requestID string) error {
 	if s.ScannerKeys == "" {
-		return hub.Errorf(hub.Forbidden, "this hub does not accept reports of leaked keys").WithHint("its operator can set --secret-scanning-keys")
+		return core.Errorf(core.Forbidden, "this hub does not accept reports of leaked keys").WithHint("its operator can set --secret-scanning-keys")
 	}
 
-	unsigned := hub.Errorf(hub.Unauthenticated, "the report has no valid signature").WithHint("sign the body with a key from %s", s.ScannerKeys)
+	unsigned := core.Errorf(core.Unauthenticated, "the report has no valid signature").WithHint("sign the body with a key from %s", s.ScannerKeys)
 
 	signed, err := base64.StdEncoding.DecodeString(signature)
 	if err != nil || len(signed) == 0 {
@@ -56,7 +56,7 @@ func (s *Service) ReportLeaks(ctx context.Context, keyID, signature string, body
 
 	var leaks []struct{ Token, URL, Source string }
 	if err := json.Unmarshal(body, &leaks); err != nil {
-		return hub.Errorf(hub.Malformed, "the report is not a JSON list of objects with a token").WithCause(err)
+		return core.Errorf(core.Malformed, "the report is not a JSON list of objects with a token").WithCause(err)
 	}
 
 	for _, leak := range leaks {
@@ -102,7 +102,7 @@ func (s *Service) fetchScannerKeys(ctx context.Context) (map[string]*ecdsa.Publi
 
 	status, err := getJSON(ctx, s.OperatorHTTP, s.ScannerKeys, "", &list)
 	if err != nil || status != http.StatusOK {
-		return nil, hub.Errorf(hub.Unavailable, "cannot get the keys of secret scanners").WithHint("try again in a minute").WithCause(err)
+		return nil, core.Errorf(core.Unavailable, "cannot get the keys of secret scanners").WithHint("try again in a minute").WithCause(err)
 	}
 
 	keys := map[string]*ecdsa.PublicKey{}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // signatureWindow is how far a signed timestamp can be from the hub's clock, as in the official registry.
@@ -16,18 +16,18 @@ const signatureWindow = 15 * time.Second
 
 // login collects the rights of a caller of mcp-publisher.
 type login struct {
-	hub.Actor
-	guest hub.Guest
-	build *hub.Build
+	core.Actor
+	guest core.Guest
+	build *core.Build
 }
 
 func newLogin(id, name, requestID string) *login {
-	id = hub.GuestPrefix + id
-	return &login{Actor: hub.Actor{AccountID: id, Name: name, RequestID: requestID}, guest: hub.Guest{ID: id, Owners: map[string]string{}}}
+	id = core.GuestPrefix + id
+	return &login{Actor: core.Actor{AccountID: id, Name: name, RequestID: requestID}, guest: core.Guest{ID: id, Owners: map[string]string{}}}
 }
 
 func (l *login) grant(target, owner string) {
-	l.guest.Grants = append(l.guest.Grants, hub.Grant{Target: target, Role: hub.Maintainer})
+	l.guest.Grants = append(l.guest.Grants, core.Grant{Target: target, Role: core.Maintainer})
 	l.guest.Owners[target] = owner
 }
 
@@ -41,7 +41,7 @@ func (s *Service) LoginDomain(ctx context.Context, method Method, domain, timest
 
 	at, err := time.Parse(time.RFC3339, timestamp)
 	if err != nil || s.Now().Sub(at).Abs() > signatureWindow {
-		return nil, hub.Errorf(hub.Unauthenticated, "the timestamp %.40q is not within 15 seconds of the hub's time", timestamp).WithHint("check your clock")
+		return nil, core.Errorf(core.Unauthenticated, "the timestamp %.40q is not within 15 seconds of the hub's time", timestamp).WithHint("check your clock")
 	}
 
 	if row, err := s.proofOf(ctx, namespace); err != nil {
@@ -59,7 +59,7 @@ func (s *Service) LoginDomain(ctx context.Context, method Method, domain, timest
 
 	keys := slices.DeleteFunc(keysIn(records), func(key string) bool { return !signedBy(key, []byte(timestamp), signed) })
 	if err != nil || len(keys) == 0 {
-		return nil, hub.Errorf(hub.Unauthenticated, "the signature matches no key that %s publishes", Reverse(namespace)).
+		return nil, core.Errorf(core.Unauthenticated, "the signature matches no key that %s publishes", Reverse(namespace)).
 			WithHint("publish the record that mcp-publisher prints: v=MCPv1; k=...; p=...")
 	}
 
@@ -110,7 +110,7 @@ func (s *Service) LoginActions(ctx context.Context, token, requestID string) (*T
 	}
 
 	if claimed != s.GitHubIssuer {
-		return nil, hub.Errorf(hub.Unauthenticated, "the identity token is from %.100q, not from %s", claimed, s.GitHubIssuer)
+		return nil, core.Errorf(core.Unauthenticated, "the identity token is from %.100q, not from %s", claimed, s.GitHubIssuer)
 	}
 
 	id, err := s.verify(ctx, Issuer{Kind: GitHub, URL: s.GitHubIssuer}, token)
@@ -124,7 +124,7 @@ func (s *Service) LoginActions(ctx context.Context, token, requestID string) (*T
 
 	owner := githubAccount{Login: id.claim("repository_owner")}
 	if owner.ID, err = strconv.ParseInt(id.claim("repository_owner_id"), 10, 64); err != nil || !owner.valid() {
-		return nil, hub.Errorf(hub.Unauthenticated, "the identity token does not name the owner of a repository")
+		return nil, core.Errorf(core.Unauthenticated, "the identity token does not name the owner of a repository")
 	}
 
 	if err := s.useOnce(ctx, id.expires, id.issuer.URL, id.id); err != nil {
@@ -196,7 +196,7 @@ func (s *Service) finish(ctx context.Context, l *login, namespace string) (*Toke
 		return nil, s.noRights(namespace)
 	}
 
-	t, secret, err := s.Auth.IssueGuestToken(ctx, l.Name, l.guest, []hub.Permission{hub.MayPublish, hub.MayMaintain}, l.build, auth.RegistryTTL, l.RequestID)
+	t, secret, err := s.Auth.IssueGuestToken(ctx, l.Name, l.guest, []core.Permission{core.MayPublish, core.MayMaintain}, l.build, auth.RegistryTTL, l.RequestID)
 	if err != nil {
 		return nil, err
 	}
@@ -205,14 +205,14 @@ func (s *Service) finish(ctx context.Context, l *login, namespace string) (*Toke
 }
 
 func (s *Service) noRights(namespace string) error {
-	return hub.Errorf(hub.Forbidden, "this login gives no rights to %s on this hub", namespace).
+	return core.Errorf(core.Forbidden, "this login gives no rights to %s on this hub", namespace).
 		WithHint("its owner must verify it with the same key or GitHub account: %s/account/namespaces", s.BaseURL)
 }
 
 // unproven turns an invalid proof into a failed login.
 func unproven(err error) error {
-	if e, ok := err.(*hub.Error); ok && e.Kind == hub.Invalid { //nolint:errorlint // errors of this package are not wrapped
-		e.Kind = hub.Unauthenticated
+	if e, ok := err.(*core.Error); ok && e.Kind == core.Invalid { //nolint:errorlint // errors of this package are not wrapped
+		e.Kind = core.Unauthenticated
 	}
 
 	return err

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Method is a way to prove control of a namespace.
@@ -34,15 +34,15 @@ type Proof struct {
 }
 
 // proofs have the namespace as key. They outlive accounts, so that a GitHub ID stays bound to its namespace.
-func (s *Service) proofs() hub.Table[Proof] {
-	return hub.Table[Proof]{Store: s.Store, Kind: "namespace proof"}
+func (s *Service) proofs() core.Table[Proof] {
+	return core.Table[Proof]{Store: s.Store, Kind: "namespace proof"}
 }
 
 // proofOf returns the proof of a namespace, or a row that is not stored yet.
-func (s *Service) proofOf(ctx context.Context, namespace string) (*hub.Row[Proof], error) {
+func (s *Service) proofOf(ctx context.Context, namespace string) (*core.Row[Proof], error) {
 	row, err := s.proofs().Get(ctx, namespace)
-	if hub.KindOf(err) == hub.NotFound {
-		return &hub.Row[Proof]{Key: namespace}, nil
+	if core.KindOf(err) == core.NotFound {
+		return &core.Row[Proof]{Key: namespace}, nil
 	}
 
 	return row, err
@@ -57,16 +57,16 @@ type Namespace struct {
 }
 
 // Namespaces returns the namespaces in which the actor has a role.
-func (s *Service) Namespaces(ctx context.Context, actor hub.Actor) ([]Namespace, error) {
+func (s *Service) Namespaces(ctx context.Context, actor core.Actor) ([]Namespace, error) {
 	var out []Namespace
 
-	for _, name := range namespacesWith(actor, hub.MayRead) {
+	for _, name := range namespacesWith(actor, core.MayRead) {
 		id, err := s.ownerOf(ctx, name)
 		if err != nil {
 			return nil, err
 		}
 
-		if id == "" || !actor.May(hub.MayRead, name) {
+		if id == "" || !actor.May(core.MayRead, name) {
 			continue
 		}
 
@@ -80,7 +80,7 @@ func (s *Service) Namespaces(ctx context.Context, actor hub.Actor) ([]Namespace,
 			return nil, err
 		}
 
-		n := Namespace{Name: name, Owner: owner.Name, Manages: actor.RolesAllow(hub.MayManage, name)}
+		n := Namespace{Name: name, Owner: owner.Name, Manages: actor.RolesAllow(core.MayManage, name)}
 		if row.Value.Account == id {
 			n.Proof = &row.Value
 		}
@@ -105,7 +105,7 @@ type Challenge struct {
 }
 
 // claimant returns the account that is to get a namespace.
-func (s *Service) claimant(ctx context.Context, actor hub.Actor, name string) (*hub.Account, error) {
+func (s *Service) claimant(ctx context.Context, actor core.Actor, name string) (*core.Account, error) {
 	if name = strings.TrimPrefix(name, "@"); name == "" {
 		name = actor.Name
 	}
@@ -115,20 +115,20 @@ func (s *Service) claimant(ctx context.Context, actor hub.Actor, name string) (*
 		return nil, err
 	}
 
-	if err := s.Registry.Authorize(ctx, actor, hub.MayManage, name); err != nil {
+	if err := s.Registry.Authorize(ctx, actor, core.MayManage, name); err != nil {
 		return nil, err
 	}
 
 	a, err := s.Store.Account(ctx, name)
-	if hub.KindOf(err) == hub.NotFound || err == nil && a.ID != actor.AccountID && a.Role != hub.RoleOrganization {
-		return nil, hub.Errorf(hub.Invalid, "%s is neither you nor an organization", Shown(name))
+	if core.KindOf(err) == core.NotFound || err == nil && a.ID != actor.AccountID && a.Role != core.RoleOrganization {
+		return nil, core.Errorf(core.Invalid, "%s is neither you nor an organization", Shown(name))
 	}
 
 	return a, err
 }
 
 // ChallengeFor returns what proves a claim by DNS or HTTP. The record is public, and only valid for this owner on this hub.
-func (s *Service) ChallengeFor(ctx context.Context, actor hub.Actor, c Claim) (*Challenge, error) {
+func (s *Service) ChallengeFor(ctx context.Context, actor core.Actor, c Claim) (*Challenge, error) {
 	owner, err := s.claimant(ctx, actor, c.Owner)
 	if err != nil {
 		return nil, err
@@ -137,7 +137,7 @@ func (s *Service) ChallengeFor(ctx context.Context, actor hub.Actor, c Claim) (*
 	return s.challenge(owner, c.Namespace)
 }
 
-func (s *Service) challenge(owner *hub.Account, namespace string) (*Challenge, error) {
+func (s *Service) challenge(owner *core.Account, namespace string) (*Challenge, error) {
 	namespace, err := domainNamespace(namespace)
 	if err != nil {
 		return nil, err
@@ -151,13 +151,13 @@ func (s *Service) challenge(owner *hub.Account, namespace string) (*Challenge, e
 
 // Verify checks a claim, and assigns the namespace if it is free. Its owner can verify it again to replace the proof. It
 // fails with Invalid if the proof is missing, and with Exists if the namespace belongs to another owner.
-func (s *Service) Verify(ctx context.Context, actor hub.Actor, c Claim) (*Namespace, error) {
+func (s *Service) Verify(ctx context.Context, actor core.Actor, c Claim) (*Namespace, error) {
 	owner, err := s.claimant(ctx, actor, c.Owner)
 	if err != nil {
 		return nil, err
 	}
 
-	if c.Namespace, err = hub.ParseScope(c.Namespace); err != nil {
+	if c.Namespace, err = core.ParseScope(c.Namespace); err != nil {
 		return nil, err
 	}
 
@@ -183,7 +183,7 @@ func (s *Service) Verify(ctx context.Context, actor hub.Actor, c Claim) (*Namesp
 	return &Namespace{Name: c.Namespace, Owner: owner.Name, Manages: true, Proof: &row.Value}, nil
 }
 
-func (s *Service) prove(ctx context.Context, owner *hub.Account, c Claim) (Proof, error) {
+func (s *Service) prove(ctx context.Context, owner *core.Account, c Claim) (Proof, error) {
 	if c.Method == ByGitHub {
 		accounts, err := s.githubAccounts(ctx, c.GitHubToken)
 		if err != nil {
@@ -194,12 +194,12 @@ func (s *Service) prove(ctx context.Context, owner *hub.Account, c Claim) (Proof
 			return accounts[i].proof(), nil
 		}
 
-		return Proof{}, hub.Errorf(hub.Invalid, "the GitHub user %s can't verify %s", accounts[0].Login, c.Namespace).
+		return Proof{}, core.Errorf(core.Invalid, "the GitHub user %s can't verify %s", accounts[0].Login, c.Namespace).
 			WithHint("use io.github.LOGIN; for an organization, you must be its owner, and the token needs the scope read:org")
 	}
 
 	if c.Method != ByDNS && c.Method != ByHTTP {
-		return Proof{}, hub.Errorf(hub.Invalid, "unknown method %.40q: use dns, http or github", c.Method)
+		return Proof{}, core.Errorf(core.Invalid, "unknown method %.40q: use dns, http or github", c.Method)
 	}
 
 	want, err := s.challenge(owner, c.Namespace)
@@ -213,21 +213,21 @@ func (s *Service) prove(ctx context.Context, owner *hub.Account, c Claim) (Proof
 	}
 
 	if !slices.ContainsFunc(records, func(r string) bool { return strings.TrimSpace(r) == want.Record }) {
-		return Proof{}, hub.Errorf(hub.Invalid, "%s does not publish %s", want.Domain, want.Record).WithHint("add it, and try again; DNS can take some minutes")
+		return Proof{}, core.Errorf(core.Invalid, "%s does not publish %s", want.Domain, want.Record).WithHint("add it, and try again; DNS can take some minutes")
 	}
 
 	return Proof{Method: c.Method, Keys: keysIn(records)}, nil
 }
 
 // assign gives a namespace to an account, unless it has it already.
-func (s *Service) assign(ctx context.Context, actor hub.Actor, to *hub.Account, row *hub.Row[Proof], proof Proof) error {
+func (s *Service) assign(ctx context.Context, actor core.Actor, to *core.Account, row *core.Row[Proof], proof Proof) error {
 	owner, err := s.ownerOf(ctx, row.Key)
 	if err != nil {
 		return err
 	}
 
 	if owner == to.ID { // a credential with limits must cover this namespace, too
-		return s.Registry.Authorize(ctx, actor, hub.MayManage, row.Key)
+		return s.Registry.Authorize(ctx, actor, core.MayManage, row.Key)
 	}
 
 	free, err := s.free(ctx, row, proof)
@@ -236,24 +236,24 @@ func (s *Service) assign(ctx context.Context, actor hub.Actor, to *hub.Account, 
 	}
 
 	if owner != "" || !free {
-		return hub.Errorf(hub.Exists, "the namespace %s belongs to someone else on this hub", row.Key).WithHint("ask its owner or an administrator to transfer it")
+		return core.Errorf(core.Exists, "the namespace %s belongs to someone else on this hub", row.Key).WithHint("ask its owner or an administrator to transfer it")
 	}
 
 	if have, err := s.Store.NamespacesOf(ctx, to.ID); err != nil {
 		return err
 	} else if len(have) >= maxNamespaces {
-		return hub.Errorf(hub.Conflict, "%s has %d namespaces, which is the maximum", to.Name, len(have)).WithHint("ask an administrator for more")
+		return core.Errorf(core.Conflict, "%s has %d namespaces, which is the maximum", to.Name, len(have)).WithHint("ask an administrator for more")
 	}
 
-	ev := actor.Event(hub.ActionNamespaceClaimed, row.Key, row.Key)
-	ev.After = hub.JSON(map[string]string{"owner": to.Name})
+	ev := actor.Event(core.ActionNamespaceClaimed, row.Key, row.Key)
+	ev.After = core.JSON(map[string]string{"owner": to.Name})
 
-	return s.Store.ClaimNamespace(ctx, hub.Namespace{Scope: row.Key, AccountID: to.ID, ClaimedBy: actor.AccountID, CreatedAt: s.Now()}, ev)
+	return s.Store.ClaimNamespace(ctx, core.Namespace{Scope: row.Key, AccountID: to.ID, ClaimedBy: actor.AccountID, CreatedAt: s.Now()}, ev)
 }
 
 // free reports whether a proof can take a namespace that has no owner. It cannot take one of another GitHub ID, or the
 // servers that a deleted account left behind.
-func (s *Service) free(ctx context.Context, row *hub.Row[Proof], proof Proof) (bool, error) {
+func (s *Service) free(ctx context.Context, row *core.Row[Proof], proof Proof) (bool, error) {
 	switch old := row.Value; {
 	case old.GitHubID != "":
 		return old.GitHubID == proof.GitHubID, nil
@@ -266,14 +266,14 @@ func (s *Service) free(ctx context.Context, row *hub.Row[Proof], proof Proof) (b
 	return !used, err
 }
 
-func (s *Service) saveProof(ctx context.Context, actor hub.Actor, row *hub.Row[Proof], proof Proof) error {
+func (s *Service) saveProof(ctx context.Context, actor core.Actor, row *core.Row[Proof], proof Proof) error {
 	ev := actor.Event(ActionNamespaceVerified, row.Key, row.Key)
 	if row.Revision > 0 {
-		ev.Before = hub.JSON(row.Value)
+		ev.Before = core.JSON(row.Value)
 	}
 
 	proof.At = s.Now()
-	row.Value, ev.After = proof, hub.JSON(proof)
+	row.Value, ev.After = proof, core.JSON(proof)
 
 	return s.proofs().Save(ctx, row, ev)
 }

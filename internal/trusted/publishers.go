@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 )
 
@@ -29,10 +29,10 @@ const (
 
 // Publisher is a CI workflow that may publish one server.
 type Publisher struct {
-	ID       string   `json:"id"`
-	Server   hub.Name `json:"server"`
-	ServerID string   `json:"serverId,omitempty"` // "" until the server exists
-	Issuer   Issuer   `json:"issuer"`
+	ID       string    `json:"id"`
+	Server   core.Name `json:"server"`
+	ServerID string    `json:"serverId,omitempty"` // "" until the server exists
+	Issuer   Issuer    `json:"issuer"`
 
 	Repository   string `json:"repository,omitempty"` // only for people: names can be registered again
 	RepositoryID string `json:"repositoryId,omitempty"`
@@ -63,8 +63,8 @@ func (p *Publisher) Source() string {
 
 // publishers belong to the account that owned the namespace when they were added. They are looked up by the current owner,
 // so they stop working when the namespace or the server is transferred.
-func (s *Service) publishers() hub.Table[Publisher] {
-	return hub.Table[Publisher]{Store: s.Store, Kind: hub.KindPublisher}
+func (s *Service) publishers() core.Table[Publisher] {
+	return core.Table[Publisher]{Store: s.Store, Kind: core.KindPublisher}
 }
 
 // follow updates the name and the ID of a publisher's server, which can have been created or renamed.
@@ -75,11 +75,11 @@ func (s *Service) follow(ctx context.Context, p *Publisher) error {
 			return err
 		}
 
-		p.Server = hub.Name(current)
+		p.Server = core.Name(current)
 	}
 
-	srv, err := s.Store.Server(hub.SeeingAll(ctx), cmp.Or(p.ServerID, string(p.Server))) // the caller of an exchange has no rights yet
-	if hub.KindOf(err) == hub.NotFound {
+	srv, err := s.Store.Server(core.SeeingAll(ctx), cmp.Or(p.ServerID, string(p.Server))) // the caller of an exchange has no rights yet
+	if core.KindOf(err) == core.NotFound {
 		return nil
 	}
 
@@ -91,7 +91,7 @@ func (s *Service) follow(ctx context.Context, p *Publisher) error {
 }
 
 // publishersIn returns the publishers of the servers in a namespace that pass a test.
-func (s *Service) publishersIn(ctx context.Context, namespace string, keep func(*Publisher) bool) ([]*hub.Row[Publisher], error) {
+func (s *Service) publishersIn(ctx context.Context, namespace string, keep func(*Publisher) bool) ([]*core.Row[Publisher], error) {
 	owner, err := s.ownerOf(ctx, namespace)
 	if err != nil || owner == "" {
 		return nil, err
@@ -102,19 +102,19 @@ func (s *Service) publishersIn(ctx context.Context, namespace string, keep func(
 		return nil, err
 	}
 
-	rows = slices.DeleteFunc(rows, func(r *hub.Row[Publisher]) bool { return !keep(&r.Value) })
+	rows = slices.DeleteFunc(rows, func(r *core.Row[Publisher]) bool { return !keep(&r.Value) })
 	for _, r := range rows {
 		if err := s.follow(ctx, &r.Value); err != nil {
 			return nil, err
 		}
 	}
 
-	return slices.DeleteFunc(rows, func(r *hub.Row[Publisher]) bool { return !strings.EqualFold(r.Value.Server.Scope(), namespace) }), nil
+	return slices.DeleteFunc(rows, func(r *core.Row[Publisher]) bool { return !strings.EqualFold(r.Value.Server.Scope(), namespace) }), nil
 }
 
 // Publishers returns the publishers that the actor may manage in a namespace, or with "" in all where it has a role.
-func (s *Service) Publishers(ctx context.Context, actor hub.Actor, namespace string) ([]*Publisher, error) {
-	namespaces := namespacesWith(actor, hub.MayManage)
+func (s *Service) Publishers(ctx context.Context, actor core.Actor, namespace string) ([]*Publisher, error) {
+	namespaces := namespacesWith(actor, core.MayManage)
 
 	if namespace != "" {
 		one, err := s.Registry.CurrentScope(ctx, namespace)
@@ -134,7 +134,7 @@ func (s *Service) Publishers(ctx context.Context, actor hub.Actor, namespace str
 		}
 
 		for _, r := range rows {
-			if actor.May(hub.MayManage, string(r.Value.Server)) {
+			if actor.May(core.MayManage, string(r.Value.Server)) {
 				out = append(out, &r.Value)
 			}
 		}
@@ -145,8 +145,8 @@ func (s *Service) Publishers(ctx context.Context, actor hub.Actor, namespace str
 
 // AddPublisher lets a workflow publish a server, which need not exist. The issuer is given by its URL, or as "github" or
 // "gitlab". The IDs of a public repository are looked up if they are missing.
-func (s *Service) AddPublisher(ctx context.Context, actor hub.Actor, p Publisher) (_ *Publisher, err error) {
-	if p.Server, err = hub.ParseMirrorName(string(p.Server)); err != nil {
+func (s *Service) AddPublisher(ctx context.Context, actor core.Actor, p Publisher) (_ *Publisher, err error) {
+	if p.Server, err = core.ParseMirrorName(string(p.Server)); err != nil {
 		return nil, err
 	}
 
@@ -155,23 +155,23 @@ func (s *Service) AddPublisher(ctx context.Context, actor hub.Actor, p Publisher
 		return nil, err
 	}
 
-	if actor.May(hub.MayManage, current) {
-		p.Server = hub.Name(current)
+	if actor.May(core.MayManage, current) {
+		p.Server = core.Name(current)
 	}
 
-	if err := s.Registry.Authorize(ctx, actor, hub.MayManage, string(p.Server)); err != nil {
+	if err := s.Registry.Authorize(ctx, actor, core.MayManage, string(p.Server)); err != nil {
 		return nil, err
 	}
 
 	asked := p.Server
-	p.ID, p.ServerID, p.AddedBy, p.AddedByID, p.AddedAt = hub.NewID(), "", actor.Name, actor.AccountID, s.Now()
+	p.ID, p.ServerID, p.AddedBy, p.AddedByID, p.AddedAt = core.NewID(), "", actor.Name, actor.AccountID, s.Now()
 
 	if err := s.follow(ctx, &p); err != nil {
 		return nil, err
 	}
 
 	if p.Server.Claim() != asked.Claim() {
-		return nil, hub.Errorf(hub.Conflict, "%s was renamed", asked).WithHint("use its current name")
+		return nil, core.Errorf(core.Conflict, "%s was renamed", asked).WithHint("use its current name")
 	}
 
 	if err := s.complete(ctx, &p); err != nil {
@@ -184,19 +184,19 @@ func (s *Service) AddPublisher(ctx context.Context, actor hub.Actor, p Publisher
 	}
 
 	ev := p.event(actor, ActionPublisherAdded)
-	ev.After = hub.JSON(p)
+	ev.After = core.JSON(p)
 
-	if err := s.publishers().Save(ctx, &hub.Row[Publisher]{Key: p.ID, Owner: owner, Value: p}, ev); err != nil {
+	if err := s.publishers().Save(ctx, &core.Row[Publisher]{Key: p.ID, Owner: owner, Value: p}, ev); err != nil {
 		return nil, err
 	}
 
-	s.Registry.Notify(ctx, hub.MayManage, string(p.Server), hub.Notice{Subject: "New trusted publisher for " + p.Server.String(), Text: fmt.Sprintf(
+	s.Registry.Notify(ctx, core.MayManage, string(p.Server), core.Notice{Subject: "New trusted publisher for " + p.Server.String(), Text: fmt.Sprintf(
 		"%s allowed %s (%s) to upload versions of %s.\n\nIf you did not expect this, remove it: %s/account/publishing", actor.Name, p.Source(), p.Issuer.URL, p.Server, s.BaseURL)})
 
 	return &p, nil
 }
 
-func (p *Publisher) event(actor hub.Actor, action string) hub.Event {
+func (p *Publisher) event(actor core.Actor, action string) core.Event {
 	return actor.Event(action, cmp.Or(p.ServerID, strings.ToLower(p.Server.Scope())), p.Server.String())
 }
 
@@ -208,12 +208,12 @@ func (s *Service) ownerWithRoom(ctx context.Context, namespace string) (string, 
 	}
 
 	if owner == "" {
-		return "", hub.Errorf(hub.Invalid, "the namespace %s has no owner", Shown(namespace)).WithHint("verify it first: %s/account/namespaces", s.BaseURL)
+		return "", core.Errorf(core.Invalid, "the namespace %s has no owner", Shown(namespace)).WithHint("verify it first: %s/account/namespaces", s.BaseURL)
 	}
 
 	rows, err := s.publishers().List(ctx, owner)
 	if err == nil && len(rows) >= maxPublishers {
-		return "", hub.Errorf(hub.Conflict, "the owner of %s has %d trusted publishers, which is the maximum", Shown(namespace), maxPublishers).WithHint("remove one first")
+		return "", core.Errorf(core.Conflict, "the owner of %s has %d trusted publishers, which is the maximum", Shown(namespace), maxPublishers).WithHint("remove one first")
 	}
 
 	return owner, err
@@ -237,7 +237,7 @@ func (s *Service) complete(ctx context.Context, p *Publisher) error {
 	}
 
 	if issuer == nil {
-		return hub.Errorf(hub.Invalid, "%s can't use the issuer %.100q", Shown(p.Server.Scope()), p.Issuer.URL).WithHint("add the issuer to the namespace first")
+		return core.Errorf(core.Invalid, "%s can't use the issuer %.100q", Shown(p.Server.Scope()), p.Issuer.URL).WithHint("add the issuer to the namespace first")
 	}
 
 	p.Issuer = *issuer
@@ -251,15 +251,15 @@ func (s *Service) complete(ctx context.Context, p *Publisher) error {
 
 	switch {
 	case len(p.Repository) > 300 || !repositoryRE.MatchString(p.Repository):
-		return hub.Errorf(hub.Invalid, "the repository %.100q is not in the form owner/name", p.Repository)
+		return core.Errorf(core.Invalid, "the repository %.100q is not in the form owner/name", p.Repository)
 	case !workflowRE.MatchString(p.Workflow):
-		return hub.Errorf(hub.Invalid, "the workflow %.100q is not a file such as release.yml or .gitlab-ci.yml", p.Workflow)
+		return core.Errorf(core.Invalid, "the workflow %.100q is not a file such as release.yml or .gitlab-ci.yml", p.Workflow)
 	case clip(p.Environment, 255) != p.Environment:
-		return hub.Errorf(hub.Invalid, "the environment %.100q is not a name of up to 255 characters", p.Environment)
+		return core.Errorf(core.Invalid, "the environment %.100q is not a name of up to 255 characters", p.Environment)
 	case p.RepositoryID == "" && p.OwnerID == "":
 		return s.lookUpIDs(ctx, p)
 	case !numberRE.MatchString(p.RepositoryID) || !numberRE.MatchString(p.OwnerID):
-		return hub.Errorf(hub.Invalid, "the repository ID and the owner ID must be numbers, not %.30q and %.30q", p.RepositoryID, p.OwnerID)
+		return core.Errorf(core.Invalid, "the repository ID and the owner ID must be numbers, not %.30q and %.30q", p.RepositoryID, p.OwnerID)
 	}
 
 	return nil
@@ -270,20 +270,20 @@ var anyJobsClaims = []string{"sub", "iss", "aud", "exp", "iat", "nbf", "jti"}
 
 func (p *Publisher) checkClaims() error {
 	if p.Issuer.Kind == Generic && (len(p.Claims) == 0 || p.Repository+p.RepositoryID+p.OwnerID+p.Workflow+p.Environment != "") {
-		return hub.Errorf(hub.Invalid, "a publisher of %s is bound by claims only, and needs at least one", p.Issuer.URL).WithHint("use IDs that never change, such as pipeline_id=42")
+		return core.Errorf(core.Invalid, "a publisher of %s is bound by claims only, and needs at least one", p.Issuer.URL).WithHint("use IDs that never change, such as pipeline_id=42")
 	}
 
 	if len(p.Claims) > maxClaims {
-		return hub.Errorf(hub.Invalid, "a publisher can have up to %d claims, not %d", maxClaims, len(p.Claims))
+		return core.Errorf(core.Invalid, "a publisher can have up to %d claims, not %d", maxClaims, len(p.Claims))
 	}
 
 	for name, value := range p.Claims {
 		if slices.Contains(anyJobsClaims, name) {
-			return hub.Errorf(hub.Invalid, "a publisher can't be bound to the claim %q", name).WithHint("use IDs that never change")
+			return core.Errorf(core.Invalid, "a publisher can't be bound to the claim %q", name).WithHint("use IDs that never change")
 		}
 
 		if name == "" || value == "" || clip(name, 200) != name || clip(value, 300) != value {
-			return hub.Errorf(hub.Invalid, "the claim %.100q needs a name of up to 200 characters and a value of up to 300", name)
+			return core.Errorf(core.Invalid, "the claim %.100q needs a name of up to 200 characters and a value of up to 300", name)
 		}
 	}
 
@@ -310,7 +310,7 @@ func (s *Service) lookUpIDs(ctx context.Context, p *Publisher) error {
 	}
 
 	if err != nil || status != http.StatusOK || found.ID <= 0 || found.Owner.ID <= 0 {
-		return hub.Errorf(hub.Invalid, "cannot look up the IDs of %s", p.Repository).
+		return core.Errorf(core.Invalid, "cannot look up the IDs of %s", p.Repository).
 			WithHint("if the repository is private, enter its ID and the ID of its owner").WithCause(err)
 	}
 
@@ -320,26 +320,26 @@ func (s *Service) lookUpIDs(ctx context.Context, p *Publisher) error {
 }
 
 // RemovePublisher removes a publisher, which ends its tokens. It fails with NotFound unless the actor may manage it.
-func (s *Service) RemovePublisher(ctx context.Context, actor hub.Actor, id string) error {
+func (s *Service) RemovePublisher(ctx context.Context, actor core.Actor, id string) error {
 	row, err := s.publishers().Get(ctx, id)
 	if err == nil {
 		err = s.follow(ctx, &row.Value)
 	}
 
-	if hub.KindOf(err) == hub.NotFound || err == nil && !actor.RolesAllow(hub.MayManage, string(row.Value.Server)) {
-		return hub.Errorf(hub.NotFound, "no trusted publisher with the ID %.40q", id)
+	if core.KindOf(err) == core.NotFound || err == nil && !actor.RolesAllow(core.MayManage, string(row.Value.Server)) {
+		return core.Errorf(core.NotFound, "no trusted publisher with the ID %.40q", id)
 	}
 
 	if err != nil {
 		return err
 	}
 
-	if err := s.Registry.Authorize(ctx, actor, hub.MayManage, string(row.Value.Server)); err != nil {
+	if err := s.Registry.Authorize(ctx, actor, core.MayManage, string(row.Value.Server)); err != nil {
 		return err
 	}
 
 	ev := row.Value.event(actor, ActionPublisherRemoved)
-	ev.Before = hub.JSON(row.Value)
+	ev.Before = core.JSON(row.Value)
 
 	return s.publishers().Delete(ctx, row, ev)
 }

@@ -6,17 +6,17 @@ import (
 	"log/slog"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // jobPrefix stands before the ID of a publisher in the ID of its jobs.
-const jobPrefix = hub.GuestPrefix + "job:"
+const jobPrefix = core.GuestPrefix + "job:"
 
 // inForce fails with Forbidden unless a publisher could be added again by the person who added it.
-func (s *Service) inForce(ctx context.Context, row *hub.Row[Publisher]) (err error) {
+func (s *Service) inForce(ctx context.Context, row *core.Row[Publisher]) (err error) {
 	p := &row.Value
 	ended := func(why any) error {
-		return hub.Errorf(hub.Forbidden, "the trusted publisher that %s added no longer works: %v", p.AddedBy, why).
+		return core.Errorf(core.Forbidden, "the trusted publisher that %s added no longer works: %v", p.AddedBy, why).
 			WithHint("an owner can add it again at %s/account/publishing", s.BaseURL)
 	}
 
@@ -39,7 +39,7 @@ func (s *Service) inForce(ctx context.Context, row *hub.Row[Publisher]) (err err
 		}
 	}
 
-	if err = s.Registry.Entitled(ctx, by, hub.MayManage, string(p.Server)); hub.KindOf(err) == hub.Forbidden {
+	if err = s.Registry.Entitled(ctx, by, core.MayManage, string(p.Server)); core.KindOf(err) == core.Forbidden {
 		return ended(err)
 	}
 
@@ -47,11 +47,11 @@ func (s *Service) inForce(ctx context.Context, row *hub.Row[Publisher]) (err err
 }
 
 // guestInForce fails with Forbidden if the publisher of a CI job, or the owner of a namespace, can no longer admit a guest.
-func (s *Service) guestInForce(ctx context.Context, id string, grants []hub.Grant) error {
+func (s *Service) guestInForce(ctx context.Context, id string, grants []core.Grant) error {
 	if key, isJob := strings.CutPrefix(id, jobPrefix); isJob {
 		row, err := s.publishers().Get(ctx, key)
-		if hub.KindOf(err) == hub.NotFound {
-			return hub.Errorf(hub.Forbidden, "the trusted publisher was removed")
+		if core.KindOf(err) == core.NotFound {
+			return core.Errorf(core.Forbidden, "the trusted publisher was removed")
 		}
 
 		if err == nil {
@@ -78,7 +78,7 @@ func (s *Service) guestInForce(ctx context.Context, id string, grants []hub.Gran
 		}
 
 		if ok, err := s.active(ctx, owner, namespace); err != nil || !ok {
-			return cmp.Or(err, error(hub.Errorf(hub.Forbidden, "the owner of %s is disabled or banned", Shown(namespace))))
+			return cmp.Or(err, error(core.Errorf(core.Forbidden, "the owner of %s is disabled or banned", Shown(namespace))))
 		}
 	}
 
@@ -104,7 +104,7 @@ func (s *Service) WarnOfPublishers(ctx context.Context, log *slog.Logger) error 
 		}
 
 		switch err := s.inForce(ctx, row); {
-		case hub.KindOf(err) == hub.Forbidden:
+		case core.KindOf(err) == core.Forbidden:
 			log.WarnContext(ctx, "a trusted publisher no longer works", "server", row.Value.Server.String(), "source", row.Value.Source(), "cause", err.Error(),
 				"fix", "an owner checks what it published, and removes it or adds it again at "+s.BaseURL+"/account/publishing")
 		case err != nil:

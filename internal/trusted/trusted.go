@@ -13,16 +13,16 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
 // Store is the part of the store that this package uses.
 type Store interface {
-	hub.Accounts
-	hub.Namespaces
-	hub.Records
-	hub.Servers
+	core.Accounts
+	core.Namespaces
+	core.Records
+	core.Servers
 
 	// OwnedOnlyBy reports whether a namespace belongs to an account, or to none if that is "". For "com.example.*", it reports
 	// whether no other account owns a namespace below the domain.
@@ -79,25 +79,25 @@ type Token struct {
 func (s *Service) useOnce(ctx context.Context, until time.Time, proof ...string) error {
 	const skew = 5 * time.Minute // between the clocks of several hubs
 
-	used := hub.Table[struct{}]{Store: s.Store, Kind: "used proof"}
+	used := core.Table[struct{}]{Store: s.Store, Kind: "used proof"}
 
-	err := used.Save(ctx, &hub.Row[struct{}]{Key: fingerprint(proof...), ExpiresAt: until.Add(skew)}, hub.Event{})
-	if hub.KindOf(err) == hub.Exists {
-		return hub.Errorf(hub.Unauthenticated, "this identity token or signature was already used").WithHint("get a new one for each exchange")
+	err := used.Save(ctx, &core.Row[struct{}]{Key: fingerprint(proof...), ExpiresAt: until.Add(skew)}, core.Event{})
+	if core.KindOf(err) == core.Exists {
+		return core.Errorf(core.Unauthenticated, "this identity token or signature was already used").WithHint("get a new one for each exchange")
 	}
 
 	return err
 }
 
 func fingerprint(parts ...string) string {
-	sum := sha256.Sum256(hub.JSON(parts))
+	sum := sha256.Sum256(core.JSON(parts))
 	return hex.EncodeToString(sum[:])
 }
 
 // ownerOf returns the ID of the account that owns a namespace, or "".
 func (s *Service) ownerOf(ctx context.Context, namespace string) (string, error) {
 	n, err := s.Store.Namespace(ctx, strings.ToLower(namespace))
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return "", nil
 	}
 
@@ -112,10 +112,10 @@ func (s *Service) ownerOf(ctx context.Context, namespace string) (string, error)
 func (s *Service) active(ctx context.Context, accountID, namespace string) (bool, error) {
 	a, err := s.Store.Account(ctx, accountID)
 	if err == nil && !a.Disabled {
-		err = s.Registry.Entitled(ctx, accountID, hub.MayManage, namespace)
+		err = s.Registry.Entitled(ctx, accountID, core.MayManage, namespace)
 	}
 
-	if kind := hub.KindOf(err); kind == hub.NotFound || kind == hub.Forbidden {
+	if kind := core.KindOf(err); kind == core.NotFound || kind == core.Forbidden {
 		return false, nil
 	}
 
@@ -123,7 +123,7 @@ func (s *Service) active(ctx context.Context, accountID, namespace string) (bool
 }
 
 // namespacesWith returns the namespaces in which an actor has a permission, for all servers or for some.
-func namespacesWith(actor hub.Actor, p hub.Permission) []string {
+func namespacesWith(actor core.Actor, p core.Permission) []string {
 	var out []string
 
 	for _, g := range actor.AllGrants() {
@@ -139,7 +139,7 @@ func namespacesWith(actor hub.Actor, p hub.Permission) []string {
 
 // Shown returns a namespace as people write it: "@acme" or "com.acme".
 func Shown(namespace string) string {
-	return strings.TrimSuffix(hub.Name(namespace+"/x").String(), "/x")
+	return strings.TrimSuffix(core.Name(namespace+"/x").String(), "/x")
 }
 
 // maxResponse is the maximum size of a response from another host, in bytes.
@@ -186,7 +186,7 @@ func getJSON(ctx context.Context, c *http.Client, url, token string, out any) (s
 	}
 
 	if err != nil {
-		return 0, hub.Errorf(hub.Unavailable, "cannot get an answer from %s", req.URL.Host).WithHint("try again later").WithCause(err)
+		return 0, core.Errorf(core.Unavailable, "cannot get an answer from %s", req.URL.Host).WithHint("try again later").WithCause(err)
 	}
 
 	return resp.StatusCode, nil

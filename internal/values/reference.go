@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/report"
 )
@@ -40,7 +40,7 @@ func (st *Store) Dereference(ctx context.Context, input, reference string) (stri
 
 	program, err := st.LookPath(command[0])
 	if err != nil {
-		return "", hub.Errorf(hub.NotFound, "%s refers to %s, but %s is not on your PATH", input, report.Clean(reference), command[0]).
+		return "", core.Errorf(core.NotFound, "%s refers to %s, but %s is not on your PATH", input, report.Clean(reference), command[0]).
 			WithHint("install the command line of your password manager, or store the value itself")
 	}
 
@@ -62,6 +62,6 @@ func (st *Store) Dereference(ctx context.Context, input, reference string) (stri
 		why = err.Error()
 	}
 
-	return "", hub.Errorf(hub.Forbidden, "cannot read %s from %s: %.300s", input, report.Clean(reference), report.Clean(why)).
+	return "", core.Errorf(core.Forbidden, "cannot read %s from %s: %.300s", input, report.Clean(reference), report.Clean(why)).
 		WithHint("unlock your password manager, and check the reference")
 }

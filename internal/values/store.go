@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/secret"
@@ -51,7 +51,7 @@ func (st *Store) Vault() (*secret.Vault, *secret.File, error) {
 	return v, f, nil
 }
 
-func secretKey(p install.Project, name hub.Name, input string) string {
+func secretKey(p install.Project, name core.Name, input string) string {
 	if p.Global {
 		return secret.Key("", name, input)
 	}
@@ -69,7 +69,7 @@ type Stored struct {
 
 // Set stores values of a server: secrets in the vault, and others in config.json. It removes the values in unset from
 // both. If a secret cannot be removed, nothing is removed, so that the user can try again.
-func (st *Store) Set(ctx context.Context, p install.Project, name hub.Name, set map[string]string, secrets, unset []string) (Stored, error) {
+func (st *Store) Set(ctx context.Context, p install.Project, name core.Name, set map[string]string, secrets, unset []string) (Stored, error) {
 	out := Stored{Kept: map[string]secret.Kept{}}
 
 	h, err := st.Home()
@@ -123,17 +123,17 @@ func (st *Store) Set(ctx context.Context, p install.Project, name hub.Name, set 
 }
 
 // AllowInArgs records that secrets may be in the command line of their server.
-func AllowInArgs(h install.Home, p install.Project, name hub.Name, inputs []string) error {
+func AllowInArgs(h install.Home, p install.Project, name core.Name, inputs []string) error {
 	return mark(h, p, name, inputs, func(v *install.Value) { v.InArgs = true })
 }
 
 // FromEntry records that values came with the entry of their server. Like the variables of an entry in an AI application,
 // they take precedence over the environment.
-func FromEntry(h install.Home, p install.Project, name hub.Name, inputs []string) error {
+func FromEntry(h install.Home, p install.Project, name core.Name, inputs []string) error {
 	return mark(h, p, name, inputs, func(v *install.Value) { v.Entry = true })
 }
 
-func mark(h install.Home, p install.Project, name hub.Name, inputs []string, change func(*install.Value)) error {
+func mark(h install.Home, p install.Project, name core.Name, inputs []string, change func(*install.Value)) error {
 	if len(inputs) == 0 {
 		return nil
 	}
@@ -155,7 +155,7 @@ func mark(h install.Home, p install.Project, name hub.Name, inputs []string, cha
 }
 
 // forget deletes removed secrets from their places.
-func forget(ctx context.Context, v *secret.Vault, p install.Project, name hub.Name, before map[string]install.Value, gone func(string, install.Value) bool) error {
+func forget(ctx context.Context, v *secret.Vault, p install.Project, name core.Name, before map[string]install.Value, gone func(string, install.Value) bool) error {
 	for _, k := range slices.Sorted(maps.Keys(before)) {
 		was := before[k]
 		if was.Kept == "" || !gone(k, was) {
@@ -184,14 +184,14 @@ func isRegular(path string) bool {
 
 // inPlace returns the error for a place that is not available. A keychain that does not respond is a permission
 // problem, not a network problem.
-func inPlace(err error, place secret.Place, format string, args ...any) *hub.Error {
-	kind := hub.KindOf(err)
-	if kind == hub.Unavailable {
-		kind = hub.Forbidden
+func inPlace(err error, place secret.Place, format string, args ...any) *core.Error {
+	kind := core.KindOf(err)
+	if kind == core.Unavailable {
+		kind = core.Forbidden
 	}
 
-	e := hub.Errorf(kind, format, args...).WithIssues([]hub.Issue{{Message: err.Error()}}).WithCause(err)
-	if he, ok := err.(*hub.Error); ok && he.Hint != "" {
+	e := core.Errorf(kind, format, args...).WithIssues([]core.Issue{{Message: err.Error()}}).WithCause(err)
+	if he, ok := err.(*core.Error); ok && he.Hint != "" {
 		return e.WithHint("%s", he.Hint)
 	}
 
@@ -212,7 +212,7 @@ func PlaceName(place secret.Place) string {
 }
 
 // Reveal returns the values of inputs, including secrets. Errors name the input and a workaround.
-func (st *Store) Reveal(ctx context.Context, p install.Project, name hub.Name, stored map[string]install.Value) (map[string]string, error) {
+func (st *Store) Reveal(ctx context.Context, p install.Project, name core.Name, stored map[string]install.Value) (map[string]string, error) {
 	out := map[string]string{}
 	asked := map[secret.Place]map[string]string{} // key to input
 
@@ -257,7 +257,7 @@ func (st *Store) Reveal(ctx context.Context, p install.Project, name hub.Name, s
 		for key, k := range byKey {
 			value, ok := got[key]
 			if !ok {
-				return nil, hub.Errorf(hub.NotFound, "%s of %s is no longer in %s", k, name, PlaceName(place)).
+				return nil, core.Errorf(core.NotFound, "%s of %s is no longer in %s", k, name, PlaceName(place)).
 					WithHint("mcpm config %s --set %s", name, k)
 			}
 
@@ -269,8 +269,8 @@ func (st *Store) Reveal(ctx context.Context, p install.Project, name hub.Name, s
 }
 
 // unreadable returns the error for values that cannot be read.
-func unreadable(name hub.Name, inputs []string, place secret.Place, err error) error {
-	e := inPlace(err, place, "cannot read %s of %s from %s", hub.List(inputs), name, PlaceName(place))
+func unreadable(name core.Name, inputs []string, place secret.Place, err error) error {
+	e := inPlace(err, place, "cannot read %s of %s from %s", core.List(inputs), name, PlaceName(place))
 	again := fmt.Sprintf("mcpm config %s --set %s", name, inputs[0])
 
 	switch {
@@ -284,7 +284,7 @@ func unreadable(name hub.Name, inputs []string, place secret.Place, err error) e
 }
 
 // MoveSecrets moves secrets that are still plain text in config.json to the vault, and reports it.
-func (st *Store) MoveSecrets(ctx context.Context, p install.Project, name hub.Name, inputs []Input) error {
+func (st *Store) MoveSecrets(ctx context.Context, p install.Project, name core.Name, inputs []Input) error {
 	h, err := st.Home()
 	if err != nil {
 		return err
@@ -312,7 +312,7 @@ func (st *Store) MoveSecrets(ctx context.Context, p install.Project, name hub.Na
 
 		done, err := st.Set(ctx, at, name, set, names, nil)
 		if err != nil {
-			return hub.Errorf(hub.KindOf(err), "cannot move %s of %s, which is stored as plain text in %s: %v", hub.List(names), name, h.ValuesPath(), err).WithCause(err)
+			return core.Errorf(core.KindOf(err), "cannot move %s of %s, which is stored as plain text in %s: %v", core.List(names), name, h.ValuesPath(), err).WithCause(err)
 		}
 
 		for _, k := range names {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/trust"
 	"github.com/mcphub/mcphub/internal/wire"
@@ -99,15 +99,15 @@ func (h *known) conflict(why error, seenBy string, old, c *trust.Checkpoint) err
 		}
 	}
 
-	line := func(label string, c *trust.Checkpoint) hub.Issue {
-		return hub.Issue{Message: fmt.Sprintf("%-14s%s, %s, hash %.12s", label, trust.ShowTime(c.Time), hub.Count(c.Tree.N, "entry", "entries"), c.Tree.Hash)}
+	line := func(label string, c *trust.Checkpoint) core.Issue {
+		return core.Issue{Message: fmt.Sprintf("%-14s%s, %s, hash %.12s", label, trust.ShowTime(c.Time), core.Count(c.Tree.N, "entry", "entries"), c.Tree.Hash)}
 	}
 
-	e := trust.Broken("%v", why).WithIssues([]hub.Issue{line(seenBy, old), line("hub", c)})
+	e := trust.Broken("%v", why).WithIssues([]core.Issue{line(seenBy, old), line("hub", c)})
 
 	file := filepath.Join(h.dir, "conflict.txt")
 	if install.WriteCache(file, []byte(old.String()+"\n"+c.String())) == nil {
-		e.Issues = append(e.Issues, hub.Issue{Message: "both signed checkpoints are in " + file})
+		e.Issues = append(e.Issues, core.Issue{Message: "both signed checkpoints are in " + file})
 	}
 
 	return e
@@ -144,7 +144,7 @@ func (k *Keeper) Reset(url string) error {
 
 	for _, name := range []string{headFiles[0], headFiles[1], rootFile} {
 		if err := os.Remove(filepath.Join(h.dir, name)); err != nil && !errors.Is(err, os.ErrNotExist) {
-			return hub.Errorf(hub.Forbidden, "%v", err).WithHint("check the permissions of %s", h.dir)
+			return core.Errorf(core.Forbidden, "%v", err).WithHint("check the permissions of %s", h.dir)
 		}
 	}
 

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/trust"
@@ -98,8 +98,8 @@ func (h *known) resetCommand() string { return "mcpm trust reset --registry " + 
 
 // blame adds the hub to an error about its evidence.
 func (h *known) blame(err error) error {
-	e, ok := errors.AsType[*hub.Error](err)
-	if !ok || e.Kind != hub.Integrity {
+	e, ok := errors.AsType[*core.Error](err)
+	if !ok || e.Kind != core.Integrity {
 		return err
 	}
 
@@ -148,7 +148,7 @@ func (k *Keeper) Root(ctx context.Context, url string, c *wire.Client) (*trust.R
 	}
 
 	if h.root == nil {
-		return nil, hub.Errorf(hub.NotFound, "no trust root is known for %s", h.url)
+		return nil, core.Errorf(core.NotFound, "no trust root is known for %s", h.url)
 	}
 
 	return h.root, nil
@@ -158,9 +158,9 @@ func (h *known) update(ctx context.Context, c *wire.Client) error {
 	answer, err := c.TrustRoots(ctx)
 
 	switch {
-	case hub.KindOf(err) == hub.NotFound && h.root != nil:
+	case core.KindOf(err) == core.NotFound && h.root != nil:
 		return trust.Broken("the hub had a trust root, and now has none")
-	case hub.KindOf(err) == hub.NotFound:
+	case core.KindOf(err) == core.NotFound:
 		return nil
 	case err != nil:
 		return err

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/trust"
@@ -30,7 +30,7 @@ func HubPolicies(sent []wire.HubPolicy) ([]*trust.Policy, error) {
 	return all, nil
 }
 
-func (k *Keeper) needsWitnesses(name hub.Name) (bool, error) {
+func (k *Keeper) needsWitnesses(name core.Name) (bool, error) {
 	s, err := k.Settings()
 	if err != nil {
 		return false, err
@@ -40,7 +40,7 @@ func (k *Keeper) needsWitnesses(name hub.Name) (bool, error) {
 }
 
 // violations returns the rules that a version does not pass, including those with an exception.
-func (k *Keeper) violations(name hub.Name, version string, r *Result) ([]trust.Violation, error) {
+func (k *Keeper) violations(name core.Name, version string, r *Result) ([]trust.Violation, error) {
 	s, err := k.Settings()
 	if err != nil {
 		return nil, err
@@ -51,7 +51,7 @@ func (k *Keeper) violations(name hub.Name, version string, r *Result) ([]trust.V
 		all = append(all, p.Check(trust.Facts{Name: name.String(), Version: version, Published: r.Published, Logged: r.Logged, Live: r.Live, Now: k.Now()})...)
 	}
 
-	if kind, _ := name.Package(); kind == hub.NPMPackage || kind == hub.PyPIPackage { // see Settings.NewestRelease
+	if kind, _ := name.Package(); kind == core.NPMPackage || kind == core.PyPIPackage { // see Settings.NewestRelease
 		all = slices.DeleteFunc(all, func(v trust.Violation) bool { return v.Rule == trust.RuleAge })
 	}
 
@@ -66,14 +66,14 @@ func (k *Keeper) violations(name hub.Name, version string, r *Result) ([]trust.V
 func unexcused(v trust.Violation) bool { return v.Exception == nil }
 
 // Passes reports whether Admit would accept a version.
-func (k *Keeper) Passes(name hub.Name, version string, r *Result) bool {
+func (k *Keeper) Passes(name core.Name, version string, r *Result) bool {
 	all, err := k.violations(name, version, r)
 	return err == nil && !slices.ContainsFunc(all, unexcused)
 }
 
 // Admit applies the policies of this machine and of the hub to a version. It fails with install.RefusedKind and the rule. It
 // logs each exception that the version needs, and fails if it cannot.
-func (k *Keeper) Admit(name hub.Name, version string, r *Result) error {
+func (k *Keeper) Admit(name core.Name, version string, r *Result) error {
 	all, err := k.violations(name, version, r)
 	if err != nil {
 		return err
@@ -84,7 +84,7 @@ func (k *Keeper) Admit(name hub.Name, version string, r *Result) error {
 
 		for _, v := range all[first+1:] {
 			if unexcused(v) {
-				e.Issues = append(e.Issues, hub.Issue{Message: "also: " + v.String(), Code: v.Rule})
+				e.Issues = append(e.Issues, core.Issue{Message: "also: " + v.String(), Code: v.Rule})
 			}
 		}
 
@@ -105,13 +105,13 @@ func (k *Keeper) Admit(name hub.Name, version string, r *Result) error {
 // ExceptionLog returns the file that has a line of JSON for each use of an exception.
 func ExceptionLog(h install.Home) string { return filepath.Join(h.Dir, "trust", "exceptions.jsonl") }
 
-func (k *Keeper) logException(name hub.Name, version string, v trust.Violation) error {
+func (k *Keeper) logException(name core.Name, version string, v trust.Violation) error {
 	h, err := k.Home()
 	if err != nil {
 		return err
 	}
 
-	line := hub.JSON(map[string]string{"time": k.Now().UTC().Format(time.RFC3339), "server": name.String(), "version": version,
+	line := core.JSON(map[string]string{"time": k.Now().UTC().Format(time.RFC3339), "server": name.String(), "version": version,
 		"rule": v.Rule, "policy": v.Source, "finding": v.Why, "reason": v.Exception.Reason, "project": k.Dir})
 
 	if err := appendLine(ExceptionLog(h), line); err != nil {

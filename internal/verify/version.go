@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/trust"
 	"github.com/mcphub/mcphub/internal/wire"
@@ -25,7 +25,7 @@ type Result struct {
 
 // Request asks a hub for a version.
 type Request struct {
-	Name    hub.Name
+	Name    core.Name
 	Version string
 	Command string          // see wire.Client.Version
 	Locked  *install.Locked // any version of the server in the lockfile, or nil
@@ -259,13 +259,13 @@ func (x *exchange) compareLockfile(p *wire.Proof, c *trust.Checkpoint) (renew bo
 	return false, x.conflict(fmt.Errorf("it shows another log than it showed the author of mcpm-lock.json: %w", inconsistent), "lockfile", old, c)
 }
 
-func badLock(name hub.Name, e *install.Locked, err error) *hub.Error {
+func badLock(name core.Name, e *install.Locked, err error) *core.Error {
 	return trust.Broken("the proof of %s %s in mcpm-lock.json is invalid: %v", name, e.Version, err).WithCause(err).
 		WithHint("restore mcpm-lock.json from version control")
 }
 
 // included checks that the proof of a lockfile entry is about that entry, and leads to its checkpoint.
-func included(name hub.Name, e *install.Locked) (*trust.Logged, error) {
+func included(name core.Name, e *install.Locked) (*trust.Logged, error) {
 	bundle := ""
 	if b := e.Bundle(); b != nil {
 		bundle = b.Integrity
@@ -285,7 +285,7 @@ func included(name hub.Name, e *install.Locked) (*trust.Logged, error) {
 
 // Locked verifies the proof in a lockfile entry without a network. Without a proof, or without a valid key for it on this
 // machine, nothing is proven, but that is no error.
-func (k *Keeper) Locked(name hub.Name, e *install.Locked) (*Result, error) {
+func (k *Keeper) Locked(name core.Name, e *install.Locked) (*Result, error) {
 	result := &Result{Proof: e.Log}
 	if e.Log == nil {
 		return result, nil

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/capability"
@@ -30,7 +30,7 @@ func (f *Fetched) Entry() *install.Locked {
 		Permissions: f.Manifest.Permissions, Tools: capability.Fingerprint(manifest.CapabilitiesOf(f.Manifest)),
 		Dependencies: f.Manifest.Dependencies,
 	}
-	if name := hub.Name(f.Manifest.Name); name.Unlisted() {
+	if name := core.Name(f.Manifest.Name); name.Unlisted() {
 		e.Described = f.Canonical // no hub has it
 	}
 

@@ -5,13 +5,13 @@ import (
 	"time"
 
 	"github.com/Masterminds/semver/v3"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/resolve"
 )
 
 // Best returns the best version of a server that matches all ranges, ignoring dependencies, or "". It fails with
 // NotFound if the server does not exist.
-func (p *Source) Best(ctx context.Context, name hub.Name, ranges ...string) (string, error) {
+func (p *Source) Best(ctx context.Context, name core.Name, ranges ...string) (string, error) {
 	if _, err := p.Offer(ctx, name); err != nil {
 		return "", err
 	}
@@ -22,10 +22,10 @@ func (p *Source) Best(ctx context.Context, name hub.Name, ranges ...string) (str
 	}
 
 	s, err := resolve.Solver{Provider: alone{p}}.Resolve(ctx, roots, nil)
-	switch k := hub.KindOf(err); {
+	switch k := core.KindOf(err); {
 	case err == nil && len(s) == 1:
 		return s[0].Version, nil
-	case err == nil, k == hub.Conflict, k == hub.NotFound, k == hub.Invalid:
+	case err == nil, k == core.Conflict, k == core.NotFound, k == core.Invalid:
 		return "", nil
 	}
 
@@ -33,7 +33,7 @@ func (p *Source) Best(ctx context.Context, name hub.Name, ranges ...string) (str
 }
 
 // Newer reports whether version a of a server is newer than b. Unknown versions are older than all others.
-func (p *Source) Newer(ctx context.Context, name hub.Name, a, b string) bool {
+func (p *Source) Newer(ctx context.Context, name core.Name, a, b string) bool {
 	o, err := p.Offer(ctx, name)
 	if err != nil || a == "" || b == "" {
 		return err == nil && a != ""
@@ -44,7 +44,7 @@ func (p *Source) Newer(ctx context.Context, name hub.Name, a, b string) bool {
 		at[v.Version] = v.PublishedAt
 	}
 
-	return hub.CompareVersions(a, at[a], b, at[b]) > 0
+	return core.CompareVersions(a, at[a], b, at[b]) > 0
 }
 
 // Leap returns the type of an update: major, minor, patch, prerelease or "older". It returns "" if the numbers do not

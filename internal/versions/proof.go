@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/trust"
 	"github.com/mcphub/mcphub/internal/verify"
@@ -26,7 +26,7 @@ func (p *Source) Verifier() *verify.Keeper {
 }
 
 // anyLocked returns the lockfile entry of a version, or else of another version of the server, or nil.
-func (p *Source) anyLocked(name hub.Name, version string) *install.Locked {
+func (p *Source) anyLocked(name core.Name, version string) *install.Locked {
 	if e := p.locked(name, version); e != nil || p.Lock == nil {
 		return e
 	}
@@ -59,7 +59,7 @@ func agePolicies(s *install.Settings, list *wire.VersionList) ([]*trust.Policy, 
 }
 
 // tooNewFor returns the first policy for which a version is too new, or nil.
-func tooNewFor(policies []*trust.Policy, name hub.Name, version string, published, now time.Time) *trust.Policy {
+func tooNewFor(policies []*trust.Policy, name core.Name, version string, published, now time.Time) *trust.Policy {
 	for _, p := range policies {
 		if age := p.Age(name.String(), version, now); age > 0 && now.Sub(published) < age {
 			return p
@@ -71,7 +71,7 @@ func tooNewFor(policies []*trust.Policy, name hub.Name, version string, publishe
 
 // Admit applies the policies to a version, and returns the proof for its lockfile entry. That is the one of old, which may be
 // nil, as long as it suffices, so that the lockfile does not change with every install.
-func (p *Source) Admit(name hub.Name, f *Fetched, old *install.Locked) (*trust.Proof, error) {
+func (p *Source) Admit(name core.Name, f *Fetched, old *install.Locked) (*trust.Proof, error) {
 	version := f.Detail.Version.Version
 	if err := p.Verifier().Admit(name, version, &f.Trust); err != nil {
 		return nil, err
@@ -90,7 +90,7 @@ func (p *Source) Admit(name hub.Name, f *Fetched, old *install.Locked) (*trust.P
 
 // Readmit verifies a version that stays locked, applies the policies, and returns its proof. It asks the hub only if the
 // lockfile does not suffice.
-func (p *Source) Readmit(ctx context.Context, name hub.Name, e *install.Locked) (*trust.Proof, error) {
+func (p *Source) Readmit(ctx context.Context, name core.Name, e *install.Locked) (*trust.Proof, error) {
 	r, err := p.Verifier().Locked(name, e)
 	passes := err == nil && p.Verifier().Passes(name, e.Version, r)
 
@@ -107,7 +107,7 @@ func (p *Source) Readmit(ctx context.Context, name hub.Name, e *install.Locked) 
 		case ferr == nil:
 			return nil, trust.Broken("%s %s on the hub differs from the locked version", name, e.Version).
 				WithHint("restore mcpm-lock.json from version control. If that does not help, contact the operator of %s", f.Registry)
-		case hub.KindOf(ferr) == hub.Integrity || ctx.Err() != nil: // otherwise, the lockfile decides
+		case core.KindOf(ferr) == core.Integrity || ctx.Err() != nil: // otherwise, the lockfile decides
 			return nil, ferr
 		}
 	}

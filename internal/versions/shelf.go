@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/resolve"
@@ -21,7 +21,7 @@ type Entry struct {
 
 // Find returns the versions of a server from the registry that are locked on this machine, without duplicates. It skips
 // unreadable lockfiles.
-func Find(h install.Home, name hub.Name, registry, platform string) ([]Entry, error) {
+func Find(h install.Home, name core.Name, registry, platform string) ([]Entry, error) {
 	projects, err := h.Projects()
 	if err != nil {
 		return nil, err
@@ -61,18 +61,18 @@ func Find(h install.Home, name hub.Name, registry, platform string) ([]Entry, er
 }
 
 // Offer returns the versions for the resolver.
-func Offer(name hub.Name, list []Entry) *resolve.Offer {
+func Offer(name core.Name, list []Entry) *resolve.Offer {
 	o := &resolve.Offer{Name: name}
 	for _, e := range list {
-		o.Versions = append(o.Versions, resolve.Version{Version: e.Version, State: hub.Published})
+		o.Versions = append(o.Versions, resolve.Version{Version: e.Version, State: core.Published})
 	}
 
 	return o
 }
 
 // Detail returns an entry like a hub, as far as it is known.
-func (e Entry) Detail(name hub.Name) *wire.VersionDetail {
-	d := &wire.VersionDetail{Version: wire.Version{Name: name.String(), Version: e.Version, State: hub.Published, ManifestDigest: e.Locked.Manifest}}
+func (e Entry) Detail(name core.Name) *wire.VersionDetail {
+	d := &wire.VersionDetail{Version: wire.Version{Name: name.String(), Version: e.Version, State: core.Published, ManifestDigest: e.Locked.Manifest}}
 
 	d.Mirrored = e.Publisher == install.Copied
 	if account, ok := strings.CutPrefix(e.Publisher, "@"); ok {
@@ -85,11 +85,11 @@ func (e Entry) Detail(name hub.Name) *wire.VersionDetail {
 
 	for _, c := range manifest.CapabilitiesOf(e.Manifest) {
 		switch c.Type {
-		case hub.Tool:
+		case core.Tool:
 			d.Tools++
-		case hub.Resource:
+		case core.Resource:
 			d.Resources++
-		case hub.Prompt:
+		case core.Prompt:
 			d.Prompts++
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/report"
@@ -23,7 +23,7 @@ import (
 // request. It is safe for concurrent use.
 type Source struct {
 	install.Machine
-	Client  func(hub.Name) (*wire.Client, error) // returns the client for the hub of a server
+	Client  func(core.Name) (*wire.Client, error) // returns the client for the hub of a server
 	Report  report.Reporter
 	Keeper  *verify.Keeper // nil creates one
 	Lock    *install.Lockfile
@@ -33,16 +33,16 @@ type Source struct {
 	Unlisted Unlisted // packages that no hub describes
 
 	mu      sync.Mutex
-	offers  map[hub.Name]*resolve.Offer
-	fetched map[hub.Name]map[string]*Fetched
+	offers  map[core.Name]*resolve.Offer
+	fetched map[core.Name]map[string]*Fetched
 }
 
 // Unlisted provides packages that no hub describes.
 type Unlisted interface {
-	Offer(ctx context.Context, name hub.Name) (*resolve.Offer, error)
+	Offer(ctx context.Context, name core.Name) (*resolve.Offer, error)
 
 	// Describe returns the manifest of a version, and its locked packages if it has some.
-	Describe(ctx context.Context, name hub.Name, version string) (*manifest.Manifest, *install.Locked, error)
+	Describe(ctx context.Context, name core.Name, version string) (*manifest.Manifest, *install.Locked, error)
 }
 
 // Fetched is a version from the hub, verified with its digest.
@@ -58,7 +58,7 @@ type Fetched struct {
 }
 
 // shelved returns the versions of a server in other projects, in offline mode.
-func (p *Source) shelved(name hub.Name) ([]Entry, error) {
+func (p *Source) shelved(name core.Name) ([]Entry, error) {
 	if !p.Shelf || !p.Offline {
 		return nil, nil
 	}
@@ -77,7 +77,7 @@ func (p *Source) shelved(name hub.Name) ([]Entry, error) {
 }
 
 // Offer implements resolve.Provider.
-func (p *Source) Offer(ctx context.Context, name hub.Name) (*resolve.Offer, error) {
+func (p *Source) Offer(ctx context.Context, name core.Name) (*resolve.Offer, error) {
 	p.mu.Lock()
 	known := p.offers[name]
 	p.mu.Unlock()
@@ -113,7 +113,7 @@ func (p *Source) Offer(ctx context.Context, name hub.Name) (*resolve.Offer, erro
 		return nil, err
 	}
 
-	if now, err := hub.ParseName(list.Name); err == nil && now.Claim() != name.Claim() {
+	if now, err := core.ParseName(list.Name); err == nil && now.Claim() != name.Claim() {
 		p.Report.Notef("%s was renamed to %s. The old name keeps working.\n", name, now)
 	}
 
@@ -144,7 +144,7 @@ func (p *Source) Offer(ctx context.Context, name hub.Name) (*resolve.Offer, erro
 	defer p.mu.Unlock()
 
 	if p.offers == nil {
-		p.offers = map[hub.Name]*resolve.Offer{}
+		p.offers = map[core.Name]*resolve.Offer{}
 	}
 
 	p.offers[name] = o
@@ -154,12 +154,12 @@ func (p *Source) Offer(ctx context.Context, name hub.Name) (*resolve.Offer, erro
 
 // Needs implements resolve.Provider. Locked versions were already accepted on this machine, so their required runtimes
 // and applications are not checked again.
-func (p *Source) Needs(ctx context.Context, name hub.Name, version string) (resolve.Needs, error) {
+func (p *Source) Needs(ctx context.Context, name core.Name, version string) (resolve.Needs, error) {
 	if e := p.locked(name, version); e != nil {
 		return resolve.Needs{Dependencies: e.Dependencies}, nil
 	}
 
-	if kind, _ := name.Package(); kind != "" && kind != hub.GitPackage { // its packages are part of it
+	if kind, _ := name.Package(); kind != "" && kind != core.GitPackage { // its packages are part of it
 		return resolve.Needs{}, nil
 	}
 
@@ -173,7 +173,7 @@ func (p *Source) Needs(ctx context.Context, name hub.Name, version string) (reso
 	return resolve.Needs{Dependencies: m.Dependencies, Requires: resolve.Requires{Engines: m.Engines, Hosts: m.Hosts, Platforms: m.Platforms}}, nil
 }
 
-func (p *Source) locked(name hub.Name, version string) *install.Locked {
+func (p *Source) locked(name core.Name, version string) *install.Locked {
 	if p.Lock == nil {
 		return nil
 	}
@@ -187,12 +187,12 @@ func (p *Source) locked(name hub.Name, version string) *install.Locked {
 }
 
 // Fetch returns a version. Each is requested once.
-func (p *Source) Fetch(ctx context.Context, name hub.Name, version string) (*Fetched, error) {
+func (p *Source) Fetch(ctx context.Context, name core.Name, version string) (*Fetched, error) {
 	return p.FetchLocked(ctx, name, version, p.anyLocked(name, version))
 }
 
 // FetchLocked is like Fetch. It compares the hub's log with the one in a lockfile entry of the server, which may be nil.
-func (p *Source) FetchLocked(ctx context.Context, name hub.Name, version string, locked *install.Locked) (*Fetched, error) {
+func (p *Source) FetchLocked(ctx context.Context, name core.Name, version string, locked *install.Locked) (*Fetched, error) {
 	p.mu.Lock()
 	known := p.fetched[name][version]
 	p.mu.Unlock()
@@ -240,12 +240,12 @@ func (p *Source) FetchLocked(ctx context.Context, name hub.Name, version string,
 
 	f := &Fetched{Detail: d, Registry: c.Base(), Trust: *proven}
 	if f.Manifest, f.Canonical, err = checkManifest(d.Manifest, d.ManifestDigest); err != nil {
-		return nil, hub.Errorf(hub.KindOf(err), "%s %s: %s", name, version, err.Error()).
+		return nil, core.Errorf(core.KindOf(err), "%s %s: %s", name, version, err.Error()).
 			WithHint("try again; if the problem persists, contact the operator of %s", c.Base())
 	}
 
 	if d.Version.Version != version {
-		return nil, hub.Errorf(hub.Integrity, "the hub returned the wrong version: expected %s %s, got %s", name, version, report.Clean(d.Version.Version)).
+		return nil, core.Errorf(core.Integrity, "the hub returned the wrong version: expected %s %s, got %s", name, version, report.Clean(d.Version.Version)).
 			WithHint("contact the operator of %s", c.Base())
 	}
 
@@ -257,12 +257,12 @@ func (p *Source) FetchLocked(ctx context.Context, name hub.Name, version string,
 }
 
 // keep remembers a version for the next request.
-func (p *Source) keep(name hub.Name, version string, f *Fetched) *Fetched {
+func (p *Source) keep(name core.Name, version string, f *Fetched) *Fetched {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
 	if p.fetched == nil {
-		p.fetched = map[hub.Name]map[string]*Fetched{}
+		p.fetched = map[core.Name]map[string]*Fetched{}
 	}
 
 	if p.fetched[name] == nil {
@@ -289,15 +289,15 @@ func FromLock(e *install.Locked) (*Fetched, error) {
 func Described(m *manifest.Manifest, e *install.Locked) *Fetched {
 	canonical := m.Canonical()
 	d := &wire.VersionDetail{Manifest: canonical}
-	d.Name, d.Version.Version, d.State, d.ManifestDigest = m.Name, m.Version, hub.Published, digest.SHA256(canonical)
+	d.Name, d.Version.Version, d.State, d.ManifestDigest = m.Name, m.Version, core.Published, digest.SHA256(canonical)
 
 	for _, c := range manifest.CapabilitiesOf(m) {
 		switch c.Type {
-		case hub.Tool:
+		case core.Tool:
 			d.Tools++
-		case hub.Resource:
+		case core.Resource:
 			d.Resources++
-		case hub.Prompt:
+		case core.Prompt:
 			d.Prompts++
 		}
 	}
@@ -325,11 +325,11 @@ func checkManifest(raw json.RawMessage, want string) (*manifest.Manifest, []byte
 		return m, canonical, nil
 	}
 
-	return nil, nil, hub.Errorf(hub.Integrity, "its manifest does not match the digest %s", report.Clean(want))
+	return nil, nil, core.Errorf(core.Integrity, "its manifest does not match the digest %s", report.Clean(want))
 }
 
 // Find returns the version of a server for a range. Exact versions are found in any state.
-func (p *Source) Find(ctx context.Context, name hub.Name, r resolve.Range) (string, error) {
+func (p *Source) Find(ctx context.Context, name core.Name, r resolve.Range) (string, error) {
 	o, err := p.Offer(ctx, name)
 	if err != nil {
 		return "", err
@@ -352,34 +352,34 @@ func (p *Source) Find(ctx context.Context, name hub.Name, r resolve.Range) (stri
 // alone is a provider without dependencies.
 type alone struct{ *Source }
 
-func (alone) Needs(context.Context, hub.Name, string) (resolve.Needs, error) {
+func (alone) Needs(context.Context, core.Name, string) (resolve.Needs, error) {
 	return resolve.Needs{}, nil
 }
 
 // NotFound adds a hint to an error about a server that its registry does not have.
-func (p *Source) NotFound(err error, name hub.Name) error {
-	if hub.KindOf(err) != hub.NotFound {
+func (p *Source) NotFound(err error, name core.Name) error {
+	if core.KindOf(err) != core.NotFound {
 		return err
 	}
 
 	if s, serr := p.Settings(); serr == nil && s.Scopes[name.Scope()] != "" {
 		at := s.RegistryFor(name)
 
-		return hub.Errorf(hub.NotFound, "%s is not on %s, the hub of its scope", name, at).About(name.String()).
+		return core.Errorf(core.NotFound, "%s is not on %s, the hub of its scope", name, at).About(name.String()).
 			WithHint("mcpm search %s --registry %s", name.Base(), at).WithCause(err)
 	}
 
-	return hub.Errorf(hub.NotFound, "%s is not on this hub", name).About(name.String()).WithHint("mcpm search %s", name.Base()).WithCause(err)
+	return core.Errorf(core.NotFound, "%s is not on this hub", name).About(name.String()).WithHint("mcpm search %s", name.Base()).WithCause(err)
 }
 
 // FetchBundle downloads the bundle of a server into the store.
-func (p *Source) FetchBundle(ctx context.Context, h install.Home, name hub.Name, version string, b install.Artifact) error {
-	if kind, _ := name.Package(); kind == hub.GitPackage { // describing it packs the files of the commit again
+func (p *Source) FetchBundle(ctx context.Context, h install.Home, name core.Name, version string, b install.Artifact) error {
+	if kind, _ := name.Package(); kind == core.GitPackage { // describing it packs the files of the commit again
 		if _, _, err := p.Unlisted.Describe(ctx, name, version); err != nil || h.HasBundle(b) {
 			return err
 		}
 
-		return hub.Errorf(hub.Integrity, "the files of the commit %s do not match the lockfile", version).WithHint("restore mcpm-lock.json from version control")
+		return core.Errorf(core.Integrity, "the files of the commit %s do not match the lockfile", version).WithHint("restore mcpm-lock.json from version control")
 	}
 
 	c, err := p.Client(name)

@@ -9,15 +9,15 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/versions"
 	"github.com/mcphub/mcphub/internal/wire"
 )
 
-const server = hub.Name("acme/clock")
+const server = core.Name("acme/clock")
 
 // clock returns the manifest of a version.
 func clock(version string) string {
@@ -33,7 +33,7 @@ func source(t *testing.T, list ...string) *versions.Source {
 	mux.HandleFunc("GET /api/v1/servers/{id}/versions", func(w http.ResponseWriter, _ *http.Request) {
 		out := wire.VersionList{Name: "@acme/clock"}
 		for _, v := range list {
-			out.Versions = append(out.Versions, wire.Version{Version: strings.TrimSuffix(v, "!"), State: hub.Published})
+			out.Versions = append(out.Versions, wire.Version{Version: strings.TrimSuffix(v, "!"), State: core.Published})
 		}
 
 		_ = json.NewEncoder(w).Encode(out)
@@ -41,7 +41,7 @@ func source(t *testing.T, list ...string) *versions.Source {
 	mux.HandleFunc("GET /api/v1/servers/{id}/versions/{version}", func(w http.ResponseWriter, r *http.Request) {
 		version := path.Base(r.URL.Path)
 		d := wire.VersionDetail{Manifest: json.RawMessage(clock(version)), PublishedBy: "ann"}
-		d.Name, d.Version.Version, d.State, d.ManifestDigest = "@acme/clock", version, hub.Published, digest.SHA256([]byte(clock(version)))
+		d.Name, d.Version.Version, d.State, d.ManifestDigest = "@acme/clock", version, core.Published, digest.SHA256([]byte(clock(version)))
 
 		for _, v := range list {
 			if v == version+"!" {
@@ -59,7 +59,7 @@ func source(t *testing.T, list ...string) *versions.Source {
 
 	return &versions.Source{
 		Report: report.Silent,
-		Client: func(hub.Name) (*wire.Client, error) { return wire.NewClient(web.URL, wire.ClientOptions{}) },
+		Client: func(core.Name) (*wire.Client, error) { return wire.NewClient(web.URL, wire.ClientOptions{}) },
 		Machine: install.Machine{
 			Home:     func() (install.Home, error) { return home, nil },
 			Settings: func() (*install.Settings, error) { return &install.Settings{Registry: web.URL}, nil },
@@ -97,7 +97,7 @@ func TestFetch(t *testing.T) {
 		t.Errorf("%+v", e)
 	}
 
-	if _, err := s.Fetch(t.Context(), server, "1.1.0"); hub.KindOf(err) != hub.Integrity {
+	if _, err := s.Fetch(t.Context(), server, "1.1.0"); core.KindOf(err) != core.Integrity {
 		t.Errorf("a changed manifest: %v", err)
 	}
 }
@@ -117,8 +117,8 @@ func TestLeap(t *testing.T) {
 func TestNotFound(t *testing.T) {
 	s := source(t)
 
-	err := s.NotFound(hub.Errorf(hub.NotFound, "no"), server)
-	if hub.KindOf(err) != hub.NotFound || !strings.Contains(err.Error(), "@acme/clock") {
+	err := s.NotFound(core.Errorf(core.NotFound, "no"), server)
+	if core.KindOf(err) != core.NotFound || !strings.Contains(err.Error(), "@acme/clock") {
 		t.Error(err)
 	}
 

@@ -4,7 +4,7 @@ import (
 	"net/http"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
 
@@ -35,9 +35,9 @@ func (s *site) setupForm(w http.ResponseWriter, r *http.Request) error {
 	return s.show(w, r, http.StatusOK, setupPage(&setupView{Frame: s.frame(r, "Create the admin account", "", ""), Token: token}))
 }
 
-// setupOver answers an expired or used setup link. The heading for hub.Gone is about versions and would not fit.
+// setupOver answers an expired or used setup link. The heading for core.Gone is about versions and would not fit.
 func (s *site) setupOver(w http.ResponseWriter, r *http.Request, err error) error {
-	if hub.KindOf(err) != hub.Gone {
+	if core.KindOf(err) != core.Gone {
 		return err
 	}
 
@@ -58,8 +58,8 @@ func (s *site) setup(w http.ResponseWriter, r *http.Request) error {
 	v := &setupView{Frame: s.frame(r, "Create the admin account", "", ""), Token: form.Get("token"), Name: form.Get("name"), Email: form.Get("email")}
 
 	a, err := s.Auth.Setup(r.Context(), v.Token, auth.NewAccount{Name: v.Name, Email: v.Email, Password: form.Get("password")}, w.Header().Get("X-Request-Id"))
-	switch kind := hub.KindOf(err); {
-	case kind == hub.Invalid || kind == hub.Exists:
+	switch kind := core.KindOf(err); {
+	case kind == core.Invalid || kind == core.Exists:
 		v.Problem, v.Errors = formErrors(err)
 		return s.show(w, r, http.StatusUnprocessableEntity, setupPage(v))
 	case err != nil:
@@ -69,7 +69,7 @@ func (s *site) setup(w http.ResponseWriter, r *http.Request) error {
 	v.Frame = s.frame(r, "Welcome, "+a.Name, "", "")
 
 	v.Name = a.Name
-	if session, err := s.Auth.StartSession(r.Context(), a, hub.Login{Method: auth.MethodSetup}, nil, w.Header().Get("X-Request-Id")); err == nil {
+	if session, err := s.Auth.StartSession(r.Context(), a, core.Login{Method: auth.MethodSetup}, nil, w.Header().Get("X-Request-Id")); err == nil {
 		w.Header().Del("Set-Cookie") // of the account that was signed in before
 		s.remember(w, session)
 

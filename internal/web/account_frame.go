@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/web/ui"
@@ -21,7 +21,7 @@ var pastedFields = []string{"user", "email", "code", "token", "who", "to", "owne
 func (s *site) form(w http.ResponseWriter, r *http.Request) (url.Values, error) {
 	r.Body = http.MaxBytesReader(nil, r.Body, maxForm)
 	if err := r.ParseForm(); err != nil {
-		return nil, hub.Errorf(hub.Malformed, "cannot read the form").WithHint("reload the page and try again")
+		return nil, core.Errorf(core.Malformed, "cannot read the form").WithHint("reload the page and try again")
 	}
 
 	for _, name := range pastedFields {
@@ -35,13 +35,13 @@ func (s *site) form(w http.ResponseWriter, r *http.Request) (url.Values, error) 
 
 type accountView struct {
 	*ui.Frame
-	Who      *hub.Account
+	Who      *core.Account
 	Scopes   []string // namespaces
 	Admin    bool
 	Tab      string
 	Problem  string
 	Errors   fieldErrors
-	Servers  []*hub.Server
+	Servers  []*core.Server
 	Feedback []registry.Feedback // for each of them
 	Paging   paging
 	Names    string // featured, one a line
@@ -49,7 +49,7 @@ type accountView struct {
 }
 
 // mineView starts a page about the account of who is signed in; who is not is asked to.
-func (s *site) mineView(w http.ResponseWriter, r *http.Request, tab, title string) (*accountView, hub.Actor, error) {
+func (s *site) mineView(w http.ResponseWriter, r *http.Request, tab, title string) (*accountView, core.Actor, error) {
 	actor, err := signedIn(r)
 	if err != nil {
 		next := r.URL.Path
@@ -66,7 +66,7 @@ func (s *site) mineView(w http.ResponseWriter, r *http.Request, tab, title strin
 	}
 
 	for _, scope := range actor.Namespaces {
-		v.Scopes = append(v.Scopes, strings.TrimSuffix(hub.Name(scope+"/x").String(), "/x"))
+		v.Scopes = append(v.Scopes, strings.TrimSuffix(core.Name(scope+"/x").String(), "/x"))
 	}
 
 	return v, actor, nil

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func (s *site) profileRoutes(mux router) {
@@ -112,7 +112,7 @@ func (s *site) changePassword(w http.ResponseWriter, r *http.Request) error {
 
 		return s.enter(w, session, next)
 	})
-	if hub.KindOf(err) != hub.Invalid {
+	if core.KindOf(err) != core.Invalid {
 		return err
 	}
 
@@ -141,7 +141,7 @@ func (s *site) changeEmail(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	switch err := s.Auth.RequestEmail(r.Context(), visitorOf(r), v.Email); {
-	case hub.KindOf(err) == hub.Invalid:
+	case core.KindOf(err) == core.Invalid:
 		v.Problem, v.Errors = formErrors(err)
 		return s.show(w, r, http.StatusUnprocessableEntity, emailPage(v))
 	case err != nil:
@@ -177,7 +177,7 @@ func (s *site) verifyEmail(w http.ResponseWriter, r *http.Request) error {
 }
 
 // exportRate limits the exports of one account, since each searches the whole audit log.
-var exportRate = hub.Rate{Limit: 3, Window: time.Minute}
+var exportRate = core.Rate{Limit: 3, Window: time.Minute}
 
 func (s *site) exportAccount(w http.ResponseWriter, r *http.Request) error {
 	v, _, err := s.ownPage(w, r, "", "")
@@ -186,7 +186,7 @@ func (s *site) exportAccount(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	if s.Limiter != nil && !s.Limiter.Allow(r.Context(), "export:"+v.Who.ID, exportRate).OK {
-		return hub.Errorf(hub.RateLimited, "too many exports").WithHint("try again in a minute")
+		return core.Errorf(core.RateLimited, "too many exports").WithHint("try again in a minute")
 	}
 
 	data, err := s.Auth.Export(r.Context(), visitorOf(r))

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const securityPath = "/account/security"
@@ -24,11 +24,11 @@ func (s *site) securityRoutes(mux router) {
 		mux.HandleFunc(method+" "+securityPath+"/totp", s.page(s.addTOTP))
 	}
 
-	for path, change := range map[string]func(*http.Request, hub.Actor, string) error{
-		"/passkeys/remove":     func(r *http.Request, a hub.Actor, id string) error { return s.Auth.RemovePasskey(r.Context(), a, id) },
-		"/totp/remove":         func(r *http.Request, a hub.Actor, _ string) error { return s.Auth.RemoveTOTP(r.Context(), a) },
-		"/sessions/end":        func(r *http.Request, a hub.Actor, id string) error { return s.Auth.EndSession(r.Context(), a, id) },
-		"/sessions/end-others": func(r *http.Request, a hub.Actor, _ string) error { return s.Auth.EndOtherSessions(r.Context(), a) },
+	for path, change := range map[string]func(*http.Request, core.Actor, string) error{
+		"/passkeys/remove":     func(r *http.Request, a core.Actor, id string) error { return s.Auth.RemovePasskey(r.Context(), a, id) },
+		"/totp/remove":         func(r *http.Request, a core.Actor, _ string) error { return s.Auth.RemoveTOTP(r.Context(), a) },
+		"/sessions/end":        func(r *http.Request, a core.Actor, id string) error { return s.Auth.EndSession(r.Context(), a, id) },
+		"/sessions/end-others": func(r *http.Request, a core.Actor, _ string) error { return s.Auth.EndOtherSessions(r.Context(), a) },
 	} {
 		mux.HandleFunc("POST "+securityPath+path, s.page(s.securityChange(change)))
 	}
@@ -37,7 +37,7 @@ func (s *site) securityRoutes(mux router) {
 type accountSecurityView struct {
 	*accountView
 	auth.Factors
-	Sessions     []*hub.Token
+	Sessions     []*core.Token
 	Current      string // ID of this session
 	PasskeysWork bool
 	Required     bool // the hub requires a second factor
@@ -65,14 +65,14 @@ func (s *site) accountSecurity(w http.ResponseWriter, r *http.Request) error {
 }
 
 // securityChange makes a page of a change that takes the field "id" and returns to the list.
-func (s *site) securityChange(change func(*http.Request, hub.Actor, string) error) pageFunc {
+func (s *site) securityChange(change func(*http.Request, core.Actor, string) error) pageFunc {
 	return func(w http.ResponseWriter, r *http.Request) error {
 		v, form, err := s.ownPage(w, r, "security", "Security")
 		if v == nil {
 			return err
 		}
 
-		if err := change(r, visitorOf(r), form.Get("id")); err != nil && hub.KindOf(err) != hub.NotFound {
+		if err := change(r, visitorOf(r), form.Get("id")); err != nil && core.KindOf(err) != core.NotFound {
 			return s.confirmOr(w, err, securityPath+"?retry")
 		}
 
@@ -102,7 +102,7 @@ func (s *site) addPasskey(w http.ResponseWriter, r *http.Request) error {
 
 	if r.Method == http.MethodPost {
 		v.Codes, err = s.Auth.AddPasskey(r.Context(), visitorOf(r), v.Name, form.Get("state"), form.Get("passkey"))
-		if kind := hub.KindOf(err); kind != hub.Invalid && kind != hub.Gone {
+		if kind := core.KindOf(err); kind != core.Invalid && kind != core.Gone {
 			return s.factorAdded(w, r, v, err, again)
 		}
 
@@ -126,7 +126,7 @@ func (s *site) addTOTP(w http.ResponseWriter, r *http.Request) error {
 
 	if r.Method == http.MethodPost {
 		v.Codes, err = s.Auth.EnableTOTP(r.Context(), visitorOf(r), form.Get("state"), form.Get("code"))
-		if kind := hub.KindOf(err); kind != hub.Invalid && kind != hub.Gone {
+		if kind := core.KindOf(err); kind != core.Invalid && kind != core.Gone {
 			return s.factorAdded(w, r, v, err, r.URL.Path)
 		}
 
@@ -198,7 +198,7 @@ func deviceOf(agent string) string {
 	system := first("Android", "Android", "iPhone", "iOS", "iPad", "iOS", "Windows", "Windows", "Mac OS", "macOS", "Linux", "Linux")
 
 	if browser == "" || system == "" {
-		return cmp.Or(oneLine(hub.Plain(agent), 40), "Unknown device")
+		return cmp.Or(oneLine(core.Plain(agent), 40), "Unknown device")
 	}
 
 	return browser + " on " + system

@@ -10,7 +10,7 @@ import templruntime "github.com/a-h/templ/runtime"
 
 import (
 	"cmp"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/web/ui"
 	"strings"
 )
@@ -58,7 +58,7 @@ func accountSecurityPage(v *accountSecurityView) templ.Component {
 					return templ_7745c5c3_Err
 				}
 			}
-			if v.Required && v.Strongest == hub.OneFactor {
+			if v.Required && v.Strongest == core.OneFactor {
 				templ_7745c5c3_Err = problemLine("This hub requires a second factor for publishers and administrators. Add a passkey or an authenticator app.").Render(ctx, templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
@@ -271,7 +271,7 @@ func passkeyList(v *accountSecurityView) templ.Component {
 				return templ_7745c5c3_Err
 			}
 			var templ_7745c5c3_Var13 string
-			templ_7745c5c3_Var13, templ_7745c5c3_Err = templ.JoinStringErrs(hub.Plural(len(v.Passkeys), "passkey"))
+			templ_7745c5c3_Var13, templ_7745c5c3_Err = templ.JoinStringErrs(core.Plural(len(v.Passkeys), "passkey"))
 			if templ_7745c5c3_Err != nil {
 				return templ.Error{Err: templ_7745c5c3_Err, FileName: `account_security.templ`, Line: 53, Col: 54}
 			}
@@ -414,7 +414,7 @@ func codeSettings(v *accountSecurityView) templ.Component {
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
-		if v.Strongest > hub.OneFactor {
+		if v.Strongest > core.OneFactor {
 			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 33, "<section class=\"card stack\" aria-labelledby=\"recovery\"><div class=\"between\"><h2 id=\"recovery\">Recovery codes</h2>")
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
@@ -428,7 +428,7 @@ func codeSettings(v *accountSecurityView) templ.Component {
 				return templ_7745c5c3_Err
 			}
 			var templ_7745c5c3_Var17 string
-			templ_7745c5c3_Var17, templ_7745c5c3_Err = templ.JoinStringErrs(hub.Plural(v.RecoveryCodes, "unused code"))
+			templ_7745c5c3_Var17, templ_7745c5c3_Err = templ.JoinStringErrs(core.Plural(v.RecoveryCodes, "unused code"))
 			if templ_7745c5c3_Err != nil {
 				return templ.Error{Err: templ_7745c5c3_Err, FileName: `account_security.templ`, Line: 103, Col: 73}
 			}
@@ -494,7 +494,7 @@ func sessionList(v *accountSecurityView) templ.Component {
 			return templ_7745c5c3_Err
 		}
 		var templ_7745c5c3_Var20 string
-		templ_7745c5c3_Var20, templ_7745c5c3_Err = templ.JoinStringErrs(hub.Plural(len(v.Sessions), "active session"))
+		templ_7745c5c3_Var20, templ_7745c5c3_Err = templ.JoinStringErrs(core.Plural(len(v.Sessions), "active session"))
 		if templ_7745c5c3_Err != nil {
 			return templ.Error{Err: templ_7745c5c3_Err, FileName: `account_security.templ`, Line: 118, Col: 60}
 		}

@@ -8,14 +8,14 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const password = "correct horse battery"
 
-func (s *site) makeAccount(name string, role hub.Role) {
+func (s *site) makeAccount(name string, role core.Role) {
 	s.t.Helper()
-	_, err := s.auth.CreateAccount(s.t.Context(), hub.System("test"), auth.NewAccount{Name: name, Email: name + "@example.com", Password: password, Role: role})
+	_, err := s.auth.CreateAccount(s.t.Context(), core.System("test"), auth.NewAccount{Name: name, Email: name + "@example.com", Password: password, Role: role})
 	must(s.t, err)
 }
 
@@ -43,7 +43,7 @@ func TestSetup(t *testing.T) {
 	has(t, "all errors at once", s.page("POST", "/setup", form("Big Boss", "nowhere", "short"), 422), `id="name-error"`, `id="email-error"`, `id="password-error"`)
 	hasNot(t, "the password is not sent back", page, `value="short"`)
 	has(t, "a hostile name", s.page("POST", "/setup", form(`"><script>`, "boss@example.com", password), 422), "&lt;script&gt;")
-	s.makeAccount("acme", hub.RoleUser)
+	s.makeAccount("acme", core.RoleUser)
 	has(t, "a name that is taken", s.page("POST", "/setup", form("acme", "boss@example.com", password), 422), `value="acme"`, "exists")
 	has(t, "done", s.page("POST", "/setup", form("boss", "boss@example.com", password), 201), "Welcome, boss", "mcpm login --user boss")
 	has(t, "signed in at once", s.page("GET", "/account", nil, 200), "boss@example.com")
@@ -52,7 +52,7 @@ func TestSetup(t *testing.T) {
 	hasNot(t, "it is no withdrawn version", used, "taken back")
 	has(t, "used, sending", s.page("POST", "/setup", form("boss2", "boss2@example.com", password), 410), "This setup link has expired")
 
-	if a, err := s.store.Account(t.Context(), "boss"); err != nil || a.Role != hub.RoleAdmin {
+	if a, err := s.store.Account(t.Context(), "boss"); err != nil || a.Role != core.RoleAdmin {
 		t.Errorf("account %+v %v", a, err)
 	}
 }
@@ -74,7 +74,7 @@ func TestSetupRefuses(t *testing.T) {
 
 func TestLogin(t *testing.T) {
 	s := newSite(t)
-	s.makeAccount("acme", hub.RoleUser)
+	s.makeAccount("acme", core.RoleUser)
 
 	if w := s.send("GET", "/account/keys", nil); w.Code != 303 || w.Header().Get("Location") != "/tools/login?next=%2Faccount%2Fkeys" {
 		t.Errorf("a page of an account: %d %s", w.Code, w.Header().Get("Location"))
@@ -121,7 +121,7 @@ func TestLogin(t *testing.T) {
 // revoked session ends.
 func TestRenew(t *testing.T) {
 	s := newSite(t)
-	s.makeAccount("acme", hub.RoleUser)
+	s.makeAccount("acme", core.RoleUser)
 	s.signIn("acme")
 	delete(s.cookies, "mcphub_access")
 	old := s.cookies["mcphub_renew"]
@@ -146,7 +146,7 @@ func TestRenew(t *testing.T) {
 
 func TestKeys(t *testing.T) {
 	s := newSite(t)
-	s.makeAccount("acme", hub.RoleUser)
+	s.makeAccount("acme", core.RoleUser)
 	s.signIn("acme")
 	has(t, "none", s.page("GET", "/account/keys", nil, 200), "No API keys")
 	page := s.page("POST", "/account/keys", url.Values{"name": {"<b>build"}, "scope": {"publish"}, "ttl": {"90"}}, 201)
@@ -156,7 +156,7 @@ func TestKeys(t *testing.T) {
 		t.Fatalf("no key in %s", page)
 	}
 
-	if a, err := s.auth.Actor(t.Context(), "Bearer "+m[1], ""); err != nil || a.Name != "acme" || !a.Can(hub.ScopePublish) || a.Can(hub.ScopeAdmin) {
+	if a, err := s.auth.Actor(t.Context(), "Bearer "+m[1], ""); err != nil || a.Name != "acme" || !a.Can(core.ScopePublish) || a.Can(core.ScopeAdmin) {
 		t.Errorf("the key is for %+v %v", a, err)
 	}
 
@@ -174,7 +174,7 @@ func TestKeys(t *testing.T) {
 		t.Error("a revoked key works")
 	}
 
-	s.makeAccount("other", hub.RoleUser)
+	s.makeAccount("other", core.RoleUser)
 	stranger := &site{t: t, handler: s.handler, cookies: map[string]string{}}
 	page = s.page("POST", "/account/keys", url.Values{"name": {"mine"}, "scope": {"read"}}, 201)
 	id = regexp.MustCompile(`name="id" value="([^"]+)"`).FindStringSubmatch(page)[1]
@@ -187,7 +187,7 @@ func TestKeys(t *testing.T) {
 // TestChangePassword: a user can change the password with the old one, and stays signed in. Other sessions end.
 func TestChangePassword(t *testing.T) {
 	s := newSite(t)
-	s.makeAccount("acme", hub.RoleUser)
+	s.makeAccount("acme", core.RoleUser)
 	s.signIn("acme")
 	elsewhere := &site{t: t, handler: s.handler, cookies: map[string]string{}}
 	elsewhere.signIn("acme")
@@ -226,7 +226,7 @@ func TestChangePassword(t *testing.T) {
 // TestForeignForms: other sites cannot use a signed-in browser.
 func TestForeignForms(t *testing.T) {
 	s := newSite(t)
-	s.makeAccount("acme", hub.RoleUser)
+	s.makeAccount("acme", core.RoleUser)
 	s.signIn("acme")
 
 	form := url.Values{"name": {"x"}, "scope": {"read"}}
@@ -248,8 +248,8 @@ func TestForeignForms(t *testing.T) {
 
 func TestFeatured(t *testing.T) {
 	s := filled(t)
-	s.makeAccount("acme", hub.RoleUser)
-	s.makeAccount("boss", hub.RoleAdmin)
+	s.makeAccount("acme", core.RoleUser)
+	s.makeAccount("boss", core.RoleAdmin)
 	s.signIn("acme")
 	s.page("GET", "/account/featured", nil, 403)
 	s.page("POST", "/account/featured", url.Values{"names": {"@acme/db"}}, 403)

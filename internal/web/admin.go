@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/a-h/templ"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Setting is a setting of the hub, with secrets masked.
@@ -24,10 +24,10 @@ func (s *site) adminRoutes(mux router) {
 	s.console(mux, console{path: "/admin", show: s.adminPeople, actions: map[string]consoleAction{
 		"standing": {confirm: true, run: func(c *consoleRequest) error {
 			if c.field("standing") == disabled {
-				return r.SetStanding(c.ctx, c.actor, c.field("name"), hub.RoleUser, true)
+				return r.SetStanding(c.ctx, c.actor, c.field("name"), core.RoleUser, true)
 			}
 
-			return r.SetStanding(c.ctx, c.actor, c.field("name"), hub.Role(c.field("standing")), false)
+			return r.SetStanding(c.ctx, c.actor, c.field("name"), core.Role(c.field("standing")), false)
 		}},
 	}})
 
@@ -39,7 +39,7 @@ func (s *site) adminRoutes(mux router) {
 
 	s.console(mux, console{path: "/admin/settings", show: func(c *consoleRequest) (templ.Component, error) {
 		if !c.Admin {
-			return nil, hub.Errorf(hub.Forbidden, "this requires an administrator")
+			return nil, core.Errorf(core.Forbidden, "this requires an administrator")
 		}
 
 		c.titled("Administration", "")
@@ -57,7 +57,7 @@ func (s *site) adminRoutes(mux router) {
 
 const disabled = "disabled"
 
-func standingOf(a *hub.Account) string {
+func standingOf(a *core.Account) string {
 	if a.Disabled {
 		return disabled
 	}
@@ -72,7 +72,7 @@ func (s *site) adminPeople(c *consoleRequest) (templ.Component, error) {
 	c.titled("Administration", "")
 
 	all, err := s.Registry.Accounts(c.ctx, c.actor)
-	all = slices.DeleteFunc(all, func(a *hub.Account) bool {
+	all = slices.DeleteFunc(all, func(a *core.Account) bool {
 		return !strings.Contains(a.Name+" "+a.Email+" "+standingOf(a), strings.ToLower(c.filter()))
 	})
 
@@ -85,7 +85,7 @@ func (s *site) adminNamespaces(c *consoleRequest) (templ.Component, error) {
 	c.titled("Administration", "")
 
 	accounts, err := s.Registry.Accounts(c.ctx, c.actor)
-	namespaces, other := s.Registry.AllNamespaces(c.ctx, c.actor, c.filter(), hub.NoLimit)
+	namespaces, other := s.Registry.AllNamespaces(c.ctx, c.actor, c.filter(), core.NoLimit)
 	rows, p := paged(c.Request, namespaces)
 
 	owners := map[string]string{}
@@ -99,8 +99,8 @@ func (s *site) adminNamespaces(c *consoleRequest) (templ.Component, error) {
 func (s *site) adminJobs(c *consoleRequest) (templ.Component, error) {
 	c.titled("Administration", "")
 
-	jobs, err := s.Registry.Queue(c.ctx, c.actor, hub.NoLimit)
-	failed := slices.DeleteFunc(slices.Clone(jobs), func(j hub.QueuedJob) bool { return !j.Parked })
+	jobs, err := s.Registry.Queue(c.ctx, c.actor, core.NoLimit)
+	failed := slices.DeleteFunc(slices.Clone(jobs), func(j core.QueuedJob) bool { return !j.Parked })
 	rows, p := paged(c.Request, failed)
 
 	return adminJobsPage(c, rows, p, len(jobs)-len(failed)), err

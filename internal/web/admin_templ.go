@@ -9,7 +9,7 @@ import "github.com/a-h/templ"
 import templruntime "github.com/a-h/templ/runtime"
 
 import (
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
 
@@ -149,7 +149,7 @@ func filterForm(c *consoleRequest, label string) templ.Component {
 	})
 }
 
-func adminPeoplePage(c *consoleRequest, accounts []*hub.Account, p paging) templ.Component {
+func adminPeoplePage(c *consoleRequest, accounts []*core.Account, p paging) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {
@@ -219,7 +219,7 @@ func adminPeoplePage(c *consoleRequest, accounts []*hub.Account, p paging) templ
 						if templ_7745c5c3_Err != nil {
 							return templ_7745c5c3_Err
 						}
-						if a.Role == hub.RoleOrganization {
+						if a.Role == core.RoleOrganization {
 							templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 9, "<a href=\"")
 							if templ_7745c5c3_Err != nil {
 								return templ_7745c5c3_Err
@@ -307,7 +307,7 @@ func adminPeoplePage(c *consoleRequest, accounts []*hub.Account, p paging) templ
 						if templ_7745c5c3_Err != nil {
 							return templ_7745c5c3_Err
 						}
-						if a.Role == hub.RoleOrganization || a.ID == c.actor.AccountID {
+						if a.Role == core.RoleOrganization || a.ID == c.actor.AccountID {
 							var templ_7745c5c3_Var17 string
 							templ_7745c5c3_Var17, templ_7745c5c3_Err = templ.JoinStringErrs(string(a.Role))
 							if templ_7745c5c3_Err != nil {
@@ -376,7 +376,7 @@ func adminPeoplePage(c *consoleRequest, accounts []*hub.Account, p paging) templ
 	})
 }
 
-func adminNamespacesPage(c *consoleRequest, namespaces []hub.Namespace, p paging, owners map[string]string) templ.Component {
+func adminNamespacesPage(c *consoleRequest, namespaces []core.Namespace, p paging, owners map[string]string) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {
@@ -682,7 +682,7 @@ func adminSettingsPage(c *consoleRequest, settings []Setting) templ.Component {
 	})
 }
 
-func adminJobsPage(c *consoleRequest, failed []hub.QueuedJob, p paging, others int) templ.Component {
+func adminJobsPage(c *consoleRequest, failed []core.QueuedJob, p paging, others int) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {
@@ -836,7 +836,7 @@ func adminJobsPage(c *consoleRequest, failed []hub.QueuedJob, p paging, others i
 				}
 				return nil
 			})
-			templ_7745c5c3_Err = consoleSection("jobs", "Failed jobs", "These versions stay unpublished because their checks could not run. Waiting or running: "+hub.Plural(others, "job")+".").Render(templ.WithChildren(ctx, templ_7745c5c3_Var36), templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = consoleSection("jobs", "Failed jobs", "These versions stay unpublished because their checks could not run. Waiting or running: "+core.Plural(others, "job")+".").Render(templ.WithChildren(ctx, templ_7745c5c3_Var36), templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}

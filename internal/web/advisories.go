@@ -12,7 +12,7 @@ import (
 
 	"github.com/a-h/templ"
 	"github.com/mcphub/mcphub/internal/advisories"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/web/markdown"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
@@ -28,7 +28,7 @@ const (
 )
 
 // editAdvisoriesPath returns the page on which the advisories of a server are written.
-func editAdvisoriesPath(name hub.Name) string { return managePath(name) + "/advisories" }
+func editAdvisoriesPath(name core.Name) string { return managePath(name) + "/advisories" }
 
 func (s *site) advisoryRoutes(mux router) {
 	if s.Advisories == nil {
@@ -76,7 +76,7 @@ func (s *site) advisoryRoutes(mux router) {
 // advisoryIn reads the form of an advisory.
 func advisoryIn(form url.Values) advisories.Content {
 	return advisories.Content{
-		Summary: form.Get("summary"), Details: form.Get("details"), Severity: hub.Risk(form.Get("severity")), CVSS: form.Get("cvss"),
+		Summary: form.Get("summary"), Details: form.Get("details"), Severity: core.Risk(form.Get("severity")), CVSS: form.Get("cvss"),
 		Affected: strings.Split(form.Get("affected"), "\n"), Aliases: listed(form.Get("aliases")), References: strings.Fields(form.Get("references")),
 		Malicious: form.Has("malicious"),
 	}
@@ -117,7 +117,7 @@ func (s *site) editAdvisory(c *consoleRequest) (templ.Component, error) {
 
 	a, err := s.Advisories.Get(c.ctx, c.actor, c.PathValue("advisory"))
 	if err != nil || a.ServerID != srv.ID {
-		return nil, cmp.Or[error](err, hub.Errorf(hub.NotFound, "%s has no such advisory", srv.Name))
+		return nil, cmp.Or[error](err, core.Errorf(core.NotFound, "%s has no such advisory", srv.Name))
 	}
 
 	c.titled(a.ID, "")
@@ -165,7 +165,7 @@ func (s *site) advisory(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	return s.show(w, r, http.StatusOK, advisoryPage(&advisoryView{
-		Frame: s.frame(r, a.ID+": "+a.Summary, a.Summary, a.Path()), Advisory: a, Editable: actor.May(hub.MayMaintain, string(a.Server)),
+		Frame: s.frame(r, a.ID+": "+a.Summary, a.Summary, a.Path()), Advisory: a, Editable: actor.May(core.MayMaintain, string(a.Server)),
 		Details: markdown.Render(a.Details, markdown.Options{Prefix: "details-", Shift: 1}).HTML,
 	}))
 }
@@ -184,7 +184,7 @@ func (s *site) advisoryFeed(w http.ResponseWriter, r *http.Request) error {
 		link := s.BaseURL + a.Path()
 		entries = append(entries, atomEntry{Title: a.Server.String() + ": " + a.Summary + " (" + advisoryWord(a) + ")", ID: link,
 			Updated: a.ModifiedAt.UTC().Format(time.RFC3339), Link: atomLink{Rel: "alternate", Type: "text/html", Href: link},
-			Summary: a.ID + " affects " + strings.Join(a.Affected, ", ") + ". " + oneLine(cmp.Or(a.Reason, hub.WithoutMarkup(a.Details)), 500)})
+			Summary: a.ID + " affects " + strings.Join(a.Affected, ", ") + ". " + oneLine(cmp.Or(a.Reason, core.WithoutMarkup(a.Details)), 500)})
 	}
 
 	return s.sendFeed(w, r, "Security advisories on mcphub", advisoriesPath+".atom", advisoriesPath, entries)
@@ -203,7 +203,7 @@ func (s *site) advisoryArchive(w http.ResponseWriter, r *http.Request) error {
 	for _, a := range all {
 		f, err := archive.CreateHeader(&zip.FileHeader{Name: a.ID + ".json", Method: zip.Deflate, Modified: a.ModifiedAt})
 		if err == nil {
-			_, err = f.Write(hub.JSON(s.Advisories.OSV(a)))
+			_, err = f.Write(core.JSON(s.Advisories.OSV(a)))
 		}
 
 		if err != nil {

@@ -10,7 +10,7 @@ import templruntime "github.com/a-h/templ/runtime"
 
 import (
 	"github.com/mcphub/mcphub/internal/advisories"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/web/ui"
 	"net/url"
 	"strings"
@@ -1042,7 +1042,7 @@ func advisoryEditor(action templ.SafeURL, form url.Values, button string) templ.
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
-		for _, risk := range words(hub.Risks) {
+		for _, risk := range words(core.Risks) {
 			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 76, "<option value=\"")
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
@@ -1135,7 +1135,7 @@ func advisoryEditor(action templ.SafeURL, form url.Values, button string) templ.
 	})
 }
 
-func manageAdvisoriesPage(c *consoleRequest, srv *hub.Server, all []*advisories.Advisory) templ.Component {
+func manageAdvisoriesPage(c *consoleRequest, srv *core.Server, all []*advisories.Advisory) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {

@@ -10,7 +10,7 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/capability"
 	"github.com/mcphub/mcphub/internal/registry"
@@ -60,7 +60,7 @@ func (s *site) approval(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	v := &approvalView{accountView: frame, Review: review, OfName: review.ForAdmin(actor)}
-	if !v.OfName && !actor.Confirmed(hub.PasskeyFactor, s.Now()) {
+	if !v.OfName && !actor.Confirmed(core.PasskeyFactor, s.Now()) {
 		v.Confirm = confirmationFor(registry.ErrConfirmPasskey, registry.ReviewPath(review.Version.ID))
 	}
 
@@ -77,9 +77,9 @@ func (s *site) approval(w http.ResponseWriter, r *http.Request) error {
 }
 
 // compareWith compares a version with an earlier one, which may be nil. Everything in a first version is new.
-func (s *site) compareWith(ctx context.Context, v *approvalView, old *hub.Version) error {
+func (s *site) compareWith(ctx context.Context, v *approvalView, old *core.Version) error {
 	if v.First = old == nil; v.First {
-		old = &hub.Version{Manifest: []byte("{}")}
+		old = &core.Version{Manifest: []byte("{}")}
 	}
 
 	v.Changes = &compareView{Old: old, New: v.Review.Version}
@@ -92,7 +92,7 @@ func (s *site) compareWith(ctx context.Context, v *approvalView, old *hub.Versio
 		hosts [2][]string
 	)
 
-	for i, version := range []*hub.Version{old, v.Review.Version} {
+	for i, version := range []*core.Version{old, v.Review.Version} {
 		m, _, err := manifest.Parse(version.Manifest)
 		if err != nil {
 			return err
@@ -205,7 +205,7 @@ func (s *site) approveVersion(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	if v.State == hub.InReview {
+	if v.State == core.InReview {
 		return s.redirect(w, http.StatusSeeOther, "/account/approvals")
 	}
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/a-h/templ"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/wire"
 )
@@ -27,7 +27,7 @@ func (s *site) auditRoutes(mux router) {
 }
 
 // auditQuery reads the filters. Days are in UTC, and both count.
-func auditQuery(r *http.Request, limit int) (q hub.EventQuery, err error) {
+func auditQuery(r *http.Request, limit int) (q core.EventQuery, err error) {
 	values := r.URL.Query()
 	q.Text, q.Limit = cleanQuery(values.Get("q")), limit
 	q.Before, _ = strconv.ParseInt(values.Get("before"), 10, 64) // else the first page
@@ -35,7 +35,7 @@ func auditQuery(r *http.Request, limit int) (q hub.EventQuery, err error) {
 	for name, day := range map[string]*time.Time{"from": &q.Since, "to": &q.Until} {
 		if text := values.Get(name); text != "" {
 			if *day, err = time.Parse(time.DateOnly, text); err != nil {
-				return q, hub.Errorf(hub.Invalid, "%.20q is not a day", text).WithHint("write it as 2026-12-31")
+				return q, core.Errorf(core.Invalid, "%.20q is not a day", text).WithHint("write it as 2026-12-31")
 			}
 		}
 	}

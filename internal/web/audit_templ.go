@@ -9,7 +9,7 @@ import "github.com/a-h/templ"
 import templruntime "github.com/a-h/templ/runtime"
 
 import (
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"net/url"
 	"strconv"
 	"time"
@@ -62,7 +62,7 @@ func auditPage(c *consoleRequest, parent, path string, tabs []choice, table temp
 	})
 }
 
-func auditTable(c *consoleRequest, events []hub.Event, filters url.Values) templ.Component {
+func auditTable(c *consoleRequest, events []core.Event, filters url.Values) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {

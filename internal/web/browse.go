@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/search"
 	"github.com/mcphub/mcphub/internal/web/ui"
@@ -16,19 +16,19 @@ import (
 type category = registry.Category
 
 type order struct {
-	key   hub.Sort
+	key   core.Sort
 	label string
 }
 
 // sorts are the orders of lists. The first one that tells servers apart is the default: by installs, or else by name.
-var sorts = []order{{hub.SortInstalls, "Most installed"}, {hub.SortName, "Name"}, {hub.SortUpdated, "Recently updated"}, {hub.SortScore, "Metadata"}}
+var sorts = []order{{core.SortInstalls, "Most installed"}, {core.SortName, "Name"}, {core.SortUpdated, "Recently updated"}, {core.SortScore, "Metadata"}}
 
 // list shows one page of a list from the store. What narrows it leads to a search.
-func (s *site) list(r *http.Request, path string, q hub.ServerQuery, v *resultsView) error {
+func (s *site) list(r *http.Request, path string, q core.ServerQuery, v *resultsView) error {
 	params := r.URL.Query()
 	shown := shownPages(params)
 
-	q.Sort, q.Limit, q.After = hub.Sort(params.Get("sort")), shown*pageSize+1, ui.ParsePlace(params.Get("after"))
+	q.Sort, q.Limit, q.After = core.Sort(params.Get("sort")), shown*pageSize+1, ui.ParsePlace(params.Get("after"))
 	if q.After != nil { // a part that follows on those that are shown
 		q.Limit = pageSize + 1
 	}
@@ -39,8 +39,8 @@ func (s *site) list(r *http.Request, path string, q hub.ServerQuery, v *resultsV
 	}
 
 	if !slices.ContainsFunc(sorts, func(o order) bool { return o.key == q.Sort }) {
-		if q.Sort = hub.SortName; installed {
-			q.Sort = hub.SortInstalls
+		if q.Sort = core.SortName; installed {
+			q.Sort = core.SortInstalls
 		}
 	}
 
@@ -53,7 +53,7 @@ func (s *site) list(r *http.Request, path string, q hub.ServerQuery, v *resultsV
 
 	base := url.Values{}
 	if q.Scope != "" {
-		base.Set(string(hub.FacetPublisher), q.Scope)
+		base.Set(string(core.FacetPublisher), q.Scope)
 	}
 
 	found, err := s.Search.Find(r.Context(), search.Query{Filter: filterOf(base), Limit: 1, Facets: facetNames()})
@@ -65,7 +65,7 @@ func (s *site) list(r *http.Request, path string, q hub.ServerQuery, v *resultsV
 	v.Chosen = nil
 
 	for _, sort := range sorts {
-		if sort.key == hub.SortInstalls && !installed && q.Sort != sort.key {
+		if sort.key == core.SortInstalls && !installed && q.Sort != sort.key {
 			continue // all alike
 		}
 
@@ -77,7 +77,7 @@ func (s *site) list(r *http.Request, path string, q hub.ServerQuery, v *resultsV
 		last := rows[len(rows)-1]
 
 		at := ui.Place{Name: last.Name, Micros: last.UpdatedAt.UnixMicro(), Number: last.Installs}
-		if q.Sort == hub.SortScore {
+		if q.Sort == core.SortScore {
 			at.Number = int64(last.Score)
 		}
 
@@ -124,7 +124,7 @@ func (s *site) browse(w http.ResponseWriter, r *http.Request) error {
 	v := &resultsView{Frame: s.frame(r, "All servers", "Browse all MCP servers on this hub.", "/servers"), Heading: "All servers"}
 
 	v.Feed = "/feed.atom"
-	if err := s.list(r, "/servers", hub.ServerQuery{}, v); err != nil {
+	if err := s.list(r, "/servers", core.ServerQuery{}, v); err != nil {
 		return err
 	}
 
@@ -145,11 +145,11 @@ func (s *site) publisher(w http.ResponseWriter, r *http.Request) error {
 	scope := strings.TrimPrefix(given, "@")
 	if current, err := s.Registry.CurrentScope(r.Context(), scope); err == nil && !strings.EqualFold(current, scope) {
 		scope = current
-	} else if err != nil && hub.KindOf(err) != hub.Invalid {
+	} else if err != nil && core.KindOf(err) != core.Invalid {
 		return err
 	}
 
-	spelled := strings.TrimSuffix(hub.Name(scope+"/x").String(), "/x")
+	spelled := strings.TrimSuffix(core.Name(scope+"/x").String(), "/x")
 
 	path := "/publishers/" + url.PathEscape(spelled)
 	if given != spelled {
@@ -157,12 +157,12 @@ func (s *site) publisher(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	v := &resultsView{Frame: s.frame(r, spelled, "MCP servers published by "+spelled+".", path), Heading: spelled, Lede: "Servers from this publisher"}
-	if err := s.list(r, path, hub.ServerQuery{Scope: scope}, v); err != nil {
+	if err := s.list(r, path, core.ServerQuery{Scope: scope}, v); err != nil {
 		return err
 	}
 
 	if len(v.Hits) == 0 && r.URL.Query().Get("after") == "" {
-		return hub.Errorf(hub.NotFound, "No publisher named %s.", oneLine(spelled, 100)).WithHint("check the spelling")
+		return core.Errorf(core.NotFound, "No publisher named %s.", oneLine(spelled, 100)).WithHint("check the spelling")
 	}
 
 	return s.show(w, r, http.StatusOK, resultsPage(v))
@@ -170,7 +170,7 @@ func (s *site) publisher(w http.ResponseWriter, r *http.Request) error {
 
 // list replaces the categories that publishers wrote with those of the hub, which are also on the first page.
 func (v *resultsView) list(categories []category) {
-	i := slices.IndexFunc(v.Facets, func(f facetGroup) bool { return f.Name == string(hub.FacetCategory) })
+	i := slices.IndexFunc(v.Facets, func(f facetGroup) bool { return f.Name == string(core.FacetCategory) })
 	if i < 0 || len(categories) == 0 {
 		return
 	}
@@ -199,7 +199,7 @@ func (s *site) categories(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (s *site) category(w http.ResponseWriter, r *http.Request) error {
-	u, ids, err := s.directory.InCategory(r.Context(), r.PathValue("use"), hub.MaxSearch)
+	u, ids, err := s.directory.InCategory(r.Context(), r.PathValue("use"), core.MaxSearch)
 	if err != nil {
 		return err
 	}
@@ -209,7 +209,7 @@ func (s *site) category(w http.ResponseWriter, r *http.Request) error {
 	v.Section = "browse"
 
 	if u.Servers > len(ids) {
-		v.Lede += " These are the " + hub.Thousands(len(ids)) + " most popular of " + hub.Plural(u.Servers, "server") + "; search to find others."
+		v.Lede += " These are the " + core.Thousands(len(ids)) + " most popular of " + core.Plural(u.Servers, "server") + "; search to find others."
 	}
 
 	found, err := s.find(w, r, path, search.Query{Filter: filterOf(r.URL.Query()), Among: ids}, v)
@@ -224,7 +224,7 @@ type capabilitiesView struct {
 	*ui.Frame
 	Prefix string
 	Types  []choice
-	Rows   []hub.CapabilityCount
+	Rows   []core.CapabilityCount
 	Next   string
 }
 
@@ -232,7 +232,7 @@ const capabilityRows = 100
 
 func (s *site) capabilities(w http.ResponseWriter, r *http.Request) error {
 	params := r.URL.Query()
-	q := hub.CapabilityQuery{Type: hub.CapabilityType(params.Get("type")), Prefix: cleanQuery(params.Get("prefix")), Limit: capabilityRows + 1}
+	q := core.CapabilityQuery{Type: core.CapabilityType(params.Get("type")), Prefix: cleanQuery(params.Get("prefix")), Limit: capabilityRows + 1}
 	v := &capabilitiesView{Frame: s.frame(r, "Tools, resources, and prompts", "Browse the tools, resources, and prompts of MCP servers.", "/capabilities"), Prefix: q.Prefix}
 	v.Section = "browse"
 
@@ -249,7 +249,7 @@ func (s *site) capabilities(w http.ResponseWriter, r *http.Request) error {
 	if n, name, ok := strings.Cut(params.Get("after"), " "); ok {
 		kind, name, _ := strings.Cut(name, " ")
 		if servers, err := strconv.Atoi(n); err == nil {
-			q.After = &hub.CapabilityCount{Servers: servers, Type: hub.CapabilityType(kind), Name: name}
+			q.After = &core.CapabilityCount{Servers: servers, Type: core.CapabilityType(kind), Name: name}
 		}
 	}
 
@@ -273,7 +273,7 @@ func (s *site) capabilities(w http.ResponseWriter, r *http.Request) error {
 
 type capabilityView struct {
 	*ui.Frame
-	Type  hub.CapabilityType
+	Type  core.CapabilityType
 	Name  string
 	Total int
 	Rows  []offer
@@ -281,17 +281,17 @@ type capabilityView struct {
 
 // offer is a capability as one server declares it.
 type offer struct {
-	*hub.Server
-	Capability hub.Capability
+	*core.Server
+	Capability core.Capability
 }
 
 // capability shows the servers that offer one tool, resource or prompt.
 func (s *site) capability(w http.ResponseWriter, r *http.Request) error {
-	kind, name := hub.CapabilityType(r.PathValue("type")), r.PathValue("name")
+	kind, name := core.CapabilityType(r.PathValue("type")), r.PathValue("name")
 	v := &capabilityView{Frame: s.frame(r, string(kind)+" "+name, "MCP servers with the "+string(kind)+" "+name+".", capabilityPath(kind, name)), Type: kind, Name: name}
 	v.Section = "browse"
 
-	counts, err := s.Registry.Capabilities(r.Context(), hub.CapabilityQuery{Type: kind, Prefix: name, Limit: 500})
+	counts, err := s.Registry.Capabilities(r.Context(), core.CapabilityQuery{Type: kind, Prefix: name, Limit: 500})
 	if err != nil {
 		return err
 	}
@@ -303,12 +303,12 @@ func (s *site) capability(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	if v.Total == 0 {
-		return hub.Errorf(hub.NotFound, "No server has a %s named %s.", oneLine(string(kind), 20), oneLine(name, 100)).WithHint("check the spelling, including upper and lower case")
+		return core.Errorf(core.NotFound, "No server has a %s named %s.", oneLine(string(kind), 20), oneLine(name, 100)).WithHint("check the spelling, including upper and lower case")
 	}
 
-	facet := map[hub.CapabilityType]hub.Facet{hub.Tool: hub.FacetTool, hub.Resource: hub.FacetResource, hub.Prompt: hub.FacetPrompt}[kind]
+	facet := map[core.CapabilityType]core.Facet{core.Tool: core.FacetTool, core.Resource: core.FacetResource, core.Prompt: core.FacetPrompt}[kind]
 
-	found, err := s.Search.Find(r.Context(), search.Query{Filter: hub.Labels{facet: {name}}, Limit: 40})
+	found, err := s.Search.Find(r.Context(), search.Query{Filter: core.Labels{facet: {name}}, Limit: 40})
 	if err != nil {
 		return err
 	}
@@ -331,6 +331,6 @@ func (s *site) capability(w http.ResponseWriter, r *http.Request) error {
 	return s.show(w, r, http.StatusOK, capabilityPage(v))
 }
 
-func capabilityPath(kind hub.CapabilityType, name string) string {
+func capabilityPath(kind core.CapabilityType, name string) string {
 	return "/capabilities/" + url.PathEscape(string(kind)) + "/" + url.PathEscape(name)
 }

@@ -9,7 +9,7 @@ import "github.com/a-h/templ"
 import templruntime "github.com/a-h/templ/runtime"
 
 import (
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest/capability"
 	"github.com/mcphub/mcphub/internal/web/describe"
 	"github.com/mcphub/mcphub/internal/web/ui"
@@ -177,19 +177,19 @@ func capabilitiesTab(v *serverView) templ.Component {
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = capGroup(v, "Tools", v.ofType(hub.Tool)).Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = capGroup(v, "Tools", v.ofType(core.Tool)).Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = capGroup(v, "Resources", v.ofType(hub.Resource)).Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = capGroup(v, "Resources", v.ofType(core.Resource)).Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = capGroup(v, "Prompts", v.ofType(hub.Prompt)).Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = capGroup(v, "Prompts", v.ofType(core.Prompt)).Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			if len(v.ofType(hub.Tool))+len(v.ofType(hub.Resource))+len(v.ofType(hub.Prompt)) == 0 {
+			if len(v.ofType(core.Tool))+len(v.ofType(core.Resource))+len(v.ofType(core.Prompt)) == 0 {
 				templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 17, "<p class=\"quiet\">No matches for “")
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
@@ -221,7 +221,7 @@ func capabilitiesTab(v *serverView) templ.Component {
 const filterFrom = 8
 
 // capMarks says what a tool does by its own account.
-func capMarks(c hub.Capability) templ.Component {
+func capMarks(c core.Capability) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {
@@ -259,7 +259,7 @@ func capMarks(c hub.Capability) templ.Component {
 	})
 }
 
-func capGroup(v *serverView, heading string, list []hub.Capability) templ.Component {
+func capGroup(v *serverView, heading string, list []core.Capability) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {
@@ -368,7 +368,7 @@ func capGroup(v *serverView, heading string, list []hub.Capability) templ.Compon
 	})
 }
 
-func capName(c hub.Capability) templ.Component {
+func capName(c core.Capability) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {
@@ -423,7 +423,7 @@ func capName(c hub.Capability) templ.Component {
 	})
 }
 
-func capDetails(v *serverView, c hub.Capability) templ.Component {
+func capDetails(v *serverView, c core.Capability) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {
@@ -562,7 +562,7 @@ func capDetails(v *serverView, c hub.Capability) templ.Component {
 	})
 }
 
-func tryLink(v *serverView, c hub.Capability) templ.Component {
+func tryLink(v *serverView, c core.Capability) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {
@@ -583,7 +583,7 @@ func tryLink(v *serverView, c hub.Capability) templ.Component {
 			templ_7745c5c3_Var18 = templ.NopComponent
 		}
 		ctx = templ.ClearChildren(ctx)
-		if path := v.tryPath(c.Name); path != "" && c.Type == hub.Tool {
+		if path := v.tryPath(c.Name); path != "" && c.Type == core.Tool {
 			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 50, "<p><a class=\"btn btn-sm\" href=\"")
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
@@ -627,7 +627,7 @@ func tryLink(v *serverView, c hub.Capability) templ.Component {
 	})
 }
 
-func fieldTable(fields []capability.Field, c hub.Capability) templ.Component {
+func fieldTable(fields []capability.Field, c core.Capability) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {
@@ -766,7 +766,7 @@ func fieldTable(fields []capability.Field, c hub.Capability) templ.Component {
 					return templ_7745c5c3_Err
 				}
 				var templ_7745c5c3_Var27 string
-				templ_7745c5c3_Var27, templ_7745c5c3_Err = templ.JoinStringErrs(hub.Thousands(len(fields)))
+				templ_7745c5c3_Var27, templ_7745c5c3_Err = templ.JoinStringErrs(core.Thousands(len(fields)))
 				if templ_7745c5c3_Err != nil {
 					return templ.Error{Err: templ_7745c5c3_Err, FileName: `captab.templ`, Line: 200, Col: 63}
 				}
@@ -779,7 +779,7 @@ func fieldTable(fields []capability.Field, c hub.Capability) templ.Component {
 					return templ_7745c5c3_Err
 				}
 			}
-		} else if c.Type == hub.Tool && len(c.Schema) > 0 {
+		} else if c.Type == core.Tool && len(c.Schema) > 0 {
 			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 69, "<p class=\"quiet\">No inputs.</p>")
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err

@@ -3,7 +3,7 @@ package web
 import (
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // The size of the chart in units of its view box.
@@ -22,11 +22,11 @@ type chart struct {
 // chartBar is one day.
 type chartBar struct {
 	X, Y, W, H int
-	hub.DayCount
+	core.DayCount
 }
 
 // newChart lays out the last n days up to now. A chart without installs has no bars.
-func newChart(days []hub.DayCount, n int, now time.Time) chart {
+func newChart(days []core.DayCount, n int, now time.Time) chart {
 	today := now.UTC().Truncate(24 * time.Hour)
 
 	c := chart{From: today.AddDate(0, 0, 1-n), To: today}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/capability"
 	"github.com/mcphub/mcphub/internal/web/describe"
@@ -17,9 +17,9 @@ import (
 // compareView is two versions side by side.
 type compareView struct {
 	*ui.Frame
-	Server   *hub.Server
-	Old, New *hub.Version
-	Versions []*hub.Version
+	Server   *core.Server
+	Old, New *core.Version
+	Versions []*core.Version
 	By       []lineChange // who published them
 	Asks     []lineChange
 	Inputs   []lineChange
@@ -52,9 +52,9 @@ func (s *site) compare(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	v.Versions = slices.DeleteFunc(v.Versions, func(x *hub.Version) bool { return x.State == hub.Unpublished })
+	v.Versions = slices.DeleteFunc(v.Versions, func(x *core.Version) bool { return x.State == core.Unpublished })
 	if len(v.Versions) < 2 {
-		return hub.Errorf(hub.NotFound, "%s has only one version, so there is nothing to compare.", srv.Name)
+		return core.Errorf(core.NotFound, "%s has only one version, so there is nothing to compare.", srv.Name)
 	}
 
 	from, to := r.URL.Query().Get("from"), r.URL.Query().Get("to")
@@ -176,11 +176,11 @@ func (v *compareView) newAsks() string {
 func worksWith(m *manifest.Manifest) []string {
 	out := []string{"any operating system"}
 	if systems := manifest.Systems(m); len(systems) > 0 {
-		out = strings.Split(labels(hub.FacetPlatform, systems), ", ")
+		out = strings.Split(labels(core.FacetPlatform, systems), ", ")
 	}
 
 	for _, h := range m.Hosts {
-		out = append(out, labels(hub.FacetHost, []string{h}))
+		out = append(out, labels(core.FacetHost, []string{h}))
 	}
 
 	for _, e := range sorted(m.Engines) {
@@ -191,7 +191,7 @@ func worksWith(m *manifest.Manifest) []string {
 }
 
 // publishedBy says who published a version, as far as it is known.
-func publishedBy(v *hub.Version) string {
+func publishedBy(v *core.Version) string {
 	switch {
 	case v.Mirrored:
 		return "imported"

@@ -6,7 +6,7 @@ import (
 	"net/url"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/oauth"
 	"github.com/mcphub/mcphub/internal/sso"
 )
@@ -63,7 +63,7 @@ func (s *site) changeConnections(change func(w http.ResponseWriter, r *http.Requ
 		switch err = change(w, r, form.Get("id")); {
 		case errors.Is(err, auth.ErrConfirm):
 			return s.redirect(w, http.StatusSeeOther, "/login/confirm"+back)
-		case hub.KindOf(err) == hub.Conflict:
+		case core.KindOf(err) == core.Conflict:
 			return s.showConnections(w, r, http.StatusConflict, err.Error())
 		}
 

@@ -9,7 +9,7 @@ import "github.com/a-h/templ"
 import templruntime "github.com/a-h/templ/runtime"
 
 import (
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/oauth"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
@@ -449,7 +449,7 @@ func accessLabel(a oauth.Access) string {
 	switch {
 	case a.Resource != "":
 		return "Read, MCP only"
-	case a.Scope == hub.ScopePublish:
+	case a.Scope == core.ScopePublish:
 		return "Read and publish"
 	}
 

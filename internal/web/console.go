@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/a-h/templ"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
@@ -31,7 +31,7 @@ type consoleAction struct {
 type consoleRequest struct {
 	*accountView
 	*http.Request
-	actor hub.Actor
+	actor core.Actor
 	ctx   context.Context
 	here  string // path of the page
 	next  string // where an action leads
@@ -43,7 +43,7 @@ func (c *consoleRequest) field(name string) string { return strings.TrimSpace(c.
 // action returns the address of a form.
 func (c *consoleRequest) action(name string) templ.SafeURL { return c.To(c.here + "/" + name) }
 
-func (c *consoleRequest) may(p hub.Permission, target string) bool { return c.actor.May(p, target) }
+func (c *consoleRequest) may(p core.Permission, target string) bool { return c.actor.May(p, target) }
 
 // titled sets the title and the tab of the page.
 func (c *consoleRequest) titled(title, tab string) { c.Title, c.Tab = title, tab }
@@ -111,8 +111,8 @@ func (s *site) act(w http.ResponseWriter, c *consoleRequest, page console, actio
 		return s.redirect(w, http.StatusSeeOther, "/login/confirm?passkey=1&next="+url.QueryEscape(c.here))
 	}
 
-	e, ok := errors.AsType[*hub.Error](err)
-	if !ok || e.Kind != hub.Invalid && e.Kind != hub.Exists && e.Kind != hub.Conflict && e.Kind != hub.NotFound {
+	e, ok := errors.AsType[*core.Error](err)
+	if !ok || e.Kind != core.Invalid && e.Kind != core.Exists && e.Kind != core.Conflict && e.Kind != core.NotFound {
 		return err
 	}
 
@@ -124,7 +124,7 @@ func (s *site) act(w http.ResponseWriter, c *consoleRequest, page console, actio
 // typedAgain returns an error unless a form repeats the name of what it deletes.
 func (c *consoleRequest) typedAgain(name string) error {
 	if !strings.EqualFold(strings.TrimPrefix(c.field("again"), "@"), name) {
-		return hub.Errorf(hub.Invalid, "nothing was deleted").WithHint("type %s to confirm", name)
+		return core.Errorf(core.Invalid, "nothing was deleted").WithHint("type %s to confirm", name)
 	}
 
 	return nil
@@ -137,7 +137,7 @@ func (s *site) visit(w http.ResponseWriter, r *http.Request) *http.Request {
 		return r
 	}
 
-	return known.WithContext(hub.WithViewer(known.Context(), visitorOf(known).Viewer()))
+	return known.WithContext(core.WithViewer(known.Context(), visitorOf(known).Viewer()))
 }
 
 // forVisitor serves what is no page, but depends on the visitor.
@@ -147,7 +147,7 @@ func (s *site) forVisitor(next http.HandlerFunc) http.HandlerFunc {
 
 // cachingFor returns a Cache-Control header that keeps what a visitor may see from shared caches.
 func cachingFor(r *http.Request, age string) string {
-	if hub.ViewerOf(r.Context()).Public() {
+	if core.ViewerOf(r.Context()).Public() {
 		return "public, max-age=" + age
 	}
 
@@ -164,9 +164,9 @@ func words[T ~string](values []T) []string {
 }
 
 // managePath returns the page on which a server is managed.
-func managePath(name hub.Name) string {
+func managePath(name core.Name) string {
 	return "/manage" + strings.TrimPrefix(ui.ServerPath(name), "/servers")
 }
 
 // shownScope returns "@acme" or "com.acme".
-func shownScope(scope string) string { return strings.TrimSuffix(hub.Name(scope+"/x").String(), "/x") }
+func shownScope(scope string) string { return strings.TrimSuffix(core.Name(scope+"/x").String(), "/x") }

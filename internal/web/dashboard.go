@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
@@ -31,7 +31,7 @@ func (s *site) mine(w http.ResponseWriter, r *http.Request) error {
 	v.Feedback = make([]registry.Feedback, len(v.Servers))
 
 	for i, srv := range v.Servers {
-		if !actor.May(hub.MayPublish, string(srv.Name)) {
+		if !actor.May(core.MayPublish, string(srv.Name)) {
 			continue
 		}
 
@@ -55,17 +55,17 @@ func (s *site) mine(w http.ResponseWriter, r *http.Request) error {
 const expiresSoon = 7 * 24 * time.Hour
 
 // alerts returns what a publisher should look at, each with its page.
-func (s *site) alerts(ctx context.Context, actor hub.Actor, v *accountView) (alerts []choice, err error) {
+func (s *site) alerts(ctx context.Context, actor core.Actor, v *accountView) (alerts []choice, err error) {
 	add := func(path, text string) { alerts = append(alerts, choice{Label: text, URL: path}) }
 
 	for i, srv := range v.Servers {
-		if srv.Latest.State == hub.Quarantined {
+		if srv.Latest.State == core.Quarantined {
 			add(managePath(srv.Name), srv.Name.String()+" "+srv.Latest.Version+" is quarantined")
 		}
 
-		reports := slices.DeleteFunc(slices.Clone(v.Feedback[i].Reports), func(r hub.Report) bool { return r.Version != srv.Latest.Version })
+		reports := slices.DeleteFunc(slices.Clone(v.Feedback[i].Reports), func(r core.Report) bool { return r.Version != srv.Latest.Version })
 		if len(reports) > 0 {
-			add(ui.ServerPath(srv.Name)+"/report", hub.Plural(len(reports), "report")+" about "+srv.Name.String()+" "+srv.Latest.Version)
+			add(ui.ServerPath(srv.Name)+"/report", core.Plural(len(reports), "report")+" about "+srv.Name.String()+" "+srv.Latest.Version)
 		}
 	}
 
@@ -75,7 +75,7 @@ func (s *site) alerts(ctx context.Context, actor hub.Actor, v *accountView) (ale
 	}
 
 	if len(reviews) > 0 {
-		add("/account/approvals", "Waiting for approval: "+hub.Plural(len(reviews), "version"))
+		add("/account/approvals", "Waiting for approval: "+core.Plural(len(reviews), "version"))
 	}
 
 	offers, _, err := s.Registry.Offers(ctx, actor)
@@ -104,7 +104,7 @@ func (s *site) featured(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	if !actor.Admin() {
-		return hub.Errorf(hub.Forbidden, "only administrators can change featured servers")
+		return core.Errorf(core.Forbidden, "only administrators can change featured servers")
 	}
 
 	list, err := s.Registry.Featured(r.Context())
@@ -133,7 +133,7 @@ func (s *site) feature(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	v.Names = form.Get("names")
-	if err := s.Registry.Feature(r.Context(), actor, strings.Fields(v.Names)); hub.KindOf(err) == hub.Invalid {
+	if err := s.Registry.Feature(r.Context(), actor, strings.Fields(v.Names)); core.KindOf(err) == core.Invalid {
 		v.Problem, v.Errors = formErrors(err)
 		return s.show(w, r, http.StatusUnprocessableEntity, featuredPage(v))
 	} else if err != nil {

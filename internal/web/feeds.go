@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/web/describe"
 	"github.com/mcphub/mcphub/internal/web/svg"
 	"github.com/mcphub/mcphub/internal/web/ui"
@@ -74,15 +74,15 @@ func marshalXML(v any) ([]byte, error) {
 	return b.Bytes(), err
 }
 
-func (s *site) entry(srv *hub.Server, at time.Time) atomEntry {
+func (s *site) entry(srv *core.Server, at time.Time) atomEntry {
 	link := s.BaseURL + ui.ServerPath(srv.Name)
 
 	return atomEntry{Title: srv.Name.String() + " " + srv.Latest.Version, ID: link + "#" + srv.Latest.Version, Updated: at.UTC().Format(time.RFC3339),
-		Link: atomLink{Rel: "alternate", Type: "text/html", Href: link}, Summary: hub.Plain(srv.Description)}
+		Link: atomLink{Rel: "alternate", Type: "text/html", Href: link}, Summary: core.Plain(srv.Description)}
 }
 
 func (s *site) changesFeed(w http.ResponseWriter, r *http.Request) error {
-	servers, err := s.Registry.Servers(r.Context(), hub.ServerQuery{Sort: hub.SortUpdated, Limit: feedSize})
+	servers, err := s.Registry.Servers(r.Context(), core.ServerQuery{Sort: core.SortUpdated, Limit: feedSize})
 	if err != nil {
 		return err
 	}
@@ -176,8 +176,8 @@ func (s *site) versionsFeed(w http.ResponseWriter, r *http.Request) error {
 	for _, v := range versions {
 		link := s.BaseURL + ui.VersionPath(srv.Name, v.Version)
 
-		e := atomEntry{Title: srv.Name.String() + " " + v.Version, ID: link, Updated: v.UpdatedAt.UTC().Format(time.RFC3339), Link: atomLink{Rel: "alternate", Type: "text/html", Href: link}, Summary: hub.Plain(srv.Description)}
-		if v.State != hub.Published {
+		e := atomEntry{Title: srv.Name.String() + " " + v.Version, ID: link, Updated: v.UpdatedAt.UTC().Format(time.RFC3339), Link: atomLink{Rel: "alternate", Type: "text/html", Href: link}, Summary: core.Plain(srv.Description)}
+		if v.State != core.Published {
 			e.Title += " (" + string(v.State) + ")"
 			e.Summary = describe.Sentence(v.Message)
 		}
@@ -313,13 +313,13 @@ func (s *site) serverCard(w http.ResponseWriter, r *http.Request) error {
 		drawn.Description = ""
 	}
 
-	c := svg.Card{Title: ui.DisplayTitle(&drawn), Name: srv.Name.String(), Text: hub.Plain(drawn.Description), Initials: ui.Letter(&drawn), Hue: ui.Hue(srv.Name)}
+	c := svg.Card{Title: ui.DisplayTitle(&drawn), Name: srv.Name.String(), Text: core.Plain(drawn.Description), Initials: ui.Letter(&drawn), Hue: ui.Hue(srv.Name)}
 	if label := ui.VersionLabel(srv.Latest.Version); label == srv.Latest.Version {
 		c.Facts = append(c.Facts, "version "+label)
 	}
 
 	if srv.Latest.Tools > 0 {
-		c.Facts = append(c.Facts, hub.Plural(srv.Latest.Tools, "tool"))
+		c.Facts = append(c.Facts, core.Plural(srv.Latest.Tools, "tool"))
 	}
 
 	if srv.License != "" {
@@ -345,7 +345,7 @@ func (s *site) badge(w http.ResponseWriter, r *http.Request) error {
 
 	switch r.PathValue("kind") {
 	case "version.svg":
-		kind := map[hub.State]string{hub.Deprecated: "amber", hub.Yanked: "amber", hub.Quarantined: "red", hub.Unpublished: "red"}[srv.Latest.State]
+		kind := map[core.State]string{core.Deprecated: "amber", core.Yanked: "amber", core.Quarantined: "red", core.Unpublished: "red"}[srv.Latest.State]
 
 		label := ui.VersionLabel(srv.Latest.Version)
 		if label == srv.Latest.Version {

@@ -5,15 +5,15 @@ import (
 
 	"github.com/a-h/templ"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // fieldErrors are what is wrong with the fields of a form, in their order.
-type fieldErrors []hub.Issue
+type fieldErrors []core.Issue
 
 // formErrors returns the errors that belong to fields, or else the message for the whole form.
 func formErrors(err error) (problem string, fields fieldErrors) {
-	e := new(hub.Error)
+	e := new(core.Error)
 	if errors.As(err, &e) && len(e.Issues) > 0 {
 		return "", e.Issues
 	}

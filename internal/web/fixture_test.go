@@ -18,7 +18,7 @@ import (
 	"github.com/mcphub/mcphub/internal/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/backend/memcache"
 	"github.com/mcphub/mcphub/internal/backend/sqlstore"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/limiter"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/search"
@@ -35,7 +35,7 @@ type site struct {
 	auth     *auth.Service
 	registry *registry.Service
 	store    *sqlstore.Store
-	index    hub.Index
+	index    core.Index
 	search   *search.Service
 	cookies  map[string]string
 }
@@ -218,10 +218,10 @@ func (s *site) publish(name, version, description, more string) {
 		more += `, "servers": {"notes": {"url": "https://notes.example.com/mcp", "transport": "streamable-http"}}`
 	}
 
-	owner := hub.System("test")
-	owner.Namespaces = []string{hub.Name(strings.TrimPrefix(name, "@")).Scope()}
-	_, err := s.registry.Publish(s.t.Context(), owner, registry.Publish{Format: hub.FormatMCP, Manifest: fmt.Appendf(nil,
-		`{"name": %q, "version": %q, "title": %q, "description": %q, "license": "MIT"%s}`, name, version, strings.ToUpper(hub.Name(name).Base()), description, more)})
+	owner := core.System("test")
+	owner.Namespaces = []string{core.Name(strings.TrimPrefix(name, "@")).Scope()}
+	_, err := s.registry.Publish(s.t.Context(), owner, registry.Publish{Format: core.FormatMCP, Manifest: fmt.Appendf(nil,
+		`{"name": %q, "version": %q, "title": %q, "description": %q, "license": "MIT"%s}`, name, version, strings.ToUpper(core.Name(name).Base()), description, more)})
 	must(s.t, err)
 }
 

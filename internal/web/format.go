@@ -9,8 +9,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/search"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
@@ -18,15 +18,15 @@ import (
 // The functions that templates use to format values.
 
 // scopeOf is a namespace as people write it.
-func scopeOf(n hub.Name) string { return strings.TrimSuffix(hub.Name(n.Scope()+"/x").String(), "/x") }
+func scopeOf(n core.Name) string { return strings.TrimSuffix(core.Name(n.Scope()+"/x").String(), "/x") }
 
-func publisherPath(n hub.Name) string { return "/publishers/" + url.PathEscape(scopeOf(n)) }
+func publisherPath(n core.Name) string { return "/publishers/" + url.PathEscape(scopeOf(n)) }
 
 // namePath is the path of a server that is named in a text.
-func namePath(name string) string { return ui.ServerPath(hub.Name(strings.TrimPrefix(name, "@"))) }
+func namePath(name string) string { return ui.ServerPath(core.Name(strings.TrimPrefix(name, "@"))) }
 
 // capID is the address of a capability on its page.
-func capID(c hub.Capability) string {
+func capID(c core.Capability) string {
 	return string(c.Type) + "-" + strings.Map(func(r rune) rune {
 		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '-' || r == '_' || r == '.' {
 			return r
@@ -54,7 +54,7 @@ func sorted(m map[string]string) [][2]string {
 }
 
 // labels lists values of a facet as people write them.
-func labels(f hub.Facet, values []string) string {
+func labels(f core.Facet, values []string) string {
 	out := make([]string, len(values))
 	for i, v := range values {
 		out[i] = ui.FacetLabel(f, search.NormalizeValue(f, v))
@@ -107,19 +107,19 @@ func packageWords(kinds []string) string {
 }
 
 // catalogName is the catalog that lists a server: "Docker MCP catalog".
-func catalogName(srv *hub.Server) string {
+func catalogName(srv *core.Server) string {
 	if srv.Origin == "" {
 		return "this hub"
 	}
 
-	return strings.TrimPrefix(hub.OriginName(srv.Origin), "the ")
+	return strings.TrimPrefix(core.OriginName(srv.Origin), "the ")
 }
 
-func withdrawn(versions []*hub.Version) []*hub.Version {
-	var out []*hub.Version
+func withdrawn(versions []*core.Version) []*core.Version {
+	var out []*core.Version
 
 	for _, v := range versions {
-		if v.State != hub.Published {
+		if v.State != core.Published {
 			out = append(out, v)
 		}
 	}
@@ -128,7 +128,7 @@ func withdrawn(versions []*hub.Version) []*hub.Version {
 }
 
 // capabilityHeading names the kinds of capabilities that a version has: "Tools and prompts".
-func capabilityHeading(f hub.LatestFacts) string {
+func capabilityHeading(f core.LatestFacts) string {
 	var kinds []string
 
 	for _, kind := range []struct {
@@ -144,7 +144,7 @@ func capabilityHeading(f hub.LatestFacts) string {
 		return "Tools"
 	}
 
-	return capitalize(hub.List(kinds))
+	return capitalize(core.List(kinds))
 }
 
 func capitalize(s string) string {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
@@ -14,11 +14,11 @@ type homeView struct {
 	*ui.Frame
 	registry.Overview
 	Ways        []McpmWay
-	Popular     []*hub.Server
+	Popular     []*core.Server
 	Chosen      bool // Popular was chosen by administrators; else it is known or installed by many
-	Newest      []*hub.Server
-	Trending    []*hub.Server // most installed recently
-	Updated     []*hub.Server
+	Newest      []*core.Server
+	Trending    []*core.Server // most installed recently
+	Updated     []*core.Server
 	Withdrawals []registry.Withdrawal
 }
 
@@ -46,7 +46,7 @@ func (s *site) home(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	installed, err := s.Registry.Servers(ctx, hub.ServerQuery{Sort: hub.SortInstalls, Limit: maxInstalled})
+	installed, err := s.Registry.Servers(ctx, core.ServerQuery{Sort: core.SortInstalls, Limit: maxInstalled})
 	if err != nil {
 		return err
 	}
@@ -88,7 +88,7 @@ func (s *site) newest(ctx context.Context, v *homeView) error {
 		return err
 	}
 
-	updated, err := s.Registry.Servers(ctx, hub.ServerQuery{Sort: hub.SortUpdated, Limit: 2 * homeShort})
+	updated, err := s.Registry.Servers(ctx, core.ServerQuery{Sort: core.SortUpdated, Limit: 2 * homeShort})
 	if err != nil {
 		return err
 	}
@@ -103,10 +103,10 @@ func (s *site) newest(ctx context.Context, v *homeView) error {
 }
 
 // shortList returns the first few servers, one for each package.
-func (s *site) shortList(ctx context.Context, list []*hub.Server) ([]*hub.Server, error) {
+func (s *site) shortList(ctx context.Context, list []*core.Server) ([]*core.Server, error) {
 	merged, err := s.Search.WithoutCopies(ctx, list)
 
-	var out []*hub.Server
+	var out []*core.Server
 	for _, res := range merged[:min(homeShort, len(merged))] { // a selection, with a link to all
 		out = append(out, res.Server)
 	}

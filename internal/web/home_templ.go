@@ -9,7 +9,7 @@ import "github.com/a-h/templ"
 import templruntime "github.com/a-h/templ/runtime"
 
 import (
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/web/describe"
 	"github.com/mcphub/mcphub/internal/web/ui"
 	"net/url"
@@ -199,7 +199,7 @@ func homePage(v *homeView) templ.Component {
 					}
 					return nil
 				})
-				templ_7745c5c3_Err = ui.Section("popular", popularHeading(v), "All "+hub.Plural(int(v.Servers), "server"), v.To("/servers")).Render(templ.WithChildren(ctx, templ_7745c5c3_Var8), templ_7745c5c3_Buffer)
+				templ_7745c5c3_Err = ui.Section("popular", popularHeading(v), "All "+core.Plural(int(v.Servers), "server"), v.To("/servers")).Render(templ.WithChildren(ctx, templ_7745c5c3_Var8), templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
@@ -435,7 +435,7 @@ func categoryGrid(s *ui.Site, list []category) templ.Component {
 				return templ_7745c5c3_Err
 			}
 			var templ_7745c5c3_Var17 string
-			templ_7745c5c3_Var17, templ_7745c5c3_Err = templ.JoinStringErrs(hub.Thousands(int64(u.Servers)))
+			templ_7745c5c3_Var17, templ_7745c5c3_Err = templ.JoinStringErrs(core.Thousands(int64(u.Servers)))
 			if templ_7745c5c3_Err != nil {
 				return templ.Error{Err: templ_7745c5c3_Err, FileName: `home.templ`, Line: 121, Col: 54}
 			}
@@ -456,7 +456,7 @@ func categoryGrid(s *ui.Site, list []category) templ.Component {
 	})
 }
 
-func shortList(s *ui.Site, heading string, servers []*hub.Server, more, what string) templ.Component {
+func shortList(s *ui.Site, heading string, servers []*core.Server, more, what string) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {

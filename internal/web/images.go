@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/bundle"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/web/markdown"
 	"github.com/mcphub/mcphub/internal/web/pictures"
@@ -52,8 +52,8 @@ func (s *site) icon(w http.ResponseWriter, r *http.Request) {
 }
 
 // iconOf returns the icon of a server from its bundle, or from the host that it names.
-func (s *site) iconOf(ctx context.Context, srv *hub.Server) (*pictures.Picture, error) {
-	none := hub.Errorf(hub.NotFound, "the server has no icon")
+func (s *site) iconOf(ctx context.Context, srv *core.Server) (*pictures.Picture, error) {
+	none := core.Errorf(core.NotFound, "the server has no icon")
 
 	if !strings.HasPrefix(srv.Icon, "/") || s.Pictures == nil {
 		if srv.Icon == "" || !s.Pictures.Remote() {
@@ -127,7 +127,7 @@ func (s *site) servable(v *serverView, src string) bool {
 }
 
 // inBundle reports whether an address in a readme is that of a file beside it.
-func inBundle(v *hub.Version, u *url.URL) bool {
+func inBundle(v *core.Version, u *url.URL) bool {
 	return v.Bundle != nil && u.Scheme == "" && u.Host == "" && u.Path != ""
 }
 
@@ -160,7 +160,7 @@ func (s *site) picture(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case err == nil:
 		sendPicture(w, r, p)
-	case hub.KindOf(err) == hub.Forbidden && !errors.Is(err, context.Canceled):
+	case core.KindOf(err) == core.Forbidden && !errors.Is(err, context.Canceled):
 		http.Error(w, "the picture is not available", http.StatusForbidden)
 	default:
 		http.NotFound(w, r)
@@ -194,7 +194,7 @@ func (s *site) pictureOf(r *http.Request) (*pictures.Picture, error) {
 
 	u, err := url.Parse(src)
 	if err != nil || src == "" {
-		return nil, hub.Errorf(hub.NotFound, "the readme has no such picture")
+		return nil, core.Errorf(core.NotFound, "the readme has no such picture")
 	}
 
 	if !inBundle(v.Version, u) {
@@ -241,5 +241,5 @@ func (s *site) fileInBundle(ctx context.Context, v *serverView, name string, lim
 		return b, nil
 	}
 
-	return nil, errors.Join(err, hub.Errorf(hub.NotFound, "the bundle has no such picture"))
+	return nil, errors.Join(err, core.Errorf(core.NotFound, "the bundle has no such picture"))
 }

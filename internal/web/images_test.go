@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/bundle"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/web"
 	"github.com/mcphub/mcphub/internal/web/pictures"
@@ -57,11 +57,11 @@ func TestPictures(t *testing.T) {
 	_, err = bundle.Write(&packed, dir, files, bundle.Options{})
 	must(t, err)
 
-	owner := hub.System("test")
+	owner := core.System("test")
 	owner.Namespaces = []string{"acme"}
 	manifest, err := os.ReadFile(filepath.Join(dir, "mcp.json"))
 	must(t, err)
-	_, err = s.registry.Publish(t.Context(), owner, registry.Publish{Format: hub.FormatMCP, Manifest: manifest, Bundle: &packed})
+	_, err = s.registry.Publish(t.Context(), owner, registry.Publish{Format: core.FormatMCP, Manifest: manifest, Bundle: &packed})
 	must(t, err)
 
 	ctx, stop := context.WithCancel(t.Context())

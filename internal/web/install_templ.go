@@ -9,8 +9,8 @@ import "github.com/a-h/templ"
 import templruntime "github.com/a-h/templ/runtime"
 
 import (
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
 
@@ -187,7 +187,7 @@ func needs(v *serverView) templ.Component {
 				return templ_7745c5c3_Err
 			}
 			var templ_7745c5c3_Var7 string
-			templ_7745c5c3_Var7, templ_7745c5c3_Err = templ.JoinStringErrs(hub.List(names))
+			templ_7745c5c3_Var7, templ_7745c5c3_Err = templ.JoinStringErrs(core.List(names))
 			if templ_7745c5c3_Err != nil {
 				return templ.Error{Err: templ_7745c5c3_Err, FileName: `install.templ`, Line: 43, Col: 29}
 			}
@@ -244,7 +244,7 @@ func needs(v *serverView) templ.Component {
 				return templ_7745c5c3_Err
 			}
 			var templ_7745c5c3_Var11 string
-			templ_7745c5c3_Var11, templ_7745c5c3_Err = templ.JoinStringErrs(hub.Plural(len(v.Inputs), "optional setting"))
+			templ_7745c5c3_Var11, templ_7745c5c3_Err = templ.JoinStringErrs(core.Plural(len(v.Inputs), "optional setting"))
 			if templ_7745c5c3_Err != nil {
 				return templ.Error{Err: templ_7745c5c3_Err, FileName: `install.templ`, Line: 46, Col: 130}
 			}
@@ -626,7 +626,7 @@ func getMCPM(ways []McpmWay) templ.Component {
 }
 
 // alsoListed names the catalogs that have other entries for a package.
-func alsoListed(s *ui.Site, list []*hub.Server) templ.Component {
+func alsoListed(s *ui.Site, list []*core.Server) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func (s *site) keyRoutes(mux router) {
@@ -18,7 +18,7 @@ func (s *site) keyRoutes(mux router) {
 
 type keysView struct {
 	*accountView
-	Keys   []*hub.Token
+	Keys   []*core.Token
 	Secret string     // of a new key, shown once
 	Grants []choice   // scopes that can be given to a key; URL is the value
 	Form   url.Values // of the key that was not made
@@ -33,14 +33,14 @@ func (s *site) keys(w http.ResponseWriter, r *http.Request) error {
 	return s.showKeys(w, r, http.StatusOK, &keysView{accountView: v}, actor)
 }
 
-func (s *site) showKeys(w http.ResponseWriter, r *http.Request, status int, v *keysView, actor hub.Actor) error {
+func (s *site) showKeys(w http.ResponseWriter, r *http.Request, status int, v *keysView, actor core.Actor) error {
 	var err error
 	if v.Keys, err = s.Auth.Keys(r.Context(), actor); err != nil {
 		return err
 	}
 
 	for _, c := range []choice{{Label: "Read", URL: "read"}, {Label: "Read and publish", URL: "publish", Selected: true}, {Label: "Full access", URL: "admin"}} {
-		if actor.Can(hub.Scope(c.URL)) {
+		if actor.Can(core.Scope(c.URL)) {
 			v.Grants = append(v.Grants, c)
 		}
 	}
@@ -74,15 +74,15 @@ func (s *site) newKey(w http.ResponseWriter, r *http.Request) error {
 
 	v := &keysView{accountView: frame, Form: form}
 
-	key := auth.KeyRequest{Name: strings.TrimSpace(form.Get("name")), Scopes: []hub.Scope{hub.Scope(form.Get("scope"))}, TTL: ttl,
-		Limit: hub.Limit{Targets: listed(form.Get("targets")), Addresses: listed(form.Get("addresses"))}}
+	key := auth.KeyRequest{Name: strings.TrimSpace(form.Get("name")), Scopes: []core.Scope{core.Scope(form.Get("scope"))}, TTL: ttl,
+		Limit: core.Limit{Targets: listed(form.Get("targets")), Addresses: listed(form.Get("addresses"))}}
 	for _, action := range form["action"] {
-		key.Limit.Actions = append(key.Limit.Actions, hub.Permission(action))
+		key.Limit.Actions = append(key.Limit.Actions, core.Permission(action))
 	}
 
 	_, secret, err := s.Auth.CreateKey(r.Context(), actor, key)
-	switch kind := hub.KindOf(err); {
-	case kind == hub.Invalid || kind == hub.Forbidden:
+	switch kind := core.KindOf(err); {
+	case kind == core.Invalid || kind == core.Forbidden:
 		v.Problem = err.Error()
 		return s.showKeys(w, r, problemStatus[kind], v, actor)
 	case err != nil:
@@ -104,7 +104,7 @@ var keyActions = []choice{
 }
 
 // limitLines describes the limit of a key, which may be nil.
-func limitLines(l *hub.Limit) []string {
+func limitLines(l *core.Limit) []string {
 	if l == nil {
 		return nil
 	}
@@ -139,7 +139,7 @@ func (s *site) revokeKey(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	if err := s.Auth.RevokeKey(r.Context(), actor, form.Get("id")); err != nil && hub.KindOf(err) != hub.NotFound {
+	if err := s.Auth.RevokeKey(r.Context(), actor, form.Get("id")); err != nil && core.KindOf(err) != core.NotFound {
 		return err
 	}
 

@@ -9,7 +9,7 @@ import "github.com/a-h/templ"
 import templruntime "github.com/a-h/templ/runtime"
 
 import (
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/web/ui"
 	"slices"
 	"strings"
@@ -308,7 +308,7 @@ func keysTab(v *keysView) templ.Component {
 				return templ_7745c5c3_Err
 			}
 			var templ_7745c5c3_Var13 string
-			templ_7745c5c3_Var13, templ_7745c5c3_Err = templ.JoinStringErrs(hub.Plural(len(v.Keys), "key"))
+			templ_7745c5c3_Var13, templ_7745c5c3_Err = templ.JoinStringErrs(core.Plural(len(v.Keys), "key"))
 			if templ_7745c5c3_Err != nil {
 				return templ.Error{Err: templ_7745c5c3_Err, FileName: `keys.templ`, Line: 72, Col: 47}
 			}
@@ -517,7 +517,7 @@ func keysTab(v *keysView) templ.Component {
 	})
 }
 
-func scopeWords(scopes []hub.Scope) string {
+func scopeWords(scopes []core.Scope) string {
 	var out []string
 	for _, s := range scopes {
 		out = append(out, string(s))

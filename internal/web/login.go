@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
 
@@ -46,12 +46,12 @@ func proofOf(form url.Values) auth.Proof {
 
 // refusedProof returns what to show in the form if err is about the user's proof, and "" otherwise.
 func refusedProof(err error) string {
-	switch kind := hub.KindOf(err); {
+	switch kind := core.KindOf(err); {
 	case errors.Is(err, auth.ErrCodeRequired):
 		return "Enter a code or use a passkey."
-	case kind == hub.Gone:
+	case kind == core.Gone:
 		return "This page has expired. Try again."
-	case kind == hub.Unauthenticated:
+	case kind == core.Unauthenticated:
 		return err.Error()
 	}
 
@@ -120,7 +120,7 @@ func (s *site) loginWithPasskey(w http.ResponseWriter, r *http.Request, p auth.P
 }
 
 func (s *site) loginWithPassword(w http.ResponseWriter, r *http.Request, user, password, next string) error {
-	var acc *hub.Account
+	var acc *core.Account
 
 	err := s.attempt(r, user, func() (err error) {
 		acc, err = s.Auth.CheckPassword(r.Context(), user, password)
@@ -134,12 +134,12 @@ func (s *site) loginWithPassword(w http.ResponseWriter, r *http.Request, user, p
 		next = "/account/password?leaked&next=" + url.QueryEscape(next)
 	}
 
-	return s.finishLogin(w, r, acc, hub.Login{Method: auth.MethodPassword}, next)
+	return s.finishLogin(w, r, acc, core.Login{Method: auth.MethodPassword}, next)
 }
 
 // finishLogin continues a sign-in whose first factor was checked. It asks for the second one if the account has one and l
 // lacks it, and otherwise starts the session.
-func (s *site) finishLogin(w http.ResponseWriter, r *http.Request, acc *hub.Account, l hub.Login, next string) error {
+func (s *site) finishLogin(w http.ResponseWriter, r *http.Request, acc *core.Account, l core.Login, next string) error {
 	ticket, err := s.Auth.BeginSecondStep(r.Context(), acc, l)
 	if err != nil {
 		return err
@@ -179,7 +179,7 @@ func (s *site) secondFactorForm(w http.ResponseWriter, r *http.Request) error {
 
 func (s *site) showSecondFactor(w http.ResponseWriter, r *http.Request, status int, v *loginView) error {
 	acc, challenge, err := s.Auth.SecondStep(r.Context(), secondStepOf(r))
-	if hub.KindOf(err) == hub.Gone {
+	if core.KindOf(err) == core.Gone {
 		return s.redirect(w, http.StatusSeeOther, "/login?next="+url.QueryEscape(v.Next))
 	}
 

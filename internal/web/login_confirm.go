@@ -7,7 +7,7 @@ import (
 	"net/url"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Values of the parameter "passkey" of /login/confirm.
@@ -69,8 +69,8 @@ func (s *site) confirmLogin(w http.ResponseWriter, r *http.Request) error {
 
 // renewScopes drops the access token of an administrator whose session may just have gained a second factor. The next request
 // gets a token with the admin scope.
-func (s *site) renewScopes(w http.ResponseWriter, actor hub.Actor) {
-	if actor.Role == hub.RoleAdmin && !actor.Admin() {
+func (s *site) renewScopes(w http.ResponseWriter, actor core.Actor) {
+	if actor.Role == core.RoleAdmin && !actor.Admin() {
 		s.setCookie(w, accessCookie, "", -1)
 	}
 }
@@ -96,7 +96,7 @@ func (s *site) showConfirm(w http.ResponseWriter, r *http.Request, status int, v
 	switch {
 	case demand == demandPasskey:
 		v.LackPasskey = v.Passkey == nil
-	case f.Strongest > hub.OneFactor:
+	case f.Strongest > core.OneFactor:
 		v.Code = codeLabel(f.TOTP && demand != passkeyOrRecovery)
 	case acc.PasswordHash != "" && !s.Auth.ProvidersOnly():
 		v.Password = true

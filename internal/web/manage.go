@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/a-h/templ"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
@@ -13,7 +13,7 @@ func (s *site) manageRoutes(mux router) {
 	r := s.Registry
 
 	share := consoleAction{confirm: true, run: func(c *consoleRequest) error {
-		return r.Share(c.ctx, c.actor, c.target(), c.field("holder"), hub.MemberRole(c.field("role")))
+		return r.Share(c.ctx, c.actor, c.target(), c.field("holder"), core.MemberRole(c.field("role")))
 	}}
 
 	s.console(mux, console{path: "/manage/{scope}", show: s.manageNamespace, actions: map[string]consoleAction{
@@ -38,7 +38,7 @@ func (s *site) manageRoutes(mux router) {
 			offer, err := r.MoveServer(c.ctx, c.actor, c.target(), c.field("name"))
 			if offer != nil {
 				c.next = registry.OffersPath + "?saved"
-			} else if name, err := hub.ParseName(c.field("name")); err == nil {
+			} else if name, err := core.ParseName(c.field("name")); err == nil {
 				c.next = managePath(name) + "?saved"
 			}
 
@@ -56,13 +56,13 @@ func (s *site) manageRoutes(mux router) {
 }
 
 // stateVerbs are the changes of a version.
-var stateVerbs = map[string]hub.State{"deprecate": hub.Deprecated, "yank": hub.Yanked, "unpublish": hub.Unpublished, "restore": hub.Published}
+var stateVerbs = map[string]core.State{"deprecate": core.Deprecated, "yank": core.Yanked, "unpublish": core.Unpublished, "restore": core.Published}
 
 // verbsFor returns the changes that are possible for a version.
-func verbsFor(c *consoleRequest, v *hub.Version) (verbs []string) {
+func verbsFor(c *consoleRequest, v *core.Version) (verbs []string) {
 	for _, verb := range []string{"deprecate", "yank", "restore", "unpublish"} {
 		to := stateVerbs[verb]
-		if to != v.State && v.State.CanBecome(to) && (to != hub.Unpublished || c.Now().Sub(v.PublishedAt) <= hub.UnpublishWindow) {
+		if to != v.State && v.State.CanBecome(to) && (to != core.Unpublished || c.Now().Sub(v.PublishedAt) <= core.UnpublishWindow) {
 			verbs = append(verbs, verb)
 		}
 	}
@@ -78,22 +78,22 @@ func (c *consoleRequest) target() string {
 // managedView is a namespace or a server for someone with a role for it.
 type managedView struct {
 	Manages, Maintains bool
-	Visibility         hub.Visibility
-	Shares             []hub.Share
+	Visibility         core.Visibility
+	Shares             []core.Share
 	Paging             paging // of the servers or versions
 
 	Scope        string
 	Transferable bool
-	Servers      []*hub.Server
+	Servers      []*core.Server
 
-	Server   *hub.Server
-	Versions []*hub.Version
+	Server   *core.Server
+	Versions []*core.Version
 	Installs chart
 	Feedback registry.Feedback
 }
 
 func (s *site) managed(c *consoleRequest, target string) (v *managedView, err error) {
-	v = &managedView{Manages: c.may(hub.MayManage, target), Maintains: c.may(hub.MayMaintain, target)}
+	v = &managedView{Manages: c.may(core.MayManage, target), Maintains: c.may(core.MayMaintain, target)}
 	if v.Manages {
 		v.Shares, err = s.Registry.Shares(c.ctx, c.actor, target)
 	}
@@ -102,7 +102,7 @@ func (s *site) managed(c *consoleRequest, target string) (v *managedView, err er
 }
 
 func (s *site) manageNamespace(c *consoleRequest) (templ.Component, error) {
-	n, err := s.Registry.ManagedNamespace(c.ctx, c.actor, hub.MayRead, c.target())
+	n, err := s.Registry.ManagedNamespace(c.ctx, c.actor, core.MayRead, c.target())
 	if err != nil {
 		return nil, err
 	}
@@ -126,7 +126,7 @@ func (s *site) manageNamespace(c *consoleRequest) (templ.Component, error) {
 }
 
 func (s *site) manageServer(c *consoleRequest) (templ.Component, error) {
-	srv, err := s.Registry.Managed(c.ctx, c.actor, hub.MayRead, c.target())
+	srv, err := s.Registry.Managed(c.ctx, c.actor, core.MayRead, c.target())
 	if err != nil {
 		return nil, err
 	}
@@ -148,7 +148,7 @@ func (s *site) manageServer(c *consoleRequest) (templ.Component, error) {
 	days, err := s.Registry.InstallsByDay(c.ctx, srv.ID, chartDays)
 	v.Installs, failed[1] = newChart(days, chartDays, s.Now()), err
 
-	if c.may(hub.MayPublish, string(srv.Name)) {
+	if c.may(core.MayPublish, string(srv.Name)) {
 		v.Feedback, failed[2] = s.Registry.Feedback(c.ctx, c.actor, srv)
 	}
 

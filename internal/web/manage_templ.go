@@ -9,7 +9,7 @@ import "github.com/a-h/templ"
 import templruntime "github.com/a-h/templ/runtime"
 
 import (
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/web/ui"
 	"maps"
 	"slices"
@@ -170,7 +170,7 @@ func namespacePage(c *consoleRequest, v *managedView) templ.Component {
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
-				if c.may(hub.MayAudit, v.Scope) {
+				if c.may(core.MayAudit, v.Scope) {
 					templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 10, "<p><a href=\"")
 					if templ_7745c5c3_Err != nil {
 						return templ_7745c5c3_Err
@@ -320,7 +320,7 @@ func visibilityForm(c *consoleRequest, v *managedView) templ.Component {
 				}()
 			}
 			ctx = templ.InitializeContext(ctx)
-			templ_7745c5c3_Err = rowSelect("visibility", "Visibility", words(hub.Visibilities), string(v.Visibility)).Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = rowSelect("visibility", "Visibility", words(core.Visibilities), string(v.Visibility)).Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
@@ -422,7 +422,7 @@ func sharesSection(c *consoleRequest, v *managedView) templ.Component {
 					}
 					return nil
 				})
-				templ_7745c5c3_Err = consoleTable(hub.Plural(len(v.Shares), "share"), "Person or team", "Role", "Action").Render(templ.WithChildren(ctx, templ_7745c5c3_Var18), templ_7745c5c3_Buffer)
+				templ_7745c5c3_Err = consoleTable(core.Plural(len(v.Shares), "share"), "Person or team", "Role", "Action").Render(templ.WithChildren(ctx, templ_7745c5c3_Var18), templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
@@ -451,7 +451,7 @@ func sharesSection(c *consoleRequest, v *managedView) templ.Component {
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
-				templ_7745c5c3_Err = rowSelect("role", "Role", words(hub.MemberRoles[1:]), "reader").Render(ctx, templ_7745c5c3_Buffer)
+				templ_7745c5c3_Err = rowSelect("role", "Role", words(core.MemberRoles[1:]), "reader").Render(ctx, templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
@@ -574,7 +574,7 @@ func manageServerPage(c *consoleRequest, v *managedView) templ.Component {
 				return templ_7745c5c3_Err
 			}
 			var templ_7745c5c3_Var29 string
-			templ_7745c5c3_Var29, templ_7745c5c3_Err = templ.JoinStringErrs(hub.Plural(len(v.Feedback.Reports), "report"))
+			templ_7745c5c3_Var29, templ_7745c5c3_Err = templ.JoinStringErrs(core.Plural(len(v.Feedback.Reports), "report"))
 			if templ_7745c5c3_Err != nil {
 				return templ.Error{Err: templ_7745c5c3_Err, FileName: `manage.templ`, Line: 84, Col: 113}
 			}
@@ -612,7 +612,7 @@ func manageServerPage(c *consoleRequest, v *managedView) templ.Component {
 				}
 				return nil
 			})
-			templ_7745c5c3_Err = consoleSection("installs", "Installs", hub.Plural(v.Installs.Total, "install")+" in the last "+itoa(chartDays)+" days. Only users who enable analytics are counted.").Render(templ.WithChildren(ctx, templ_7745c5c3_Var30), templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = consoleSection("installs", "Installs", core.Plural(v.Installs.Total, "install")+" in the last "+itoa(chartDays)+" days. Only users who enable analytics are counted.").Render(templ.WithChildren(ctx, templ_7745c5c3_Var30), templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
@@ -977,7 +977,7 @@ func tagActions(c *consoleRequest, v *managedView) templ.Component {
 				}
 				return nil
 			})
-			templ_7745c5c3_Err = consoleTable(hub.Plural(len(v.Server.DistTags), "tag"), "Tag", "Version", "Action").Render(templ.WithChildren(ctx, templ_7745c5c3_Var44), templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = consoleTable(core.Plural(len(v.Server.DistTags), "tag"), "Tag", "Version", "Action").Render(templ.WithChildren(ctx, templ_7745c5c3_Var44), templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/docs"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/web/markdown"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
@@ -220,7 +220,7 @@ func (s *site) docs(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	if v.Page == nil {
-		return hub.Errorf(hub.NotFound, "The documentation has no page named %s.", oneLine(slug, 60))
+		return core.Errorf(core.NotFound, "The documentation has no page named %s.", oneLine(slug, 60))
 	}
 
 	v.Frame = s.frame(r, v.Page.Title, v.Page.Lede, "/docs/"+slug)
@@ -245,7 +245,7 @@ func (s *site) start(w http.ResponseWriter, r *http.Request) error {
 	if id := r.PathValue("host"); id != "" {
 		h, ok := hosts.ByID(id)
 		if !ok {
-			return hub.Errorf(hub.NotFound, "Unknown application %s.", oneLine(id, 60)).WithHint("any application that can run MCP servers from a command works with: mcpm run NAME")
+			return core.Errorf(core.NotFound, "Unknown application %s.", oneLine(id, 60)).WithHint("any application that can run MCP servers from a command works with: mcpm run NAME")
 		}
 
 		v.Host, v.Chosen, v.Example = h, true, string(hosts.Example(h))

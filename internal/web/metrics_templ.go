@@ -9,7 +9,7 @@ import "github.com/a-h/templ"
 import templruntime "github.com/a-h/templ/runtime"
 
 import (
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
 
@@ -75,7 +75,7 @@ func metricsTab(v *serverView) templ.Component {
 			return templ_7745c5c3_Err
 		}
 		var templ_7745c5c3_Var4 string
-		templ_7745c5c3_Var4, templ_7745c5c3_Err = templ.JoinStringErrs(hub.Thousands(v.Downloads) + " in the last " + itoa(chartDays) + " days. The hub counts each time that mcpm fetches a version, also in CI.")
+		templ_7745c5c3_Var4, templ_7745c5c3_Err = templ.JoinStringErrs(core.Thousands(v.Downloads) + " in the last " + itoa(chartDays) + " days. The hub counts each time that mcpm fetches a version, also in CI.")
 		if templ_7745c5c3_Err != nil {
 			return templ.Error{Err: templ_7745c5c3_Err, FileName: `metrics.templ`, Line: 16, Col: 160}
 		}
@@ -102,7 +102,7 @@ func metricsTab(v *serverView) templ.Component {
 				return templ_7745c5c3_Err
 			}
 			var templ_7745c5c3_Var5 string
-			templ_7745c5c3_Var5, templ_7745c5c3_Err = templ.JoinStringErrs(" total, " + hub.Thousands(v.Installs.Total) + " in the last " + itoa(chartDays) + " days. Only users who enable analytics are counted.")
+			templ_7745c5c3_Var5, templ_7745c5c3_Err = templ.JoinStringErrs(" total, " + core.Thousands(v.Installs.Total) + " in the last " + itoa(chartDays) + " days. Only users who enable analytics are counted.")
 			if templ_7745c5c3_Err != nil {
 				return templ.Error{Err: templ_7745c5c3_Err, FileName: `metrics.templ`, Line: 23, Col: 142}
 			}
@@ -127,7 +127,7 @@ func metricsTab(v *serverView) templ.Component {
 	})
 }
 
-func qualityPart(p hub.QualityPart) templ.Component {
+func qualityPart(p core.QualityPart) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {
@@ -342,7 +342,7 @@ func installChart(c chart) templ.Component {
 				return templ_7745c5c3_Err
 			}
 			var templ_7745c5c3_Var15 string
-			templ_7745c5c3_Var15, templ_7745c5c3_Err = templ.JoinStringErrs("Installs per day, " + c.From.Format("January 2, 2006") + " to " + c.To.Format("January 2, 2006") + ", at most " + hub.Thousands(c.Most) + " a day")
+			templ_7745c5c3_Var15, templ_7745c5c3_Err = templ.JoinStringErrs("Installs per day, " + c.From.Format("January 2, 2006") + " to " + c.To.Format("January 2, 2006") + ", at most " + core.Thousands(c.Most) + " a day")
 			if templ_7745c5c3_Err != nil {
 				return templ.Error{Err: templ_7745c5c3_Err, FileName: `metrics.templ`, Line: 69, Col: 257}
 			}
@@ -412,7 +412,7 @@ func installChart(c chart) templ.Component {
 					return templ_7745c5c3_Err
 				}
 				var templ_7745c5c3_Var20 string
-				templ_7745c5c3_Var20, templ_7745c5c3_Err = templ.JoinStringErrs(b.Day.Format("January 2, 2006") + ": " + hub.Thousands(b.Count))
+				templ_7745c5c3_Var20, templ_7745c5c3_Err = templ.JoinStringErrs(b.Day.Format("January 2, 2006") + ": " + core.Thousands(b.Count))
 				if templ_7745c5c3_Err != nil {
 					return templ.Error{Err: templ_7745c5c3_Err, FileName: `metrics.templ`, Line: 71, Col: 156}
 				}
@@ -474,7 +474,7 @@ func installChart(c chart) templ.Component {
 					return templ_7745c5c3_Err
 				}
 				var templ_7745c5c3_Var24 string
-				templ_7745c5c3_Var24, templ_7745c5c3_Err = templ.JoinStringErrs(hub.Thousands(b.Count))
+				templ_7745c5c3_Var24, templ_7745c5c3_Err = templ.JoinStringErrs(core.Thousands(b.Count))
 				if templ_7745c5c3_Err != nil {
 					return templ.Error{Err: templ_7745c5c3_Err, FileName: `metrics.templ`, Line: 84, Col: 105}
 				}

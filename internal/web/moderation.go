@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/a-h/templ"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/security/moderation"
 )
@@ -72,7 +72,7 @@ func (s *site) cases(c *consoleRequest) (templ.Component, error) {
 
 type caseView struct {
 	*moderation.Case
-	State   hub.State
+	State   core.State
 	Changes *approvalView // nil for the publisher
 	Others  []*moderation.Case
 	Barred  string // why this moderator cannot decide
@@ -80,7 +80,7 @@ type caseView struct {
 }
 
 func (s *site) oneCase(c *consoleRequest) (templ.Component, error) {
-	m, ctx := s.Security.Moderation, hub.SeeingAll(c.ctx) // a case decides who reads it
+	m, ctx := s.Security.Moderation, core.SeeingAll(c.ctx) // a case decides who reads it
 
 	found, err := m.Case(c.ctx, c.actor, c.PathValue("id"))
 	if err != nil {
@@ -90,8 +90,8 @@ func (s *site) oneCase(c *consoleRequest) (templ.Component, error) {
 	c.titled(found.Label(), "moderation")
 
 	version, err := s.Security.Store.VersionByID(ctx, found.ID)
-	if hub.KindOf(err) == hub.NotFound { // a rejected version makes way for the next one with its number
-		version, err = &hub.Version{State: hub.Rejected}, nil
+	if core.KindOf(err) == core.NotFound { // a rejected version makes way for the next one with its number
+		version, err = &core.Version{State: core.Rejected}, nil
 	}
 
 	moderator, other := m.Moderates(c.ctx, c.actor)
@@ -99,7 +99,7 @@ func (s *site) oneCase(c *consoleRequest) (templ.Component, error) {
 		return nil, err
 	}
 
-	v := &caseView{Case: found, State: version.State, Appeals: found.Appealable() && c.may(hub.MayPublish, string(found.Name))}
+	v := &caseView{Case: found, State: version.State, Appeals: found.Appealable() && c.may(core.MayPublish, string(found.Name))}
 	if !moderator || version.ID == "" {
 		return casePage(c, v), nil
 	}
@@ -140,7 +140,7 @@ func actionLabel(a moderation.Action) string {
 // summary says in a line why a case exists.
 func summary(c *moderation.Case) string {
 	if n := len(c.Reports); n > 0 && c.Trouble == "" {
-		return hub.Plural(n+c.More, "report") + ", " + c.Reports[n-1].Category + ": " + c.Reports[n-1].Message
+		return core.Plural(n+c.More, "report") + ", " + c.Reports[n-1].Category + ": " + c.Reports[n-1].Message
 	}
 
 	if d := c.Decision(); d != nil && c.Trouble == "" {

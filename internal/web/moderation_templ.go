@@ -9,7 +9,7 @@ import "github.com/a-h/templ"
 import templruntime "github.com/a-h/templ/runtime"
 
 import (
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/security/moderation"
 	"github.com/mcphub/mcphub/internal/web/describe"
 	"github.com/mcphub/mcphub/internal/web/ui"
@@ -49,7 +49,7 @@ func casesPage(c *consoleRequest, v *casesView) templ.Component {
 			}
 			ctx = templ.InitializeContext(ctx)
 			if len(v.Cases) > 0 {
-				templ_7745c5c3_Err = caseTable(c, itoa(len(v.Cases))+" of "+hub.Plural(v.Total, "case")+map[bool]string{true: ", urgent ones first"}[v.Server == ""], v.Cases).Render(ctx, templ_7745c5c3_Buffer)
+				templ_7745c5c3_Err = caseTable(c, itoa(len(v.Cases))+" of "+core.Plural(v.Total, "case")+map[bool]string{true: ", urgent ones first"}[v.Server == ""], v.Cases).Render(ctx, templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
@@ -312,7 +312,7 @@ func casePage(c *consoleRequest, v *caseView) templ.Component {
 				return templ_7745c5c3_Err
 			}
 			var templ_7745c5c3_Var15 string
-			templ_7745c5c3_Var15, templ_7745c5c3_Err = templ.JoinStringErrs(map[bool]string{true: "held", false: string(v.State)}[v.State == hub.InReview])
+			templ_7745c5c3_Var15, templ_7745c5c3_Err = templ.JoinStringErrs(map[bool]string{true: "held", false: string(v.State)}[v.State == core.InReview])
 			if templ_7745c5c3_Err != nil {
 				return templ.Error{Err: templ_7745c5c3_Err, FileName: `moderation.templ`, Line: 54, Col: 104}
 			}
@@ -487,7 +487,7 @@ func casePage(c *consoleRequest, v *caseView) templ.Component {
 						}
 						return nil
 					})
-					templ_7745c5c3_Err = consoleTable(hub.Plural(len(v.Reports)+v.More, "report"), "Sent", "By", "Kind", "Message").Render(templ.WithChildren(ctx, templ_7745c5c3_Var20), templ_7745c5c3_Buffer)
+					templ_7745c5c3_Err = consoleTable(core.Plural(len(v.Reports)+v.More, "report"), "Sent", "By", "Kind", "Message").Render(templ.WithChildren(ctx, templ_7745c5c3_Var20), templ_7745c5c3_Buffer)
 					if templ_7745c5c3_Err != nil {
 						return templ_7745c5c3_Err
 					}
@@ -1002,7 +1002,7 @@ func moderatorsPage(c *consoleRequest, all []moderation.Appointment) templ.Compo
 						}
 						return nil
 					})
-					templ_7745c5c3_Err = consoleTable(hub.Plural(len(all), "account"), "Name", "Role", "Remove").Render(templ.WithChildren(ctx, templ_7745c5c3_Var46), templ_7745c5c3_Buffer)
+					templ_7745c5c3_Err = consoleTable(core.Plural(len(all), "account"), "Name", "Role", "Remove").Render(templ.WithChildren(ctx, templ_7745c5c3_Var46), templ_7745c5c3_Buffer)
 					if templ_7745c5c3_Err != nil {
 						return templ_7745c5c3_Err
 					}

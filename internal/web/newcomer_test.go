@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/web"
 )
@@ -41,7 +41,7 @@ func TestMcpmWays(t *testing.T) {
 // TestWithdrawnVersion: the page of a yanked version installs the latest one, which mcpm accepts.
 func TestWithdrawnVersion(t *testing.T) {
 	s := filled(t)
-	_, err := s.registry.ChangeState(t.Context(), hub.System("test"), "@acme/db", "1.0.0", registry.Change{To: hub.Yanked, Message: "broken"})
+	_, err := s.registry.ChangeState(t.Context(), core.System("test"), "@acme/db", "1.0.0", registry.Change{To: core.Yanked, Message: "broken"})
 	must(t, err)
 
 	page := s.page("GET", "/servers/@acme/db/v/1.0.0", nil, 200)
@@ -55,7 +55,7 @@ func TestWithdrawals(t *testing.T) {
 	s.publish("@acme/typo", "1.0.0", "Has a typo.", "")
 
 	for _, c := range []struct{ name, version, reason string }{{"@acme/typo", "1.0.0", ""}, {"@acme/db", "1.1.0", "it deletes too much"}} {
-		_, err := s.registry.ChangeState(t.Context(), hub.System("test"), c.name, c.version, registry.Change{To: hub.Unpublished, Message: c.reason})
+		_, err := s.registry.ChangeState(t.Context(), core.System("test"), c.name, c.version, registry.Change{To: core.Unpublished, Message: c.reason})
 		must(t, err)
 	}
 
@@ -69,7 +69,7 @@ func TestWithdrawals(t *testing.T) {
 // TestDeadEnds checks that pages about what does not exist lead on.
 func TestDeadEnds(t *testing.T) {
 	s := filled(t)
-	_, err := s.registry.ChangeState(t.Context(), hub.System("test"), "@acme/db", "1.0.0", registry.Change{To: hub.Unpublished})
+	_, err := s.registry.ChangeState(t.Context(), core.System("test"), "@acme/db", "1.0.0", registry.Change{To: core.Unpublished})
 	must(t, err)
 
 	for target, status := range map[string]int{"/servers/@acme/db/v/1.0.0": 410, "/servers/@acme/db/v/7.0.0": 404} {

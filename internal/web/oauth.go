@@ -6,7 +6,7 @@ import (
 	"net/url"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/oauth"
 	"github.com/mcphub/mcphub/internal/sso"
 	"github.com/mcphub/mcphub/internal/web/ui"
@@ -121,7 +121,7 @@ func (s *site) device(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	req, err := s.OAuth.Device(r.Context(), visitorOf(r), typed)
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		v.Problem = err.Error()
 		return s.show(w, r, http.StatusNotFound, devicePage(v))
 	}

@@ -9,7 +9,7 @@ import "github.com/a-h/templ"
 import templruntime "github.com/a-h/templ/runtime"
 
 import (
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/oauth"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
@@ -283,9 +283,9 @@ func accessInWords(a oauth.Access) []string {
 	switch {
 	case a.Resource != "":
 		return []string{"Search and read servers with the MCP tools of this hub, including private servers that you can see"}
-	case a.Scope == hub.ScopeRead:
+	case a.Scope == core.ScopeRead:
 		return []string{read}
-	case a.Scope == hub.ScopePublish:
+	case a.Scope == core.ScopePublish:
 		return []string{read, "Publish, deprecate, and remove versions of your servers"}
 	}
 

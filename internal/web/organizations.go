@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/a-h/templ"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
@@ -33,7 +33,7 @@ func (s *site) organizationRoutes(mux router) {
 			return err
 		}},
 		"rename": {confirm: true, run: func(c *consoleRequest) error {
-			name, _ := hub.ParseAccountName(c.field("name"), true) // RenameAccount reports the error
+			name, _ := core.ParseAccountName(c.field("name"), true) // RenameAccount reports the error
 			c.next = "/orgs/" + name + "/settings?saved"
 
 			return r.RenameAccount(c.ctx, c.actor, c.PathValue("org"), c.field("name"))
@@ -61,11 +61,11 @@ func (s *site) peopleActions() map[string]consoleAction {
 
 	return map[string]consoleAction{
 		"invite": {confirm: true, run: func(c *consoleRequest) error {
-			_, err := r.Invite(c.ctx, c.actor, c.PathValue("org"), c.field("who"), hub.MemberRole(c.field("role")))
+			_, err := r.Invite(c.ctx, c.actor, c.PathValue("org"), c.field("who"), core.MemberRole(c.field("role")))
 			return err
 		}},
 		"role": {confirm: true, run: func(c *consoleRequest) error {
-			return r.SetRole(c.ctx, c.actor, c.PathValue("org"), c.field("member"), hub.MemberRole(c.field("role")))
+			return r.SetRole(c.ctx, c.actor, c.PathValue("org"), c.field("member"), core.MemberRole(c.field("role")))
 		}},
 		"remove": {run: func(c *consoleRequest) error {
 			if c.field("member") == c.actor.Name {
@@ -103,7 +103,7 @@ func (s *site) deleteAccount(c *consoleRequest, name string) error {
 		return err
 	}
 
-	if err := s.Registry.Authorize(c.ctx, c.actor, hub.MayManage, name); err != nil {
+	if err := s.Registry.Authorize(c.ctx, c.actor, core.MayManage, name); err != nil {
 		return err
 	}
 
@@ -124,7 +124,7 @@ func (s *site) organizations(c *consoleRequest) (templ.Component, error) {
 
 	received, sent, err := s.Registry.Offers(c.ctx, c.actor)
 
-	return organizationsPage(c, slices.DeleteFunc(memberships, func(m hub.Member) bool { return m.Team() != "" }), received, sent), err
+	return organizationsPage(c, slices.DeleteFunc(memberships, func(m core.Member) bool { return m.Team() != "" }), received, sent), err
 }
 
 // organizationView is an organization for one of its members.
@@ -132,7 +132,7 @@ type organizationView struct {
 	*registry.Organization
 	Manages bool
 	Invited []registry.Offer
-	Outside []hub.OutsideShare
+	Outside []core.OutsideShare
 	URL     string
 	Listing bool
 	Tabs    []choice
@@ -151,18 +151,18 @@ func (o *organizationView) outside(t registry.Team) (names []string) {
 
 func (s *site) inOrganization(page func(*consoleRequest, *organizationView) templ.Component) func(*consoleRequest) (templ.Component, error) {
 	return func(c *consoleRequest) (templ.Component, error) {
-		org, err := s.Registry.Organization(c.ctx, c.actor, hub.MayRead, c.PathValue("org"))
+		org, err := s.Registry.Organization(c.ctx, c.actor, core.MayRead, c.PathValue("org"))
 		if err != nil {
 			return nil, err
 		}
 
 		c.titled(org.Name, "")
 
-		o := &organizationView{Organization: org, Manages: c.may(hub.MayManage, org.Name), Tabs: []choice{
+		o := &organizationView{Organization: org, Manages: c.may(core.MayManage, org.Name), Tabs: []choice{
 			{Label: "People", URL: "/orgs/" + org.Name}, {Label: "Settings", URL: "/orgs/" + org.Name + "/settings"},
 			{Label: "Policy", URL: "/orgs/" + org.Name + "/policy"},
 		}}
-		if c.may(hub.MayAudit, org.Name) {
+		if c.may(core.MayAudit, org.Name) {
 			o.Tabs = append(o.Tabs, choice{Label: "Audit log", URL: auditPath(org.Name)})
 		}
 
@@ -196,7 +196,7 @@ func offerWords(o registry.Offer) string {
 	case registry.OfferMembership:
 		return "Join " + o.What + " as " + string(o.Role)
 	case registry.OfferServer:
-		return "Transfer " + hub.Name(o.What).String() + " to " + o.NewName.String()
+		return "Transfer " + core.Name(o.What).String() + " to " + o.NewName.String()
 	}
 
 	return "Transfer the namespace " + shownScope(o.What)
@@ -205,7 +205,7 @@ func offerWords(o registry.Offer) string {
 // shownTarget returns a namespace or the name of a server as people write it.
 func shownTarget(target string) string {
 	if strings.Contains(target, "/") {
-		return hub.Name(target).String()
+		return core.Name(target).String()
 	}
 
 	return shownScope(target)

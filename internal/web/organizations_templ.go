@@ -11,12 +11,12 @@ import templruntime "github.com/a-h/templ/runtime"
 import (
 	"cmp"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
 
-func organizationsPage(c *consoleRequest, memberships []hub.Member, received, sent []registry.Offer) templ.Component {
+func organizationsPage(c *consoleRequest, memberships []core.Member, received, sent []registry.Offer) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {
@@ -161,7 +161,7 @@ func organizationsPage(c *consoleRequest, memberships []hub.Member, received, se
 						}
 						return nil
 					})
-					templ_7745c5c3_Err = consoleTable(hub.Plural(len(memberships), "organization"), "Organization", "Your role", "Member since").Render(templ.WithChildren(ctx, templ_7745c5c3_Var5), templ_7745c5c3_Buffer)
+					templ_7745c5c3_Err = consoleTable(core.Plural(len(memberships), "organization"), "Organization", "Your role", "Member since").Render(templ.WithChildren(ctx, templ_7745c5c3_Var5), templ_7745c5c3_Buffer)
 					if templ_7745c5c3_Err != nil {
 						return templ_7745c5c3_Err
 					}
@@ -435,7 +435,7 @@ func peoplePage(c *consoleRequest, o *organizationView) templ.Component {
 									}()
 								}
 								ctx = templ.InitializeContext(ctx)
-								templ_7745c5c3_Err = rowSelect("role", "Role of "+m.Name, words(hub.MemberRoles), string(m.Role)).Render(ctx, templ_7745c5c3_Buffer)
+								templ_7745c5c3_Err = rowSelect("role", "Role of "+m.Name, words(core.MemberRoles), string(m.Role)).Render(ctx, templ_7745c5c3_Buffer)
 								if templ_7745c5c3_Err != nil {
 									return templ_7745c5c3_Err
 								}
@@ -501,7 +501,7 @@ func peoplePage(c *consoleRequest, o *organizationView) templ.Component {
 					}
 					return nil
 				})
-				templ_7745c5c3_Err = consoleTable(hub.Plural(len(o.Members), "member"), "Name", "Role", "Added", "Action").Render(templ.WithChildren(ctx, templ_7745c5c3_Var19), templ_7745c5c3_Buffer)
+				templ_7745c5c3_Err = consoleTable(core.Plural(len(o.Members), "member"), "Name", "Role", "Added", "Action").Render(templ.WithChildren(ctx, templ_7745c5c3_Var19), templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
@@ -530,7 +530,7 @@ func peoplePage(c *consoleRequest, o *organizationView) templ.Component {
 						if templ_7745c5c3_Err != nil {
 							return templ_7745c5c3_Err
 						}
-						templ_7745c5c3_Err = rowSelect("role", "Role", words(hub.MemberRoles), "reader").Render(ctx, templ_7745c5c3_Buffer)
+						templ_7745c5c3_Err = rowSelect("role", "Role", words(core.MemberRoles), "reader").Render(ctx, templ_7745c5c3_Buffer)
 						if templ_7745c5c3_Err != nil {
 							return templ_7745c5c3_Err
 						}
@@ -1052,7 +1052,7 @@ const (
 	deleteHelp = "This can't be undone. Public and internal versions stay available, but only an administrator can change them. Members lose access to private servers. Transfer the servers first."
 )
 
-func outsideAccess(c *consoleRequest, shares []hub.OutsideShare) templ.Component {
+func outsideAccess(c *consoleRequest, shares []core.OutsideShare) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {
@@ -1194,7 +1194,7 @@ func outsideAccess(c *consoleRequest, shares []hub.OutsideShare) templ.Component
 				}
 				return nil
 			})
-			templ_7745c5c3_Err = consoleTable(hub.Plural(len(shares), "share"), "Name", "Access to", "Role", "Shared by", "Action").Render(templ.WithChildren(ctx, templ_7745c5c3_Var45), templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = consoleTable(core.Plural(len(shares), "share"), "Name", "Access to", "Role", "Shared by", "Action").Render(templ.WithChildren(ctx, templ_7745c5c3_Var45), templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}

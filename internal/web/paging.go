@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"strconv"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // pageRows is how many rows a table shows at once.
@@ -45,8 +45,8 @@ func paged[T any](r *http.Request, all []T) ([]T, paging) {
 // count says how many rows there are, and which of them are shown: "101 to 200 of 250 servers".
 func (p paging) count(noun string) string {
 	if p.Total <= pageRows {
-		return hub.Plural(p.Total, noun)
+		return core.Plural(p.Total, noun)
 	}
 
-	return hub.Thousands(p.From+1) + " to " + hub.Thousands(p.To) + " of " + hub.Plural(p.Total, noun)
+	return core.Thousands(p.From+1) + " to " + core.Thousands(p.To) + " of " + core.Plural(p.Total, noun)
 }

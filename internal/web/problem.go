@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
 
@@ -20,30 +20,30 @@ type problemView struct {
 	Message   string
 	Hint      string
 	RequestID string
-	Near      []*hub.Server
+	Near      []*core.Server
 	Searched  string // what to search for instead
 	Versions  string // path of the versions to choose from
 }
 
-var problemStatus = map[hub.Kind]int{
-	hub.Invalid: http.StatusUnprocessableEntity, hub.Malformed: http.StatusBadRequest, hub.NotFound: http.StatusNotFound, hub.Exists: http.StatusConflict,
-	hub.Conflict: http.StatusConflict, hub.Unauthenticated: http.StatusUnauthorized, hub.Forbidden: http.StatusForbidden, hub.Gone: http.StatusGone,
-	hub.TooLarge: http.StatusRequestEntityTooLarge, hub.RateLimited: http.StatusTooManyRequests, hub.Unavailable: http.StatusServiceUnavailable,
+var problemStatus = map[core.Kind]int{
+	core.Invalid: http.StatusUnprocessableEntity, core.Malformed: http.StatusBadRequest, core.NotFound: http.StatusNotFound, core.Exists: http.StatusConflict,
+	core.Conflict: http.StatusConflict, core.Unauthenticated: http.StatusUnauthorized, core.Forbidden: http.StatusForbidden, core.Gone: http.StatusGone,
+	core.TooLarge: http.StatusRequestEntityTooLarge, core.RateLimited: http.StatusTooManyRequests, core.Unavailable: http.StatusServiceUnavailable,
 }
 
-var problemHeading = map[hub.Kind]string{
-	hub.Invalid: "Invalid request", hub.Malformed: "Bad request", hub.NotFound: "Not found", hub.Exists: "Already exists",
-	hub.Conflict: "Conflict", hub.Unauthenticated: "Sign in required", hub.Forbidden: "Access denied", hub.Gone: "No longer available",
-	hub.TooLarge: "Request too large", hub.RateLimited: "Too many requests", hub.Unavailable: "Service unavailable",
+var problemHeading = map[core.Kind]string{
+	core.Invalid: "Invalid request", core.Malformed: "Bad request", core.NotFound: "Not found", core.Exists: "Already exists",
+	core.Conflict: "Conflict", core.Unauthenticated: "Sign in required", core.Forbidden: "Access denied", core.Gone: "No longer available",
+	core.TooLarge: "Request too large", core.RateLimited: "Too many requests", core.Unavailable: "Service unavailable",
 }
 
 // problem shows an error as a page. What has no kind is logged and not shown.
 func (s *site) problem(w http.ResponseWriter, r *http.Request, err error) error {
 	v := &problemView{RequestID: w.Header().Get("X-Request-Id")}
-	kind := hub.KindOf(err)
+	kind := core.KindOf(err)
 	status := problemStatus[kind]
 
-	var e *hub.Error
+	var e *core.Error
 	if errors.As(err, &e) && status != 0 {
 		v.Heading, v.Message, v.Hint = problemHeading[kind], e.Message, e.Hint
 	} else {
@@ -52,14 +52,14 @@ func (s *site) problem(w http.ResponseWriter, r *http.Request, err error) error 
 		}
 
 		status = http.StatusServiceUnavailable
-		v.Heading, v.Message = problemHeading[hub.Unavailable], "Something went wrong on this hub. Try again in a minute."
+		v.Heading, v.Message = problemHeading[core.Unavailable], "Something went wrong on this hub. Try again in a minute."
 	}
 
-	if kind == hub.RateLimited {
+	if kind == core.RateLimited {
 		w.Header().Set("Retry-After", "60")
 	}
 
-	if kind == hub.NotFound || kind == hub.Gone {
+	if kind == core.NotFound || kind == core.Gone {
 		s.suggestInstead(r, v, kind)
 	}
 
@@ -69,7 +69,7 @@ func (s *site) problem(w http.ResponseWriter, r *http.Request, err error) error 
 }
 
 // suggestInstead fills in where to go from the address of a server or version that does not exist.
-func (s *site) suggestInstead(r *http.Request, v *problemView, kind hub.Kind) {
+func (s *site) suggestInstead(r *http.Request, v *problemView, kind core.Kind) {
 	scope, name := r.PathValue("scope"), r.PathValue("name")
 	if scope == "" {
 		return
@@ -77,11 +77,11 @@ func (s *site) suggestInstead(r *http.Request, v *problemView, kind hub.Kind) {
 
 	if name != "" {
 		if srv, err := s.Registry.Server(r.Context(), nameOf(r)); err == nil {
-			if kind == hub.Gone {
+			if kind == core.Gone {
 				v.Hint = "" // the link says it
 			}
 
-			if srv.Latest.State != hub.Unpublished {
+			if srv.Latest.State != core.Unpublished {
 				v.Versions = ui.ServerPath(srv.Name) + "/versions"
 			}
 
@@ -96,12 +96,12 @@ func (s *site) suggestInstead(r *http.Request, v *problemView, kind hub.Kind) {
 		return // the page is of use without them
 	}
 
-	near = slices.DeleteFunc(near, func(srv *hub.Server) bool { return !similarName(v.Searched, srv.Name) })
+	near = slices.DeleteFunc(near, func(srv *core.Server) bool { return !similarName(v.Searched, srv.Name) })
 	v.Near = near[:min(len(near), 6)] // suggestions
 }
 
 // similarName reports whether a word of what was looked for is in a name, perhaps with a typo.
-func similarName(wanted string, name hub.Name) bool {
+func similarName(wanted string, name core.Name) bool {
 	words := func(s string) []string {
 		list := strings.FieldsFunc(strings.ToLower(s), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
 		return slices.DeleteFunc(list, func(w string) bool { return slices.Contains([]string{"mcp", "server", "com", "io", "org"}, w) })
@@ -109,7 +109,7 @@ func similarName(wanted string, name hub.Name) bool {
 
 	for _, a := range words(wanted) {
 		for _, b := range words(strings.TrimPrefix(string(name), "io.github.")) {
-			if len(a) <= 4*len(b) && len(b) <= 4*len(a) && hub.EditDistance(a, b) <= (max(len(a), len(b))+1)/4 {
+			if len(a) <= 4*len(b) && len(b) <= 4*len(a) && core.EditDistance(a, b) <= (max(len(a), len(b))+1)/4 {
 				return true
 			}
 		}
@@ -119,10 +119,10 @@ func similarName(wanted string, name hub.Name) bool {
 }
 
 func (s *site) nothing(_ http.ResponseWriter, r *http.Request) error {
-	return hub.Errorf(hub.NotFound, "The page %s does not exist.", oneLine(r.URL.Path, 100))
+	return core.Errorf(core.NotFound, "The page %s does not exist.", oneLine(r.URL.Path, 100))
 }
 
 // foreign answers a form that another site sent.
 func (s *site) foreign(http.ResponseWriter, *http.Request) error {
-	return hub.Errorf(hub.Forbidden, "This form was submitted from another site.").WithHint("open the page on this hub and submit it again")
+	return core.Errorf(core.Forbidden, "This form was submitted from another site.").WithHint("open the page on this hub and submit it again")
 }

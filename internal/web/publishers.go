@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/trusted"
 	"github.com/mcphub/mcphub/internal/web/describe"
@@ -55,7 +55,7 @@ func (s *site) publishing(w http.ResponseWriter, r *http.Request) error {
 	return s.showPublishing(w, r, http.StatusOK, &publishingView{accountView: frame, Form: r.URL.Query()}, actor)
 }
 
-func (s *site) showPublishing(w http.ResponseWriter, r *http.Request, status int, v *publishingView, actor hub.Actor) (err error) {
+func (s *site) showPublishing(w http.ResponseWriter, r *http.Request, status int, v *publishingView, actor core.Actor) (err error) {
 	if v.Publishers, err = s.Trusted.Publishers(r.Context(), actor, ""); err != nil {
 		return err
 	}
@@ -78,7 +78,7 @@ func (s *site) showPublishing(w http.ResponseWriter, r *http.Request, status int
 }
 
 // publishingForm handles a form of the page, which shows why a change was refused.
-func (s *site) publishingForm(change func(*http.Request, hub.Actor, url.Values) error) pageFunc {
+func (s *site) publishingForm(change func(*http.Request, core.Actor, url.Values) error) pageFunc {
 	return func(w http.ResponseWriter, r *http.Request) error {
 		frame, actor, err := s.mineView(w, r, "publishing", "Publishing")
 		if frame == nil || err != nil {
@@ -121,8 +121,8 @@ func confirmationFor(err error, next string) string {
 
 // showRefusal puts an error that the user can correct on the page, and returns its status. For others, it returns 0.
 func (v *accountView) showRefusal(err error) int {
-	var e *hub.Error
-	if !errors.As(err, &e) || !slices.Contains([]hub.Kind{hub.Invalid, hub.Forbidden, hub.Exists, hub.Conflict}, e.Kind) {
+	var e *core.Error
+	if !errors.As(err, &e) || !slices.Contains([]core.Kind{core.Invalid, core.Forbidden, core.Exists, core.Conflict}, e.Kind) {
 		return 0
 	}
 
@@ -134,10 +134,10 @@ func (v *accountView) showRefusal(err error) int {
 	return problemStatus[e.Kind]
 }
 
-func (s *site) addPublisher(r *http.Request, actor hub.Actor, form url.Values) error {
+func (s *site) addPublisher(r *http.Request, actor core.Actor, form url.Values) error {
 	field := func(name string) string { return strings.TrimSpace(form.Get(name)) }
 
-	p := trusted.Publisher{Server: hub.Name(field("server")), Issuer: trusted.Issuer{URL: field("issuer")}, Repository: field("repository"),
+	p := trusted.Publisher{Server: core.Name(field("server")), Issuer: trusted.Issuer{URL: field("issuer")}, Repository: field("repository"),
 		RepositoryID: field("repository-id"), OwnerID: field("owner-id"), Workflow: field("workflow"), Environment: field("environment"),
 		Claims: map[string]string{}, StageOnly: form.Has("stage-only")}
 	for _, pair := range listed(field("claims")) {
@@ -150,19 +150,19 @@ func (s *site) addPublisher(r *http.Request, actor hub.Actor, form url.Values) e
 	return err
 }
 
-func (s *site) removePublisher(r *http.Request, actor hub.Actor, form url.Values) error {
+func (s *site) removePublisher(r *http.Request, actor core.Actor, form url.Values) error {
 	return s.Trusted.RemovePublisher(r.Context(), actor, form.Get("id"))
 }
 
-func (s *site) addIssuer(r *http.Request, actor hub.Actor, form url.Values) error {
+func (s *site) addIssuer(r *http.Request, actor core.Actor, form url.Values) error {
 	return s.Trusted.AddIssuer(r.Context(), actor, form.Get("namespace"), trusted.Issuer{Kind: trusted.Kind(form.Get("kind")), URL: strings.TrimSpace(form.Get("url"))})
 }
 
-func (s *site) removeIssuer(r *http.Request, actor hub.Actor, form url.Values) error {
+func (s *site) removeIssuer(r *http.Request, actor core.Actor, form url.Values) error {
 	return s.Trusted.RemoveIssuer(r.Context(), actor, form.Get("namespace"), form.Get("issuer"))
 }
 
-func (s *site) requireStaging(r *http.Request, actor hub.Actor, form url.Values) error {
+func (s *site) requireStaging(r *http.Request, actor core.Actor, form url.Values) error {
 	return s.Registry.RequireStaging(r.Context(), actor, form.Get("namespace"), form.Get("required") != "false")
 }
 

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/a-h/templ"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/web/static"
 )
 
@@ -109,7 +109,7 @@ const (
 func (s *site) kept(fn pageFunc) http.HandlerFunc { return s.keptIn(s.Cache, fn) }
 
 // keptIn is kept in a cache of its own, nil for none.
-func (s *site) keptIn(cache hub.Cache, fn pageFunc) http.HandlerFunc {
+func (s *site) keptIn(cache core.Cache, fn pageFunc) http.HandlerFunc {
 	slow := s.page(fn)
 
 	return func(w http.ResponseWriter, r *http.Request) {
@@ -148,7 +148,7 @@ func (s *site) keptIn(cache hub.Cache, fn pageFunc) http.HandlerFunc {
 }
 
 // stored returns a page that is kept: lines with its type and its entity tag, and it compressed. nil when there is none.
-func stored(ctx context.Context, cache hub.Cache, key string) []byte {
+func stored(ctx context.Context, cache core.Cache, key string) []byte {
 	if key == "" {
 		return nil
 	}
@@ -160,7 +160,7 @@ func stored(ctx context.Context, cache hub.Cache, key string) []byte {
 
 // inTurn draws a page when it is its turn. It returns the page as it is kept, or else the answer that is for this request
 // alone; neither when all requests have ended.
-func (s *site) inTurn(w http.ResponseWriter, r *http.Request, cache hub.Cache, key string, fn pageFunc) ([]byte, *answer) {
+func (s *site) inTurn(w http.ResponseWriter, r *http.Request, cache core.Cache, key string, fn pageFunc) ([]byte, *answer) {
 	ctx, give, err := s.Rendering.Acquire(r.Context())
 	if err != nil {
 		return nil, nil
@@ -204,7 +204,7 @@ func knownAddress(r *http.Request) string {
 	kept := url.Values{}
 
 	for name, values := range r.URL.Query() {
-		if slices.Contains(parameters, name) || slices.Contains(hub.Facets, hub.Facet(name)) {
+		if slices.Contains(parameters, name) || slices.Contains(core.Facets, core.Facet(name)) {
 			kept[name] = values
 		}
 	}

@@ -3,14 +3,14 @@ package web
 import (
 	"net/http"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
 
 type reportView struct {
 	*ui.Frame
-	Server           *hub.Server
+	Server           *core.Server
 	Feedback         *registry.Feedback // for its publisher; nil for others
 	Message, Problem string
 	Sent             bool
@@ -26,7 +26,7 @@ func (s *site) reportView(r *http.Request) (*reportView, error) {
 	v := &reportView{Frame: s.frame(r, "Report a problem", "", ""), Server: srv, Sent: r.URL.Query().Has("sent")}
 
 	f, err := s.Registry.Feedback(r.Context(), visitorOf(r), srv)
-	if kind := hub.KindOf(err); kind == hub.Forbidden || kind == hub.Unauthenticated {
+	if kind := core.KindOf(err); kind == core.Forbidden || kind == core.Unauthenticated {
 		return v, nil
 	}
 
@@ -56,13 +56,13 @@ func (s *site) report(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	if s.Limiter != nil && !s.Limiter.Allow(r.Context(), "report:"+s.caller(r), registry.ReportRate).OK {
-		return hub.Errorf(hub.RateLimited, "too many reports from your address").WithHint("try again in a few minutes")
+		return core.Errorf(core.RateLimited, "too many reports from your address").WithHint("try again in a few minutes")
 	}
 
 	v.Message = form.Get("message")
 
-	err = s.Registry.Report(r.Context(), v.Server.ID, hub.Report{Message: v.Message})
-	if hub.KindOf(err) == hub.Invalid {
+	err = s.Registry.Report(r.Context(), v.Server.ID, core.Report{Message: v.Message})
+	if core.KindOf(err) == core.Invalid {
 		v.Problem, _ = formErrors(err)
 		return s.show(w, r, http.StatusUnprocessableEntity, reportPage(v))
 	}

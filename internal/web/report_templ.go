@@ -9,7 +9,7 @@ import "github.com/a-h/templ"
 import templruntime "github.com/a-h/templ/runtime"
 
 import (
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
@@ -202,7 +202,7 @@ func reportList(v *reportView) templ.Component {
 			return templ_7745c5c3_Err
 		}
 		var templ_7745c5c3_Var11 string
-		templ_7745c5c3_Var11, templ_7745c5c3_Err = templ.JoinStringErrs(hub.Plural(int(v.Feedback.Downloads), "download") + " in the last " + itoa(registry.FeedbackDays) + " days. Failed starts are only reported by users who enable analytics.")
+		templ_7745c5c3_Var11, templ_7745c5c3_Err = templ.JoinStringErrs(core.Plural(int(v.Feedback.Downloads), "download") + " in the last " + itoa(registry.FeedbackDays) + " days. Failed starts are only reported by users who enable analytics.")
 		if templ_7745c5c3_Err != nil {
 			return templ.Error{Err: templ_7745c5c3_Err, FileName: `report.templ`, Line: 39, Col: 175}
 		}
@@ -282,7 +282,7 @@ func reportList(v *reportView) templ.Component {
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
-				if r.Kind == hub.ReportFailure {
+				if r.Kind == core.ReportFailure {
 					templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 22, "<span class=\"quiet\">Did not start after the installation</span>")
 					if templ_7745c5c3_Err != nil {
 						return templ_7745c5c3_Err

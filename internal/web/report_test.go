@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // TestReport: visitors report problems, and only the publisher reads them, as text.
@@ -13,8 +13,8 @@ func TestReport(t *testing.T) {
 	const path = "/servers/@acme/notes/report"
 
 	s := newSite(t)
-	s.makeAccount("acme", hub.RoleUser)
-	s.makeAccount("other", hub.RoleUser)
+	s.makeAccount("acme", core.RoleUser)
+	s.makeAccount("other", core.RoleUser)
 	s.publish("@acme/notes", "1.0.0", "Keeps notes.", "")
 
 	has(t, "the link", s.page("GET", "/servers/@acme/notes", nil, 200), "/tools"+path)

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
 
@@ -27,7 +27,7 @@ type resultsView struct {
 	First     int // number of the first hit
 	Previous  string
 	More      more
-	Near      []*hub.Server // when nothing was found
+	Near      []*core.Server // when nothing was found
 }
 
 // choice is a link that may be the current one.
@@ -40,8 +40,8 @@ type choice struct {
 
 const (
 	pageSize = 20
-	maxQuery = 400                      // bytes of what is searched for
-	maxPage  = hub.MaxSearch / pageSize // as far as a search shows
+	maxQuery = 400                       // bytes of what is searched for
+	maxPage  = core.MaxSearch / pageSize // as far as a search shows
 )
 
 func address(path string, p url.Values) string {

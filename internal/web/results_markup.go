@@ -5,15 +5,15 @@ import (
 
 	"github.com/a-h/templ"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
 
 // hit is one server in a list.
 type hit struct {
-	*hub.Server
-	Why  []hub.Reason  // where it matches, none in lists that were not searched for
-	Also []*hub.Server // entries of other catalogs for the same package
+	*core.Server
+	Why  []core.Reason  // where it matches, none in lists that were not searched for
+	Also []*core.Server // entries of other catalogs for the same package
 }
 
 // hitList draws servers of a list, of which the first has a number. The first of each page can be linked to.
@@ -52,7 +52,7 @@ func (h hit) draw(m *ui.Markup, s *ui.Site) {
 	if marked := described(h.Why); marked != nil {
 		mark(m, marked)
 	} else {
-		m.Text(hub.Plain(h.Description))
+		m.Text(core.Plain(h.Description))
 	}
 
 	m.Raw(`</p><div class="facts">`)
@@ -100,7 +100,7 @@ func (h hit) others(m *ui.Markup, s *ui.Site) {
 }
 
 // described is the description with its matches marked, when that is where a server matches.
-func described(why []hub.Reason) []hub.Fragment {
+func described(why []core.Reason) []core.Fragment {
 	for _, r := range why {
 		if r.Field == "description" {
 			return r.Text
@@ -110,7 +110,7 @@ func described(why []hub.Reason) []hub.Fragment {
 	return nil
 }
 
-func mark(m *ui.Markup, list []hub.Fragment) {
+func mark(m *ui.Markup, list []core.Fragment) {
 	for _, f := range list {
 		if f.Hit {
 			m.Raw(`<mark>`)
@@ -123,7 +123,7 @@ func mark(m *ui.Markup, list []hub.Fragment) {
 }
 
 // matched names where a server matches, in words.
-func matched(m *ui.Markup, why []hub.Reason) {
+func matched(m *ui.Markup, why []core.Reason) {
 	for i, r := range why {
 		if i == 0 {
 			m.Raw(`<div class="tiny quiet mt-1">Matches: `)
@@ -136,7 +136,7 @@ func matched(m *ui.Markup, why []hub.Reason) {
 		switch r.Field {
 		case "tool", "resource", "prompt", "input", "keyword", "category":
 			m.Raw(r.Field + ` “`)
-			m.Text(hub.Plain(r.Value))
+			m.Text(core.Plain(r.Value))
 			m.Raw(`”`)
 		case "meaning":
 			m.Raw(`similar meaning`)
@@ -216,7 +216,7 @@ func (f facetValue) draw(m *ui.Markup, prefix string) {
 
 	if f.Count >= 0 {
 		m.Raw(` <span class="n">`)
-		m.Raw(hub.Thousands(f.Count))
+		m.Raw(core.Thousands(f.Count))
 		m.Raw(`</span>`)
 	}
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/advisories"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/security"
 	"github.com/mcphub/mcphub/internal/wire"
@@ -26,7 +26,7 @@ type scanView struct {
 	Publishes  bool // the visitor can publish the server
 }
 
-func (s *site) scanView(ctx context.Context, actor hub.Actor, srv *hub.Server, v *hub.Version) (*scanView, error) {
+func (s *site) scanView(ctx context.Context, actor core.Actor, srv *core.Server, v *core.Version) (*scanView, error) {
 	if s.Security == nil {
 		return nil, nil
 	}
@@ -37,10 +37,10 @@ func (s *site) scanView(ctx context.Context, actor hub.Actor, srv *hub.Server, v
 	}
 
 	all := st.Report.Findings()
-	out := &scanView{Status: st, Findings: all[:min(len(all), shownFindings)], Publishes: actor.May(hub.MayPublish, string(v.Name))}
+	out := &scanView{Status: st, Findings: all[:min(len(all), shownFindings)], Publishes: actor.May(core.MayPublish, string(v.Name))}
 	out.More = len(all) - len(out.Findings)
 
-	if out.Advisories, err = s.Advisories.Of(ctx, hub.Actor{}, srv); err != nil {
+	if out.Advisories, err = s.Advisories.Of(ctx, core.Actor{}, srv); err != nil {
 		return nil, err
 	}
 
@@ -57,7 +57,7 @@ func (s *scanView) extent() string {
 
 	text := "The checks ran on " + s.Report.ScannedAt.UTC().Format("Jan 2, 2006 at 15:04 UTC")
 	if s.Count > 0 {
-		text += ", with " + hub.Plural(s.Count, "package")
+		text += ", with " + core.Plural(s.Count, "package")
 	}
 
 	return text + "."
@@ -99,8 +99,8 @@ func (s *scanView) color() string {
 }
 
 // scoreOf returns the score of a server's latest version. It reads the report only if there is something to show.
-func (s *site) scoreOf(ctx context.Context, srv *hub.Server) (*scanView, error) {
-	if s.Security == nil || srv.Security == (hub.Rating{}) {
+func (s *site) scoreOf(ctx context.Context, srv *core.Server) (*scanView, error) {
+	if s.Security == nil || srv.Security == (core.Rating{}) {
 		return &scanView{Status: &security.Status{}}, nil
 	}
 
@@ -142,7 +142,7 @@ func (s *site) scansHere(ctx context.Context) (string, error) {
 	return text + " Scans are repeated every night.", err
 }
 
-var riskBadges = map[hub.Risk]string{hub.Medium: "badge-amber", hub.High: "badge-red", hub.Critical: "badge-red"}
+var riskBadges = map[core.Risk]string{core.Medium: "badge-amber", core.High: "badge-red", core.Critical: "badge-red"}
 
 var partNames = map[string]string{"malware": "Malware", "text": "Text for the model", "code": "Code", "dependencies": "Dependencies", "behavior": "Behavior", "origin": "Origin"}
 
@@ -181,7 +181,7 @@ func subscribed(target string) string {
 	case target == "":
 		return "All servers"
 	case strings.Contains(target, "/"):
-		return hub.Name(target).String()
+		return core.Name(target).String()
 	}
 
 	return shownScope(target)

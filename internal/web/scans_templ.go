@@ -11,7 +11,7 @@ import templruntime "github.com/a-h/templ/runtime"
 import (
 	"net/url"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
@@ -299,7 +299,7 @@ func scoreSection(v *serverView, s *scanView) templ.Component {
 					return templ_7745c5c3_Err
 				}
 				var templ_7745c5c3_Var15 string
-				templ_7745c5c3_Var15, templ_7745c5c3_Err = templ.JoinStringErrs(hub.Plural(s.More, "more finding"))
+				templ_7745c5c3_Var15, templ_7745c5c3_Err = templ.JoinStringErrs(core.Plural(s.More, "more finding"))
 				if templ_7745c5c3_Err != nil {
 					return templ.Error{Err: templ_7745c5c3_Err, FileName: `scans.templ`, Line: 75, Col: 76}
 				}
@@ -318,7 +318,7 @@ func scoreSection(v *serverView, s *scanView) templ.Component {
 					return templ_7745c5c3_Err
 				}
 				var templ_7745c5c3_Var16 string
-				templ_7745c5c3_Var16, templ_7745c5c3_Err = templ.JoinStringErrs(hub.Plural(len(s.Cleared), "finding"))
+				templ_7745c5c3_Var16, templ_7745c5c3_Err = templ.JoinStringErrs(core.Plural(len(s.Cleared), "finding"))
 				if templ_7745c5c3_Err != nil {
 					return templ.Error{Err: templ_7745c5c3_Err, FileName: `scans.templ`, Line: 79, Col: 53}
 				}
@@ -901,7 +901,7 @@ func moreInAPI(more int) templ.Component {
 				return templ_7745c5c3_Err
 			}
 			var templ_7745c5c3_Var47 string
-			templ_7745c5c3_Var47, templ_7745c5c3_Err = templ.JoinStringErrs(hub.Thousands(more))
+			templ_7745c5c3_Var47, templ_7745c5c3_Err = templ.JoinStringErrs(core.Thousands(more))
 			if templ_7745c5c3_Err != nil {
 				return templ.Error{Err: templ_7745c5c3_Err, FileName: `scans.templ`, Line: 172, Col: 45}
 			}

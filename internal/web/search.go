@@ -6,25 +6,25 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/search"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
 
 type facetHeading struct {
-	facet hub.Facet
+	facet core.Facet
 	label string
 }
 
 // searchFacets are what results can be narrowed by, with their headings, in the order they stand.
-var searchFacets = []facetHeading{{hub.FacetCategory, "Category"}, {hub.FacetTool, "Tool"}, {hub.FacetHost, "Works with"}, {hub.FacetPlatform, "Platform"}, {hub.FacetLanguage, "Language"}, {hub.FacetPackage, "Package"},
-	{hub.FacetTransport, "Transport"}, {hub.FacetLicense, "License"}, {hub.FacetPublisher, "Publisher"}, {hub.FacetPermission, "Permissions"}, {hub.FacetSecurity, "Security score"}, {hub.FacetOrigin, "Source"}}
+var searchFacets = []facetHeading{{core.FacetCategory, "Category"}, {core.FacetTool, "Tool"}, {core.FacetHost, "Works with"}, {core.FacetPlatform, "Platform"}, {core.FacetLanguage, "Language"}, {core.FacetPackage, "Package"},
+	{core.FacetTransport, "Transport"}, {core.FacetLicense, "License"}, {core.FacetPublisher, "Publisher"}, {core.FacetPermission, "Permissions"}, {core.FacetSecurity, "Security score"}, {core.FacetOrigin, "Source"}}
 
 var searchSorts = []struct {
-	sort  hub.SearchSort
+	sort  core.SearchSort
 	label string
-}{{hub.ByRelevance, "Relevance"}, {hub.ByInstalls, "Most installed"}, {hub.ByUpdated, "Recently updated"}, {hub.ByScore, "Metadata"}, {hub.ByName, "Name"}}
+}{{core.ByRelevance, "Relevance"}, {core.ByInstalls, "Most installed"}, {core.ByUpdated, "Recently updated"}, {core.ByScore, "Metadata"}, {core.ByName, "Name"}}
 
 // shownValues is how many values of a facet are shown.
 const shownValues = 8
@@ -39,8 +39,8 @@ func (s *site) search(w http.ResponseWriter, r *http.Request) error {
 		return s.redirect(w, http.StatusSeeOther, "/servers")
 	}
 
-	if query == "" && len(filter) == 1 && len(filter[hub.FacetPublisher]) == 1 && params.Get("sort") == "" {
-		return s.redirect(w, http.StatusSeeOther, "/publishers/"+url.PathEscape(filter[hub.FacetPublisher][0]))
+	if query == "" && len(filter) == 1 && len(filter[core.FacetPublisher]) == 1 && params.Get("sort") == "" {
+		return s.redirect(w, http.StatusSeeOther, "/publishers/"+url.PathEscape(filter[core.FacetPublisher][0]))
 	}
 
 	if len(params) == 1 && strings.Count(query, "/") == 1 && !strings.ContainsAny(query, " :") { // as a suggestion is: who types all of a name wants that server
@@ -111,7 +111,7 @@ func (s *site) find(w http.ResponseWriter, r *http.Request, path string, q searc
 	v.narrow(path, params, found)
 
 	for _, o := range searchSorts {
-		if o.sort == hub.ByInstalls && !installed && q.Sort != o.sort || o.sort == hub.ByRelevance && q.Text == "" {
+		if o.sort == core.ByInstalls && !installed && q.Sort != o.sort || o.sort == core.ByRelevance && q.Text == "" {
 			continue // all alike
 		}
 
@@ -127,7 +127,7 @@ func (s *site) find(w http.ResponseWriter, r *http.Request, path string, q searc
 	return found, nil
 }
 
-func facetNames() (out []hub.Facet) {
+func facetNames() (out []core.Facet) {
 	for _, f := range searchFacets {
 		out = append(out, f.facet)
 	}
@@ -136,10 +136,10 @@ func facetNames() (out []hub.Facet) {
 }
 
 // filterOf reads the filters of an address; several values of one facet are alternatives.
-func filterOf(params url.Values) hub.Labels {
-	out := hub.Labels{}
+func filterOf(params url.Values) core.Labels {
+	out := core.Labels{}
 
-	for _, f := range hub.Facets {
+	for _, f := range core.Facets {
 		for _, v := range params[string(f)] {
 			search.AddFilter(out, f, cleanQuery(v))
 		}
@@ -159,22 +159,22 @@ func apart(params url.Values, found *search.Page) url.Values {
 }
 
 // sortOf reads the order from an address. Without words, nothing is more relevant than something else.
-func sortOf(params url.Values, words, installed bool) hub.SearchSort {
+func sortOf(params url.Values, words, installed bool) core.SearchSort {
 	for _, s := range searchSorts {
-		if string(s.sort) == params.Get("sort") && s.sort != hub.ByRelevance {
+		if string(s.sort) == params.Get("sort") && s.sort != core.ByRelevance {
 			return s.sort
 		}
 	}
 
 	if !words && installed {
-		return hub.ByInstalls
+		return core.ByInstalls
 	}
 
 	if !words {
-		return hub.ByName
+		return core.ByName
 	}
 
-	return hub.ByRelevance
+	return core.ByRelevance
 }
 
 // narrow fills in facets and the filters that are on. Every choice has an address.
@@ -183,17 +183,17 @@ func (v *resultsView) narrow(path string, params url.Values, found *search.Page)
 		f := facetGroup{Name: string(t.facet), Label: t.label}
 
 		counts, chosen := found.Facets[t.facet], found.Filter[t.facet]
-		if t.facet == hub.FacetTool { // most names of tools occur once, and lead to a single server
-			counts = slices.DeleteFunc(slices.Clone(counts), func(c hub.FacetCount) bool { return c.Count == 1 && !slices.Contains(chosen, c.Value) })
+		if t.facet == core.FacetTool { // most names of tools occur once, and lead to a single server
+			counts = slices.DeleteFunc(slices.Clone(counts), func(c core.FacetCount) bool { return c.Count == 1 && !slices.Contains(chosen, c.Value) })
 		}
 
 		for _, on := range chosen {
-			if !slices.ContainsFunc(counts, func(c hub.FacetCount) bool { return c.Value == on }) {
-				counts = append([]hub.FacetCount{{Value: on}}, counts...)
+			if !slices.ContainsFunc(counts, func(c core.FacetCount) bool { return c.Value == on }) {
+				counts = append([]core.FacetCount{{Value: on}}, counts...)
 			}
 		}
 
-		var shown []hub.FacetCount
+		var shown []core.FacetCount
 
 		for i, c := range counts {
 			if i < shownValues || slices.Contains(chosen, c.Value) {
@@ -201,7 +201,7 @@ func (v *resultsView) narrow(path string, params url.Values, found *search.Page)
 			}
 		}
 
-		if len(chosen) == 0 && !slices.ContainsFunc(shown, func(c hub.FacetCount) bool { return int64(c.Count) != found.Total }) {
+		if len(chosen) == 0 && !slices.ContainsFunc(shown, func(c core.FacetCount) bool { return int64(c.Count) != found.Total }) {
 			continue // a facet that every result has the same values of narrows nothing
 		}
 
@@ -222,7 +222,7 @@ func (v *resultsView) narrow(path string, params url.Values, found *search.Page)
 		v.Facets = append(v.Facets, f)
 	}
 
-	for _, f := range hub.Facets {
+	for _, f := range core.Facets {
 		if slices.ContainsFunc(searchFacets, func(t facetHeading) bool { return t.facet == f }) {
 			continue
 		}
@@ -235,8 +235,8 @@ func (v *resultsView) narrow(path string, params url.Values, found *search.Page)
 
 // labelsOf returns how values of a facet are shown. A category has the name that it has in the list of categories, unless two of
 // the values belong to the same one.
-func labelsOf(f hub.Facet, shown []hub.FacetCount) func(value string) string {
-	if f != hub.FacetCategory {
+func labelsOf(f core.Facet, shown []core.FacetCount) func(value string) string {
+	if f != core.FacetCategory {
 		return func(value string) string { return ui.FacetLabel(f, value) }
 	}
 

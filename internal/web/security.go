@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/a-h/templ"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/search"
 	"github.com/mcphub/mcphub/internal/security"
@@ -106,14 +106,14 @@ func (s *site) center(w http.ResponseWriter, r *http.Request) (err error) {
 
 // figures counts with the search, which knows what the visitor may see.
 func (s *site) figures(ctx context.Context, recent []alerts.Alert) ([]figure, error) {
-	page, err := s.Search.Find(ctx, search.Query{Limit: 1, Facets: []hub.Facet{hub.FacetSecurity}, Unexplained: true, Unmerged: true})
+	page, err := s.Search.Find(ctx, search.Query{Limit: 1, Facets: []core.Facet{core.FacetSecurity}, Unexplained: true, Unmerged: true})
 	if err != nil {
 		return nil, err
 	}
 
 	least, kinds := map[string]int64{}, map[string]int64{}
 
-	for _, c := range page.Facets[hub.FacetSecurity] {
+	for _, c := range page.Facets[core.FacetSecurity] {
 		least[c.Value] = int64(c.Count)
 	}
 
@@ -154,7 +154,7 @@ func (s *site) subscriptions(c *consoleRequest) (templ.Component, error) {
 
 type abuseView struct {
 	*ui.Frame
-	Server           *hub.Server
+	Server           *core.Server
 	Version, Problem string
 	Report           moderation.Report
 	Sent             bool
@@ -180,13 +180,13 @@ func (s *site) abuse(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	if s.Limiter != nil && !s.Limiter.Allow(r.Context(), "report:"+s.caller(r), registry.ReportRate).OK {
-		return hub.Errorf(hub.RateLimited, "too many reports from your address").WithHint("try again in a few minutes")
+		return core.Errorf(core.RateLimited, "too many reports from your address").WithHint("try again in a few minutes")
 	}
 
 	v.Version, v.Report = strings.TrimSpace(form.Get("version")), moderation.Report{Category: form.Get("category"), Message: form.Get("message")}
 
 	err = s.Security.Moderation.Report(r.Context(), visitorOf(r), srv.ID, v.Version, v.Report)
-	if k := hub.KindOf(err); k == hub.Invalid || k == hub.NotFound {
+	if k := core.KindOf(err); k == core.Invalid || k == core.NotFound {
 		v.Problem = err.Error()
 		return s.show(w, r, http.StatusUnprocessableEntity, abusePage(v))
 	}
@@ -215,7 +215,7 @@ func (s *site) requestScan(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	if s.Limiter != nil && !actor.Admin() && !s.Limiter.Allow(r.Context(), "scan:"+actor.AccountID, security.RequestRate).OK {
-		return hub.Errorf(hub.RateLimited, "too many requests for scans").WithHint("try again in a few minutes")
+		return core.Errorf(core.RateLimited, "too many requests for scans").WithHint("try again in a few minutes")
 	}
 
 	v, err := s.Security.Request(r.Context(), actor, srv.ID, form.Get("version"))
@@ -230,7 +230,7 @@ func (s *site) requestScan(w http.ResponseWriter, r *http.Request) error {
 // minutes usually give none. The feed lists all withdrawals.
 func (s *site) incidents(ctx context.Context, limit int) ([]registry.Withdrawal, error) {
 	all, err := s.directory.Withdrawals(ctx, feedSize)
-	all = slices.DeleteFunc(all, func(w registry.Withdrawal) bool { return w.State != hub.Quarantined && w.Reason == "" })
+	all = slices.DeleteFunc(all, func(w registry.Withdrawal) bool { return w.State != core.Quarantined && w.Reason == "" })
 
 	return all[:min(limit, len(all))], err // the page calls them recent
 }

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/capability"
 	"github.com/mcphub/mcphub/internal/web/describe"
@@ -20,12 +20,12 @@ import (
 // serverView is everything the pages of one server show.
 type serverView struct {
 	*ui.Frame
-	Server    *hub.Server
-	Version   *hub.Version
+	Server    *core.Server
+	Version   *core.Version
 	Manifest  *manifest.Manifest
-	Count     int            // of all versions
-	Versions  []*hub.Version // on the pages that tell them apart; newest publication first, of a mirrored server the highest
-	Exact     bool           // the address names the version
+	Count     int             // of all versions
+	Versions  []*core.Version // on the pages that tell them apart; newest publication first, of a mirrored server the highest
+	Exact     bool            // the address names the version
 	Tab       string
 	Base      string // path of the overview of what is shown
 	Asks      []describe.Ask
@@ -35,14 +35,14 @@ type serverView struct {
 	Readme    markdown.Page
 	Hidden    int // characters in descriptions that cannot be seen
 	Links     linkView
-	Related   []*hub.Server
-	Also      []*hub.Server // entries of other catalogs for the same package
-	Find      string        // what the list of tools is filtered by
-	Quality   hub.Quality
+	Related   []*core.Server
+	Also      []*core.Server // entries of other catalogs for the same package
+	Find      string         // what the list of tools is filtered by
+	Quality   core.Quality
 	Installs  chart
-	Build     *hub.Build // nil unless a trusted publisher uploaded the version
-	Scan      *scanView  // nil on a hub without scans
-	Score     *scanView  // of the latest version, on the overview
+	Build     *core.Build // nil unless a trusted publisher uploaded the version
+	Scan      *scanView   // nil on a hub without scans
+	Score     *scanView   // of the latest version, on the overview
 	Downloads int64
 	Playable  bool   // its tools can be tried here
 	Declined  string // why they cannot, "" when nobody can try tools on this hub
@@ -54,13 +54,13 @@ const chartDays = 90
 // linkView is what depends on what.
 type linkView struct {
 	DependsOn  []dependency
-	Dependents []hub.Name
+	Dependents []core.Name
 	Complete   bool
 	Graph      svg.Graph
 }
 
 type dependency struct {
-	Name  hub.Name
+	Name  core.Name
 	Range string
 	Dev   bool
 	Here  bool // it is on this hub
@@ -256,7 +256,7 @@ func (v *serverView) tabs() []tab {
 
 	tools, hint := "", ""
 	if f.Tools+f.Resources+f.Prompts > 0 {
-		tools, hint = itoa(cmp.Or(f.Tools, f.Resources, f.Prompts)), hub.Plural(f.Tools, "tool")+", "+hub.Plural(f.Resources, "resource")+", "+hub.Plural(f.Prompts, "prompt")
+		tools, hint = itoa(cmp.Or(f.Tools, f.Resources, f.Prompts)), core.Plural(f.Tools, "tool")+", "+core.Plural(f.Resources, "resource")+", "+core.Plural(f.Prompts, "prompt")
 	}
 
 	label := "Tools"
@@ -280,7 +280,7 @@ func (v *serverView) installable() bool {
 }
 
 // released reports whether the date of a version is that of its release, and not of an import or a catalog.
-func (v *serverView) released(version *hub.Version) bool {
+func (v *serverView) released(version *core.Version) bool {
 	return version.PublicationKnown() && v.Server.Origin != "starter"
 }
 
@@ -310,8 +310,8 @@ func (v *serverView) required() []string {
 }
 
 // ofType returns the capabilities of one type that have the words of the filter.
-func (v *serverView) ofType(t hub.CapabilityType) []hub.Capability {
-	var out []hub.Capability
+func (v *serverView) ofType(t core.CapabilityType) []core.Capability {
+	var out []core.Capability
 
 	for _, c := range v.Version.Capabilities {
 		text := strings.ToLower(c.Name + " " + c.Title + " " + c.Description)
@@ -325,24 +325,24 @@ func (v *serverView) ofType(t hub.CapabilityType) []hub.Capability {
 
 // versions returns the versions of a server, newest publication first. When a copy was made says nothing of what came
 // after what: those of a mirrored server come by their numbers.
-func (s *site) versions(r *http.Request, srv *hub.Server) ([]*hub.Version, error) {
+func (s *site) versions(r *http.Request, srv *core.Server) ([]*core.Version, error) {
 	list, err := s.Registry.VersionsOf(r.Context(), srv)
 	if srv.Mirrored() {
-		slices.SortStableFunc(list, func(a, b *hub.Version) int { return compareVersions(b, a) })
+		slices.SortStableFunc(list, func(a, b *core.Version) int { return compareVersions(b, a) })
 	}
 
 	return list, err
 }
 
-func compareVersions(a, b *hub.Version) int {
-	return cmp.Or(hub.CompareVersions(a.Version, a.PublishedAt, b.Version, b.PublishedAt), a.PublishedAt.Compare(b.PublishedAt)) // what differs in build metadata only is one version to SemVer
+func compareVersions(a, b *core.Version) int {
+	return cmp.Or(core.CompareVersions(a.Version, a.PublishedAt, b.Version, b.PublishedAt), a.PublishedAt.Compare(b.PublishedAt)) // what differs in build metadata only is one version to SemVer
 }
 
 // before is the next lower version, nil when there is none.
-func (v *serverView) before(version *hub.Version) *hub.Version {
-	var out *hub.Version
+func (v *serverView) before(version *core.Version) *core.Version {
+	var out *core.Version
 	for _, other := range v.Versions {
-		if other.State != hub.Unpublished && compareVersions(other, version) < 0 && (out == nil || compareVersions(other, out) > 0) {
+		if other.State != core.Unpublished && compareVersions(other, version) < 0 && (out == nil || compareVersions(other, out) > 0) {
 			out = other
 		}
 	}
@@ -369,7 +369,7 @@ func (v *serverView) tagsOf(version string) []string {
 	return out
 }
 
-func hiddenIn(list []hub.Capability) int {
+func hiddenIn(list []core.Capability) int {
 	n := 0
 	for _, c := range list {
 		n += markdown.Hidden(c.Description) + markdown.Hidden(c.Name) + markdown.Hidden(c.Title)
@@ -384,7 +384,7 @@ func hiddenIn(list []hub.Capability) int {
 // structured is what search engines read of a server.
 func (s *site) structured(v *serverView) any {
 	d := map[string]any{"@context": "https://schema.org", "@type": "SoftwareApplication", "name": ui.DisplayTitle(v.Server), "alternateName": v.Server.Name.String(),
-		"description": hub.Plain(v.Server.Description), "applicationCategory": "DeveloperApplication", "softwareVersion": v.Version.Version,
+		"description": core.Plain(v.Server.Description), "applicationCategory": "DeveloperApplication", "softwareVersion": v.Version.Version,
 		"url": s.BaseURL + ui.ServerPath(v.Server.Name)}
 	if v.released(v.Version) {
 		d["dateModified"] = v.Version.PublishedAt.UTC().Format("2006-01-02")
@@ -409,7 +409,7 @@ func (s *site) anyServer(w http.ResponseWriter, r *http.Request) error {
 	switch {
 	case err == nil:
 		return s.redirect(w, http.StatusMovedPermanently, ui.ServerPath(srv.Name))
-	case hub.KindOf(err) == hub.NotFound && !strings.Contains(ref, "/"):
+	case core.KindOf(err) == core.NotFound && !strings.Contains(ref, "/"):
 		return s.redirect(w, http.StatusFound, "/publishers/"+url.PathEscape(ref))
 	}
 
@@ -423,7 +423,7 @@ func (s *site) links(r *http.Request, v *serverView) (linkView, error) {
 		of  map[string]string
 		dev bool
 	}{{v.Manifest.Dependencies, false}, {v.Manifest.DevDependencies, true}} {
-		specs, _ := hub.ParseSpecs(group.of) // what is none leads nowhere
+		specs, _ := core.ParseSpecs(group.of) // what is none leads nowhere
 		for _, spec := range specs {
 			d := dependency{Name: spec.Name, Range: spec.Range, Dev: group.dev}
 			if spec.Range == "" {
@@ -431,7 +431,7 @@ func (s *site) links(r *http.Request, v *serverView) (linkView, error) {
 			}
 
 			_, err := s.Registry.Server(r.Context(), string(d.Name))
-			if d.Here = err == nil; err != nil && hub.KindOf(err) != hub.NotFound {
+			if d.Here = err == nil; err != nil && core.KindOf(err) != core.NotFound {
 				return out, err
 			}
 

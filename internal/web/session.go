@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // The cookies of a sign-in: the access token of minutes, and the refresh token of days that gives the next one.
@@ -22,8 +22,8 @@ const (
 type visitorKey struct{}
 
 // visitorOf returns the account of the request, or an empty one.
-func visitorOf(r *http.Request) hub.Actor {
-	a, _ := r.Context().Value(visitorKey{}).(hub.Actor)
+func visitorOf(r *http.Request) core.Actor {
+	a, _ := r.Context().Value(visitorKey{}).(core.Actor)
 	return a
 }
 
@@ -60,7 +60,7 @@ func (s *site) identify(w http.ResponseWriter, r *http.Request) *http.Request {
 		return s.Auth.Refresh(context.WithoutCancel(ctx), c.Value, id) // a browser that goes away must not lose the login
 	})
 	if err != nil {
-		if hub.KindOf(err) == hub.Unauthenticated {
+		if core.KindOf(err) == core.Unauthenticated {
 			s.forget(w)
 		}
 
@@ -120,10 +120,10 @@ func (s *site) caller(r *http.Request) string {
 }
 
 // signedIn fails when the visitor is not signed in.
-func signedIn(r *http.Request) (hub.Actor, error) {
+func signedIn(r *http.Request) (core.Actor, error) {
 	a := visitorOf(r)
 	if a.Anonymous() {
-		return a, hub.Errorf(hub.Unauthenticated, "sign in to see this page").WithHint("sign in first")
+		return a, core.Errorf(core.Unauthenticated, "sign in to see this page").WithHint("sign in first")
 	}
 
 	return a, nil

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
 
@@ -30,7 +30,7 @@ type mailLinkView struct {
 // linkForm reads the form of a POST, or the values that a link fills in.
 func (s *site) linkForm(w http.ResponseWriter, r *http.Request, title string) (*mailLinkView, error) {
 	if s.Auth.ProvidersOnly() {
-		return nil, hub.Errorf(hub.Forbidden, "this hub only supports single sign-on").WithHint("sign in with your identity provider")
+		return nil, core.Errorf(core.Forbidden, "this hub only supports single sign-on").WithHint("sign in with your identity provider")
 	}
 
 	form, err := s.form(w, r)
@@ -53,7 +53,7 @@ func (s *site) sendLink(w http.ResponseWriter, r *http.Request, v *mailLinkView,
 	}
 
 	switch err := send(); {
-	case hub.KindOf(err) == hub.Invalid:
+	case core.KindOf(err) == core.Invalid:
 		v.Problem, v.Errors = formErrors(err)
 		return s.show(w, r, http.StatusUnprocessableEntity, sendLinkPage(v))
 	case err != nil:
@@ -105,15 +105,15 @@ func (s *site) finishSignUp(w http.ResponseWriter, r *http.Request) error {
 
 	acc, next, err := s.Auth.FinishSignUp(r.Context(), v.Token, v.Name, r.PostForm.Get("password"), w.Header().Get("X-Request-Id"))
 
-	switch kind := hub.KindOf(err); {
-	case kind == hub.Invalid || kind == hub.Exists:
+	switch kind := core.KindOf(err); {
+	case kind == core.Invalid || kind == core.Exists:
 		v.Problem, v.Errors = formErrors(err)
 		return s.show(w, r, http.StatusUnprocessableEntity, finishSignUpPage(v))
 	case err != nil:
 		return err
 	}
 
-	return s.finishLogin(w, r, acc, hub.Login{Method: auth.MethodPassword}, next)
+	return s.finishLogin(w, r, acc, core.Login{Method: auth.MethodPassword}, next)
 }
 
 func (s *site) requestReset(w http.ResponseWriter, r *http.Request) error {
@@ -152,7 +152,7 @@ func (s *site) finishReset(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	switch err := s.Auth.ResetPassword(r.Context(), v.Token, r.PostForm.Get("password"), w.Header().Get("X-Request-Id")); {
-	case hub.KindOf(err) == hub.Invalid:
+	case core.KindOf(err) == core.Invalid:
 		v.Problem, v.Errors = formErrors(err)
 		return s.show(w, r, http.StatusUnprocessableEntity, finishResetPage(v))
 	case err != nil:

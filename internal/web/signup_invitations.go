@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const signUpInvitationsPath = "/admin/invitations"
@@ -18,7 +18,7 @@ func (s *site) signUpInvitationRoutes(mux router) {
 
 type signUpInvitationsView struct {
 	*accountView
-	Open        []*hub.Row[auth.Invitation]
+	Open        []*core.Row[auth.Invitation]
 	Email, Link string
 }
 
@@ -34,8 +34,8 @@ func (s *site) signUpInvitations(w http.ResponseWriter, r *http.Request) error {
 		v.Email, status = strings.TrimSpace(form.Get("email")), http.StatusCreated
 		v.Link, err = s.Auth.Invite(r.Context(), actor, v.Email, "")
 
-		switch kind := hub.KindOf(err); {
-		case kind == hub.Invalid || kind == hub.Exists:
+		switch kind := core.KindOf(err); {
+		case kind == core.Invalid || kind == core.Exists:
 			v.Problem, v.Errors = formErrors(err)
 			status = http.StatusUnprocessableEntity
 		case err != nil:

@@ -9,7 +9,7 @@ import "github.com/a-h/templ"
 import templruntime "github.com/a-h/templ/runtime"
 
 import (
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
 
@@ -103,7 +103,7 @@ func signUpInvitationsPage(v *signUpInvitationsView) templ.Component {
 					return templ_7745c5c3_Err
 				}
 				var templ_7745c5c3_Var4 string
-				templ_7745c5c3_Var4, templ_7745c5c3_Err = templ.JoinStringErrs(hub.Plural(len(v.Open), "open invitation"))
+				templ_7745c5c3_Var4, templ_7745c5c3_Err = templ.JoinStringErrs(core.Plural(len(v.Open), "open invitation"))
 				if templ_7745c5c3_Err != nil {
 					return templ.Error{Err: templ_7745c5c3_Err, FileName: `signup_invitations.templ`, Line: 28, Col: 59}
 				}

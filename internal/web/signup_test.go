@@ -11,7 +11,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/auth"
 	"github.com/mcphub/mcphub/internal/backend/memcache"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/web"
 	"github.com/pquerna/otp/totp"
 )
@@ -42,7 +42,7 @@ func newMailSite(t *testing.T, o auth.Options) *mailSite {
 	return s
 }
 
-func (s *mailSite) Mail(_ context.Context, address string, n hub.Notice) { s.last[address] = n.Text }
+func (s *mailSite) Mail(_ context.Context, address string, n core.Notice) { s.last[address] = n.Text }
 
 func (s *mailSite) find(pattern, text string) string {
 	s.t.Helper()
@@ -97,7 +97,7 @@ func TestResetPages(t *testing.T) {
 	s := newMailSite(t, auth.Options{})
 	request := url.Values{"email": {"acme@example.com"}}
 	unknown := s.page("POST", "/login/reset", request, 200)
-	s.makeAccount("acme", hub.RoleUser)
+	s.makeAccount("acme", core.RoleUser)
 
 	if len(s.last) != 0 || s.page("POST", "/login/reset", request, 200) != unknown {
 		t.Error("the answer shows whether the account exists")
@@ -125,8 +125,8 @@ func TestResetPages(t *testing.T) {
 
 func TestSignUpInvitationPages(t *testing.T) {
 	s := newMailSite(t, auth.Options{})
-	s.makeAccount("acme", hub.RoleUser)
-	s.makeAccount("boss", hub.RoleAdmin)
+	s.makeAccount("acme", core.RoleUser)
+	s.makeAccount("boss", core.RoleAdmin)
 	s.signIn("acme")
 
 	form := url.Values{"email": {"new@example.com"}}
@@ -143,12 +143,12 @@ func TestSignUpInvitationPages(t *testing.T) {
 
 func TestSecondFactorPages(t *testing.T) {
 	s := newMailSite(t, auth.Options{RequireMFA: true})
-	s.makeAccount("boss", hub.RoleAdmin)
+	s.makeAccount("boss", core.RoleAdmin)
 	s.signIn("boss")
 	s.page("GET", "/admin/invitations", nil, 403)
 	has(t, "the policy", s.page("GET", "/account/security", nil, 200), "requires a second factor")
 
-	s.now = s.now.Add(hub.ConfirmWindow)
+	s.now = s.now.Add(core.ConfirmWindow)
 	s.goes("/account/security/totp", nil, "/login/confirm?next=%2Faccount%2Fsecurity%2Ftotp")
 	s.page("POST", "/login/confirm", url.Values{"password": {"wrong"}}, 401)
 	has(t, "a passkey is demanded", s.page("POST", "/login/confirm?passkey=1", url.Values{"password": {password}}, 401), "Add a passkey")
@@ -185,14 +185,14 @@ func TestSecondFactorPages(t *testing.T) {
 
 func TestSessionPages(t *testing.T) {
 	s := newMailSite(t, auth.Options{})
-	s.makeAccount("acme", hub.RoleUser)
-	s.makeAccount("other", hub.RoleUser)
+	s.makeAccount("acme", core.RoleUser)
+	s.makeAccount("other", core.RoleUser)
 	s.signIn("acme")
 
-	start := func(name string, l hub.Login) *auth.Session {
+	start := func(name string, l core.Login) *auth.Session {
 		a, err := s.store.Account(t.Context(), name)
 		must(t, err)
-		session, err := s.auth.StartSession(hub.WithClient(t.Context(), hub.Client{Address: "192.0.2.7", UserAgent: "(X11; Linux) Firefox/140.0"}), a, l, nil, "")
+		session, err := s.auth.StartSession(core.WithClient(t.Context(), core.Client{Address: "192.0.2.7", UserAgent: "(X11; Linux) Firefox/140.0"}), a, l, nil, "")
 		must(t, err)
 
 		return session
@@ -202,7 +202,7 @@ func TestSessionPages(t *testing.T) {
 		return err == nil
 	}
 
-	one, two, application, foreign := start("acme", hub.Login{}), start("acme", hub.Login{}), start("acme", hub.Login{Application: "app"}), start("other", hub.Login{})
+	one, two, application, foreign := start("acme", core.Login{}), start("acme", core.Login{}), start("acme", core.Login{Application: "app"}), start("other", core.Login{})
 
 	has(t, "the list", s.page("GET", "/account/security", nil, 200), "3 active sessions", "This session", "Firefox on Linux", "192.0.2.7")
 	s.goes("/account/security/sessions/end", url.Values{"id": {one.ID}}, "/account/security")
@@ -222,7 +222,7 @@ func TestSessionPages(t *testing.T) {
 
 func TestEmailAndExportPages(t *testing.T) {
 	s := newMailSite(t, auth.Options{})
-	s.makeAccount("acme", hub.RoleUser)
+	s.makeAccount("acme", core.RoleUser)
 	s.signIn("acme")
 	s.page("POST", "/account/email", url.Values{"email": {"new@example.org"}}, 200)
 	s.page("GET", "/account/email/verify?token="+s.token("new@example.org"), nil, 200)
@@ -230,7 +230,7 @@ func TestEmailAndExportPages(t *testing.T) {
 
 	a, err := s.store.Account(t.Context(), "new@example.org")
 	must(t, err)
-	key, secret, err := s.auth.IssueKey(t.Context(), hub.System("test"), a.ID, "deploy", []hub.Scope{hub.ScopeRead}, 0)
+	key, secret, err := s.auth.IssueKey(t.Context(), core.System("test"), a.ID, "deploy", []core.Scope{core.ScopeRead}, 0)
 	must(t, err)
 
 	w := s.send("GET", "/account/export", nil)
@@ -241,7 +241,7 @@ func TestEmailAndExportPages(t *testing.T) {
 	has(t, "the export", w.Body.String(), `"email": "new@example.org"`, `"name": "deploy"`, `"method": "password"`, `"passkeys": []`, `"namespaces"`, auth.ActionEmailChanged)
 	hasNot(t, "secrets", w.Body.String(), secret, key.Hash, "argon2", s.cookies["mcphub_renew"])
 
-	s.now = s.now.Add(hub.ConfirmWindow)
+	s.now = s.now.Add(core.ConfirmWindow)
 	s.goes("/account/export", nil, "/login/confirm?next=%2Faccount%2Fexport")
 	s.goes("/account/email", url.Values{"email": {"third@example.org"}}, "/login/confirm?next=%2Faccount%2Femail")
 }
@@ -250,7 +250,7 @@ func TestLeakedPasswordAtSignIn(t *testing.T) {
 	s := newMailSite(t, auth.Options{})
 	hash, err := auth.HashPassword(t.Context(), "1234567890")
 	must(t, err)
-	must(t, s.store.CreateAccount(t.Context(), &hub.Account{ID: hub.NewID(), Name: "old", Email: "old@example.com", PasswordHash: hash, Role: hub.RoleUser}, hub.Event{}))
+	must(t, s.store.CreateAccount(t.Context(), &core.Account{ID: core.NewID(), Name: "old", Email: "old@example.com", PasswordHash: hash, Role: core.RoleUser}, core.Event{}))
 
 	s.goes("/login", url.Values{"user": {"old"}, "password": {"1234567890"}, "next": {"/start"}}, "/account/password?leaked&next=%2Fstart")
 	has(t, "the request", s.page("GET", "/account/password?leaked&next=%2Fstart", nil, 200), "known from data breaches", "Not now")

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"net/http"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/sso"
 )
 
@@ -30,7 +30,7 @@ func (s *site) visitProvider(w http.ResponseWriter, r *http.Request, id string, 
 	}
 
 	if len(secret) > maxProviderCookie {
-		return hub.Errorf(hub.TooLarge, "the address to return to is too long").WithHint("sign in first, and then open it again")
+		return core.Errorf(core.TooLarge, "the address to return to is too long").WithHint("sign in first, and then open it again")
 	}
 
 	s.setCookie(w, providerCookie, secret, sso.FlowTTL)

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/a-h/templ"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/notary"
 	"github.com/mcphub/mcphub/internal/trust"
 	"github.com/mcphub/mcphub/internal/web/ui"
@@ -39,7 +39,7 @@ func (s *site) trustRoutes(mux router) {
 	}
 }
 
-func noNotary() error { return hub.Errorf(hub.NotFound, "this hub has no transparency log") }
+func noNotary() error { return core.Errorf(core.NotFound, "this hub has no transparency log") }
 
 type logView struct {
 	*ui.Frame
@@ -108,9 +108,9 @@ func (s *site) transparencyLog(w http.ResponseWriter, r *http.Request) (err erro
 	v.Older = max(last-logPageSize, -1)
 
 	for index := v.Older + 1; index <= last; {
-		entries, err := s.Notary.Entries(ctx, hub.Actor{}, false, index)
+		entries, err := s.Notary.Entries(ctx, core.Actor{}, false, index)
 		if err != nil || len(entries) == 0 {
-			return hub.Errorf(hub.Unavailable, "cannot read the transparency log").WithCause(err)
+			return core.Errorf(core.Unavailable, "cannot read the transparency log").WithCause(err)
 		}
 
 		for _, text := range entries[:min(int64(len(entries)), last+1-index)] { // the rest is on the page of newer entries

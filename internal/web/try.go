@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/playground"
 	"github.com/mcphub/mcphub/internal/web/describe"
@@ -16,7 +16,7 @@ import (
 )
 
 // tryRate bounds how many tools one visitor tries.
-var tryRate = hub.Rate{Limit: 10, Window: time.Minute}
+var tryRate = core.Rate{Limit: 10, Window: time.Minute}
 
 // tryPath is where a tool of what is shown is tried; "" when it cannot be.
 func (v *serverView) tryPath(tool string) string {
@@ -28,7 +28,7 @@ func (v *serverView) tryPath(tool string) string {
 }
 
 // declined says in a few words why the tools of a version cannot be tried; "" when they can.
-func declined(m *manifest.Manifest, v *hub.Version) string {
+func declined(m *manifest.Manifest, v *core.Version) string {
 	_, err := playground.WayOf(m, v)
 	if err == nil {
 		return ""
@@ -48,7 +48,7 @@ func declined(m *manifest.Manifest, v *hub.Version) string {
 		return err.Error()
 	}
 
-	return hub.List(kinds) + " package"
+	return core.List(kinds) + " package"
 }
 
 // try shows the form for a tool, and what it answered when the form was sent.
@@ -82,7 +82,7 @@ func (s *site) try(w http.ResponseWriter, r *http.Request) error {
 
 	status := http.StatusOK
 	if p.Answer, err = s.called(r, v, p); err != nil {
-		if status = problemStatus[hub.KindOf(err)]; status == 0 {
+		if status = problemStatus[core.KindOf(err)]; status == 0 {
 			return err
 		}
 
@@ -97,11 +97,11 @@ func (s *site) called(r *http.Request, v *serverView, p *tryout.View) (*playgrou
 	who := visitorOf(r)
 
 	if !p.MaySend {
-		return nil, hub.Errorf(hub.Unauthenticated, "sign in to try tools")
+		return nil, core.Errorf(core.Unauthenticated, "sign in to try tools")
 	}
 
-	if v.Version.State != hub.Published && v.Version.State != hub.Deprecated {
-		return nil, hub.Errorf(hub.Forbidden, "you can't run version %s because it is %s", v.Version.Version, v.Version.State)
+	if v.Version.State != core.Published && v.Version.State != core.Deprecated {
+		return nil, core.Errorf(core.Forbidden, "you can't run version %s because it is %s", v.Version.Version, v.Version.State)
 	}
 
 	arguments, err := p.Arguments()
@@ -115,7 +115,7 @@ func (s *site) called(r *http.Request, v *serverView, p *tryout.View) (*playgrou
 	}
 
 	if s.Limiter != nil && !s.Limiter.Allow(r.Context(), key, tryRate).OK {
-		return nil, hub.Errorf(hub.RateLimited, "you reached the limit of %d calls per minute", tryRate.Limit).WithHint("try again in a minute")
+		return nil, core.Errorf(core.RateLimited, "you reached the limit of %d calls per minute", tryRate.Limit).WithHint("try again in a minute")
 	}
 
 	answer, err := s.Playground.Call(r.Context(), v.Manifest, v.Version, p.Tool.Name, arguments)

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/backend/memcache"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/playground"
 	"github.com/mcphub/mcphub/internal/web"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
@@ -79,7 +79,7 @@ func TestTryAccounts(t *testing.T) {
 	s := playable(t, false)
 	has(t, "nobody", s.page("GET", greet, nil, 200), "Sign in to try it", `/tools/login?next=%2Fservers%2F`)
 	s.page("POST", greet, url.Values{"arg.name": {"x"}}, 401)
-	s.makeAccount("acme", hub.RoleUser)
+	s.makeAccount("acme", core.RoleUser)
 	s.signIn("acme")
 	has(t, "somebody", s.page("POST", greet, url.Values{"arg.name": {"Ann"}}, 200), "Ann")
 	off := filled(t)

@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/trusted"
 )
 
@@ -34,7 +34,7 @@ func (s *site) ownNamespaces(w http.ResponseWriter, r *http.Request) error {
 	return s.showVerification(w, r, http.StatusOK, &verificationView{accountView: frame, Form: r.URL.Query()}, actor)
 }
 
-func (s *site) showVerification(w http.ResponseWriter, r *http.Request, status int, v *verificationView, actor hub.Actor) (err error) {
+func (s *site) showVerification(w http.ResponseWriter, r *http.Request, status int, v *verificationView, actor core.Actor) (err error) {
 	if v.Namespaces, err = s.Trusted.Namespaces(r.Context(), actor); err != nil {
 		return err
 	}

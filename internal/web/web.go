@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/limiter"
 	"github.com/mcphub/mcphub/internal/playground"
 	"github.com/mcphub/mcphub/internal/registry"
@@ -37,9 +37,9 @@ type Config struct {
 	Registry *registry.Service
 	Search   *search.Service
 	Auth     *auth.Service
-	Cache    hub.Cache                  // keeps drawn pages, nil for none
-	Searches hub.Cache                  // keeps pages of results, which cost most, so that many cheap pages do not push them out; nil for none
-	Limiter  hub.Limiter                // bounds guesses of passwords, nil for no bound
+	Cache    core.Cache                 // keeps drawn pages, nil for none
+	Searches core.Cache                 // keeps pages of results, which cost most, so that many cheap pages do not push them out; nil for none
+	Limiter  core.Limiter               // bounds guesses of passwords, nil for no bound
 	Client   func(*http.Request) string // the caller's address, nil for that of the connection
 	Now      func() time.Time
 
@@ -142,7 +142,7 @@ func New(c Config) http.Handler {
 	pages := guard.Handler(mux)
 
 	return handler{routes: mux.routes, HandlerFunc: func(w http.ResponseWriter, r *http.Request) {
-		r = r.WithContext(hub.SeeingPublic(r.Context())) // only cookies count, since pages without them are cached
+		r = r.WithContext(core.SeeingPublic(r.Context())) // only cookies count, since pages without them are cached
 
 		if p := r.URL.Path; path.Clean(p) != p { // the mux would send it elsewhere, without our prefix
 			s.page(s.nothing)(w, r)
@@ -204,7 +204,7 @@ func (s *site) machineRoutes(mux router) {
 
 // frame starts the frame of a page. path is its canonical address, "" for pages that search engines leave out.
 func (s *site) frame(r *http.Request, title, description, path string) *ui.Frame {
-	return &ui.Frame{Site: s.ui, Title: title, Description: oneLine(hub.Plain(description), 200), Path: path, Image: "/card.png", Account: visitorOf(r).Name}
+	return &ui.Frame{Site: s.ui, Title: title, Description: oneLine(core.Plain(description), 200), Path: path, Image: "/card.png", Account: visitorOf(r).Name}
 }
 
 // oneLine makes one line of at most n characters of a text.

@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/web"
 )
@@ -29,7 +29,7 @@ func TestHome(t *testing.T) {
 	has(t, "an empty hub", s.page("GET", "/", nil, 200), "This hub is empty", "export MCPM_REGISTRY="+base)
 	s.publish("@acme/notes", "1.0.0", "Keeps notes for an assistant.", "")
 	has(t, "with a server", s.page("GET", "/", nil, 200), "mcphub 1.2.3", `<label class="sr-only" for="q">`, "NOTES", ">New<")
-	must(t, s.registry.Feature(t.Context(), hub.System("test"), []string{"@acme/notes"}))
+	must(t, s.registry.Feature(t.Context(), core.System("test"), []string{"@acme/notes"}))
 	has(t, "with a choice", s.page("GET", "/", nil, 200), ">Featured<")
 	must(t, s.store.Close())
 	has(t, "a lost database is told", s.page("GET", "/?page=2", nil, 503), "Service unavailable")
@@ -156,7 +156,7 @@ func TestCopiedVersions(t *testing.T) {
 	must(t, os.WriteFile(file, []byte(`{"servers": [`+strings.Join(list, ",")+`]}`), 0o600))
 	entries, err := catalogs.ReadCatalog(file, "official")
 	must(t, err)
-	_, err = s.registry.Import(t.Context(), hub.System("test"), entries)
+	_, err = s.registry.Import(t.Context(), core.System("test"), entries)
 	must(t, err)
 
 	page := s.page("GET", "/servers/io.github.acme/db/versions", nil, 200)
@@ -203,18 +203,18 @@ func TestSpellings(t *testing.T) {
 func TestStates(t *testing.T) {
 	s := filled(t)
 	change := func(name, version string, c registry.Change) {
-		_, err := s.registry.ChangeState(t.Context(), hub.System("test"), name, version, c)
+		_, err := s.registry.ChangeState(t.Context(), core.System("test"), name, version, c)
 		must(t, err)
 	}
-	change("@acme/notes", "1.0.0", registry.Change{To: hub.Deprecated, Message: "moved to @acme/db", Replacement: "@acme/db"})
+	change("@acme/notes", "1.0.0", registry.Change{To: core.Deprecated, Message: "moved to @acme/db", Replacement: "@acme/db"})
 	has(t, "deprecated", s.page("GET", "/servers/@acme/notes", nil, 200), "Deprecated.", "Moved to", `href="/tools/servers/@acme/db">@acme/db</a> instead`)
-	change("@acme/db", "1.1.0", registry.Change{To: hub.Yanked, Message: "it deletes too much"})
+	change("@acme/db", "1.1.0", registry.Change{To: core.Yanked, Message: "it deletes too much"})
 	has(t, "yanked", s.page("GET", "/servers/@acme/db/v/1.1.0", nil, 200), "Yanked.", "It deletes too much.")
 	has(t, "the latest is another", s.page("GET", "/servers/@acme/db", nil, 200), `<code>mcpm install @acme/db</code>`)
 	has(t, "the security center", s.page("GET", "/security", nil, 200), "It deletes too much.")
-	change("@acme/db", "1.0.0", registry.Change{To: hub.Quarantined, Message: "it phones home"})
+	change("@acme/db", "1.0.0", registry.Change{To: core.Quarantined, Message: "it phones home"})
 	has(t, "quarantined", s.page("GET", "/servers/@acme/db/v/1.0.0", nil, 200), "Quarantined.", "It phones home.")
-	change("@acme/notes", "1.0.0", registry.Change{To: hub.Unpublished, Message: "a mistake"})
+	change("@acme/notes", "1.0.0", registry.Change{To: core.Unpublished, Message: "a mistake"})
 	has(t, "unpublished", s.page("GET", "/servers/@acme/notes", nil, 410), "No longer available", "a mistake", "unpublished by its owner on 20")
 	has(t, "the feed", s.send("GET", "/feeds/security.atom", nil).Body.String(), "@acme/notes 1.0.0 was unpublished", "@acme/db 1.0.0 was quarantined")
 }
@@ -391,7 +391,7 @@ func TestKept(t *testing.T) {
 
 // slowCache is a cache that takes a given time to store a page.
 type slowCache struct {
-	hub.Cache
+	core.Cache
 	began, done chan struct{}
 }
 

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Login is the body of POST /auth/login.
@@ -30,32 +30,32 @@ type Session struct {
 
 // Account is who one is.
 type Account struct {
-	ID         string      `json:"id" format:"uuid" doc:"ID of the account."`
-	Name       string      `json:"name" example:"acme" doc:"Username."`
-	Email      string      `json:"email" doc:"Email address." example:"dev@acme.example"`
-	Role       hub.Role    `json:"role" doc:"Role of the account."`
-	Namespaces []string    `json:"namespaces" doc:"Namespaces this account can publish to." example:"@acme"`
-	Scopes     []hub.Scope `json:"scopes" doc:"Permissions of the credential used for this request."`
-	CreatedAt  time.Time   `json:"createdAt" doc:"When the account was created."`
+	ID         string       `json:"id" format:"uuid" doc:"ID of the account."`
+	Name       string       `json:"name" example:"acme" doc:"Username."`
+	Email      string       `json:"email" doc:"Email address." example:"dev@acme.example"`
+	Role       core.Role    `json:"role" doc:"Role of the account."`
+	Namespaces []string     `json:"namespaces" doc:"Namespaces this account can publish to." example:"@acme"`
+	Scopes     []core.Scope `json:"scopes" doc:"Permissions of the credential used for this request."`
+	CreatedAt  time.Time    `json:"createdAt" doc:"When the account was created."`
 }
 
 // Key is an API key without its secret.
 type Key struct {
-	ID        string      `json:"id" format:"uuid" doc:"ID of the key, for revoking it."`
-	Name      string      `json:"name" doc:"What the key is for." example:"ci"`
-	Prefix    string      `json:"prefix" doc:"First characters of the key." example:"mcph_3kT9"`
-	Scopes    []hub.Scope `json:"scopes" doc:"Permissions of the key."`
-	CreatedAt time.Time   `json:"createdAt" doc:"When the key was created."`
-	ExpiresAt *time.Time  `json:"expiresAt,omitempty" doc:"When the key expires. Missing if it does not."`
-	LastUsed  *time.Time  `json:"lastUsed,omitempty" doc:"When the key was last used, accurate to one minute. Missing if it was never used."`
+	ID        string       `json:"id" format:"uuid" doc:"ID of the key, for revoking it."`
+	Name      string       `json:"name" doc:"What the key is for." example:"ci"`
+	Prefix    string       `json:"prefix" doc:"First characters of the key." example:"mcph_3kT9"`
+	Scopes    []core.Scope `json:"scopes" doc:"Permissions of the key."`
+	CreatedAt time.Time    `json:"createdAt" doc:"When the key was created."`
+	ExpiresAt *time.Time   `json:"expiresAt,omitempty" doc:"When the key expires. Missing if it does not."`
+	LastUsed  *time.Time   `json:"lastUsed,omitempty" doc:"When the key was last used, accurate to one minute. Missing if it was never used."`
 	KeyLimits
 }
 
 // NewKeyRequest is the body of POST /keys.
 type NewKeyRequest struct {
-	Name   string      `json:"name" minLength:"1" maxLength:"100" example:"ci" doc:"What the key is for."`
-	Scopes []hub.Scope `json:"scopes,omitempty" doc:"Permissions of the key. Default: what its actions need, or read." maxItems:"3"`
-	Days   int         `json:"expiresInDays,omitempty" minimum:"0" maximum:"3650" doc:"Days until the key expires. 0 means no expiration." example:"90"`
+	Name   string       `json:"name" minLength:"1" maxLength:"100" example:"ci" doc:"What the key is for."`
+	Scopes []core.Scope `json:"scopes,omitempty" doc:"Permissions of the key. Default: what its actions need, or read." maxItems:"3"`
+	Days   int          `json:"expiresInDays,omitempty" minimum:"0" maximum:"3650" doc:"Days until the key expires. 0 means no expiration." example:"90"`
 	KeyLimits
 }
 
@@ -93,9 +93,9 @@ type Publication struct {
 
 // Stage is one step of a publication.
 type Stage struct {
-	State  hub.State `json:"state" doc:"State that the version reached."`
-	At     time.Time `json:"at" doc:"When it reached the state."`
-	Reason string    `json:"reason,omitempty" doc:"Reason for the change, such as a failed check." example:"the bundle has no mcp.json"`
+	State  core.State `json:"state" doc:"State that the version reached."`
+	At     time.Time  `json:"at" doc:"When it reached the state."`
+	Reason string     `json:"reason,omitempty" doc:"Reason for the change, such as a failed check." example:"the bundle has no mcp.json"`
 }
 
 // HostShape tells how a host application keeps its servers.

@@ -7,19 +7,19 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // AdvisoryContent is what people write in an advisory.
 type AdvisoryContent struct {
-	Summary    string   `json:"summary" minLength:"1" maxLength:"160" doc:"The problem in one line." example:"SQL injection in the tool query"`
-	Details    string   `json:"details,omitempty" maxLength:"8000" doc:"Impact and workarounds, in Markdown." example:"Table names are not escaped."`
-	Severity   hub.Risk `json:"severity,omitempty" enum:"low,medium,high,critical" doc:"Default: that of the CVSS vector."`
-	CVSS       string   `json:"cvss,omitempty" maxLength:"200" doc:"CVSS vector of version 3 or 4." example:"CVSS:3.1/AV:N/AC:L/PR:N/UI:N/S:U/C:H/I:H/A:H"`
-	Affected   []string `json:"affected" minItems:"1" maxItems:"20" doc:"Versions, ranges with >=, <, and <=, or * for all versions." example:"<1.2.3"`
-	Aliases    []string `json:"aliases,omitempty" maxItems:"20" doc:"IDs of the same problem in other databases." example:"CVE-2026-12345"`
-	References []string `json:"references,omitempty" maxItems:"20" doc:"URLs with more information." example:"https://acme.example/security/1"`
-	Malicious  bool     `json:"malicious,omitempty" doc:"The affected versions contain malware. mcpm refuses to start them."`
+	Summary    string    `json:"summary" minLength:"1" maxLength:"160" doc:"The problem in one line." example:"SQL injection in the tool query"`
+	Details    string    `json:"details,omitempty" maxLength:"8000" doc:"Impact and workarounds, in Markdown." example:"Table names are not escaped."`
+	Severity   core.Risk `json:"severity,omitempty" enum:"low,medium,high,critical" doc:"Default: that of the CVSS vector."`
+	CVSS       string    `json:"cvss,omitempty" maxLength:"200" doc:"CVSS vector of version 3 or 4." example:"CVSS:3.1/AV:N/AC:L/PR:N/UI:N/S:U/C:H/I:H/A:H"`
+	Affected   []string  `json:"affected" minItems:"1" maxItems:"20" doc:"Versions, ranges with >=, <, and <=, or * for all versions." example:"<1.2.3"`
+	Aliases    []string  `json:"aliases,omitempty" maxItems:"20" doc:"IDs of the same problem in other databases." example:"CVE-2026-12345"`
+	References []string  `json:"references,omitempty" maxItems:"20" doc:"URLs with more information." example:"https://acme.example/security/1"`
+	Malicious  bool      `json:"malicious,omitempty" doc:"The affected versions contain malware. mcpm refuses to start them."`
 }
 
 // Advisory is an advisory about a server.

@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/certs"
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/neterr"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/neterr"
 )
 
 // Limits of the client. A hub that sends more than maxJSON is not believed.
@@ -46,7 +46,7 @@ type ClientOptions struct {
 }
 
 // Client speaks /api/v1 of one hub. Its methods are safe for concurrent use. What fails comes back as a
-// *hub.Error: the one the hub sent, or Unavailable when the hub could not be reached or made no sense.
+// *core.Error: the one the hub sent, or Unavailable when the hub could not be reached or made no sense.
 type Client struct {
 	base *url.URL
 	opts ClientOptions
@@ -57,12 +57,12 @@ type Client struct {
 func NewClient(base string, opts ClientOptions) (*Client, error) {
 	u, err := url.Parse(strings.TrimRight(base, "/"))
 	if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") {
-		return nil, hub.Errorf(hub.Invalid, "registry %q is not an http or https URL", base).
+		return nil, core.Errorf(core.Invalid, "registry %q is not an http or https URL", base).
 			WithHint("for example https://hub.example.com")
 	}
 
 	if u.User != nil || u.RawQuery != "" || u.Fragment != "" {
-		return nil, hub.Errorf(hub.Invalid, "registry %q must be a plain URL without password, query or fragment", u.Redacted()).
+		return nil, core.Errorf(core.Invalid, "registry %q must be a plain URL without password, query or fragment", u.Redacted()).
 			WithHint("use mcpm login to store a credential")
 	}
 
@@ -122,13 +122,13 @@ func checkRedirect(req *http.Request, via []*http.Request) error {
 	first := via[0]
 	switch {
 	case len(via) >= 5:
-		return hub.Errorf(hub.Unavailable, "%s has a redirect loop", first.URL.Redacted())
+		return core.Errorf(core.Unavailable, "%s has a redirect loop", first.URL.Redacted())
 	case first.Method != http.MethodGet && first.Method != http.MethodHead:
 		return http.ErrUseLastResponse
 	case first.URL.Scheme == "https" && req.URL.Scheme != "https":
-		return hub.Errorf(hub.Unavailable, "%s redirects from https to %s", first.URL.Host, req.URL.Scheme)
+		return core.Errorf(core.Unavailable, "%s redirects from https to %s", first.URL.Host, req.URL.Scheme)
 	case req.URL.Host != first.URL.Host && first.Header.Get("Authorization") != "":
-		return hub.Errorf(hub.Unavailable, "%s redirects to %s; mcpm does not send your token to another host", first.URL.Host, req.URL.Host).
+		return core.Errorf(core.Unavailable, "%s redirects to %s; mcpm does not send your token to another host", first.URL.Host, req.URL.Host).
 			WithHint("set the registry to the new URL")
 	}
 
@@ -166,17 +166,17 @@ func (c *Client) do(ctx context.Context, r call, out any) error {
 	}
 
 	if err := json.Unmarshal(data, out); err != nil && bytes.HasPrefix(bytes.TrimSpace(data), []byte("<")) {
-		return hub.Errorf(hub.Unavailable, "%s sent a web page instead of data", c.base).
+		return core.Errorf(core.Unavailable, "%s sent a web page instead of data", c.base).
 			WithHint("if a proxy or your network requires a sign-in, sign in; otherwise check that %s is an mcphub", c.base).WithCause(err)
 	} else if err != nil {
-		return hub.Errorf(hub.Unavailable, "%s sent an invalid response for %s", c.base, r.path[0]).
+		return core.Errorf(core.Unavailable, "%s sent an invalid response for %s", c.base, r.path[0]).
 			WithHint("check that %s is an mcphub, or use another one: --registry URL", c.base).WithCause(err)
 	}
 
 	return nil
 }
 
-// send runs a call until it has an answer below 400, or gives up with a *hub.Error.
+// send runs a call until it has an answer below 400, or gives up with a *core.Error.
 func (c *Client) send(ctx context.Context, r call) (*http.Response, error) {
 	attempts := 1
 	if r.repeat || r.method == http.MethodGet {
@@ -319,7 +319,7 @@ func (c *Client) backoff(try int) time.Duration {
 
 // unreachable turns a failure of transport into what a person should read.
 func (c *Client) unreachable(ctx context.Context, err error) error {
-	var e *hub.Error
+	var e *core.Error
 	if errors.As(err, &e) {
 		return e
 	}
@@ -349,7 +349,7 @@ func (c *Client) unreachable(ctx context.Context, err error) error {
 		why, hint = "it does not use TLS", "write http:// instead of https://, or check the port"
 	}
 
-	return hub.Errorf(hub.Unavailable, "cannot reach the hub at %s: %s", c.base, why).WithHint("%s", hint).WithCause(&UnreachableError{Hub: c.Base(), Err: err})
+	return core.Errorf(core.Unavailable, "cannot reach the hub at %s: %s", c.base, why).WithHint("%s", hint).WithCause(&UnreachableError{Hub: c.Base(), Err: err})
 }
 
 // UnreachableError is the cause of an error when a hub did not answer at all.
@@ -364,7 +364,7 @@ func (e *UnreachableError) Error() string { return e.Err.Error() }
 func (e *UnreachableError) Unwrap() error { return e.Err }
 
 func connectionFailed(err error) bool {
-	var e *hub.Error
+	var e *core.Error
 	return !errors.As(err, &e) && !errors.Is(err, context.Canceled)
 }
 
@@ -403,7 +403,7 @@ func problemOf(resp *http.Response) error {
 
 		e := p.HubError()
 		if e.Kind == "" {
-			e.Kind = hub.Unavailable // the hub failed; to the caller that is a hub that does not work
+			e.Kind = core.Unavailable // the hub failed; to the caller that is a hub that does not work
 		}
 
 		if p.RequestID != "" && p.Status >= 500 {
@@ -415,14 +415,14 @@ func problemOf(resp *http.Response) error {
 
 	kind := KindOf(resp.StatusCode)
 	if kind == "" {
-		kind = hub.Unavailable
+		kind = core.Unavailable
 	}
 
 	if reason, hint := neterr.Status(resp); reason != "" {
-		return hub.Errorf(kind, "%s responded with %s: %s", resp.Request.URL.Host, resp.Status, reason).WithHint("%s", hint)
+		return core.Errorf(kind, "%s responded with %s: %s", resp.Request.URL.Host, resp.Status, reason).WithHint("%s", hint)
 	}
 
-	return hub.Errorf(kind, "%s responded with %s", resp.Request.URL.Host, resp.Status).
+	return core.Errorf(kind, "%s responded with %s", resp.Request.URL.Host, resp.Status).
 		WithHint("check that %s is an mcphub and that the path before /api is correct", resp.Request.URL.Host)
 }
 
@@ -435,7 +435,7 @@ func drain(resp *http.Response) {
 func readLimited(r io.Reader, limit int64) ([]byte, error) {
 	data, err := io.ReadAll(io.LimitReader(r, limit+1))
 	if err == nil && int64(len(data)) > limit {
-		return nil, hub.Errorf(hub.Unavailable, "the hub's response is larger than %d MiB", limit>>20)
+		return nil, core.Errorf(core.Unavailable, "the hub's response is larger than %d MiB", limit>>20)
 	}
 
 	return data, err

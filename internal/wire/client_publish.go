@@ -12,7 +12,7 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Upload is a version to publish. The same Upload under the same Key is published once, however often
@@ -24,7 +24,7 @@ type Upload struct {
 
 	// Hubs without Client.Publishing ignore these.
 	Stage      bool
-	Visibility hub.Visibility
+	Visibility core.Visibility
 	Tag        string
 
 	// Bundle opens the .tgz from its start, for every try again; nil when there is none.
@@ -169,7 +169,7 @@ func (c *Client) Bundle(ctx context.Context, name, version string, offset int64)
 
 	if offset > 0 && resp.StatusCode != http.StatusPartialContent {
 		resp.Body.Close()
-		return nil, 0, hub.Errorf(hub.Unavailable, "%s does not support resuming downloads", c.base)
+		return nil, 0, core.Errorf(core.Unavailable, "%s does not support resuming downloads", c.base)
 	}
 
 	return resp.Body, resp.ContentLength, nil

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/wire"
 )
 
@@ -77,15 +77,15 @@ func TestClientErrors(t *testing.T) {
 		kind   string
 		body   string
 		want   string
-		is     hub.Kind
+		is     core.Kind
 	}{
-		{"a problem", 404, "application/problem+json", `{"status":404,"kind":"not_found","detail":"no server @a/b","hint":"look elsewhere"}`, "no server @a/b", hub.NotFound},
-		{"a kind the status does not tell", 422, "application/problem+json", `{"kind":"integrity","detail":"other bytes"}`, "other bytes", hub.Integrity},
-		{"the generic registry's form", 404, "application/json", `{"error":"Server not found"}`, "Server not found", hub.NotFound},
-		{"a proxy's page", 403, "text/html", `<h1>no</h1>`, "HOST responded with 403 Forbidden: a proxy or firewall refused the request", hub.Forbidden},
-		{"an internal fault", 500, "application/problem+json", `{"kind":"internal","detail":"the hub failed","requestId":"r7"}`, "the hub failed (request r7)", hub.Unavailable},
-		{"a web page", 200, "text/html", `<html>`, "BASE sent a web page instead of data", hub.Unavailable},
-		{"no JSON", 200, "application/json", `{"name`, "BASE sent an invalid response for servers", hub.Unavailable},
+		{"a problem", 404, "application/problem+json", `{"status":404,"kind":"not_found","detail":"no server @a/b","hint":"look elsewhere"}`, "no server @a/b", core.NotFound},
+		{"a kind the status does not tell", 422, "application/problem+json", `{"kind":"integrity","detail":"other bytes"}`, "other bytes", core.Integrity},
+		{"the generic registry's form", 404, "application/json", `{"error":"Server not found"}`, "Server not found", core.NotFound},
+		{"a proxy's page", 403, "text/html", `<h1>no</h1>`, "HOST responded with 403 Forbidden: a proxy or firewall refused the request", core.Forbidden},
+		{"an internal fault", 500, "application/problem+json", `{"kind":"internal","detail":"the hub failed","requestId":"r7"}`, "the hub failed (request r7)", core.Unavailable},
+		{"a web page", 200, "text/html", `<html>`, "BASE sent a web page instead of data", core.Unavailable},
+		{"no JSON", 200, "application/json", `{"name`, "BASE sent an invalid response for servers", core.Unavailable},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			c := client(t, wire.ClientOptions{}, func(w http.ResponseWriter, _ *http.Request) {
@@ -102,8 +102,8 @@ func TestClientErrors(t *testing.T) {
 			text := strings.ReplaceAll(err.Error(), c.Base(), "BASE")
 
 			text = strings.ReplaceAll(text, strings.TrimSuffix(strings.TrimPrefix(c.Base(), "http://"), "/prefix"), "HOST")
-			if text != tt.want || hub.KindOf(err) != tt.is {
-				t.Errorf("got %q (%s), want %q (%s)", text, hub.KindOf(err), tt.want, tt.is)
+			if text != tt.want || core.KindOf(err) != tt.is {
+				t.Errorf("got %q (%s), want %q (%s)", text, core.KindOf(err), tt.want, tt.is)
 			}
 		})
 	}
@@ -128,7 +128,7 @@ func TestClientRetries(t *testing.T) {
 	}
 
 	calls = 0
-	if _, err := c.Login(t.Context(), wire.Login{User: "u", Password: "p"}); hub.KindOf(err) != hub.Unavailable || calls != 1 {
+	if _, err := c.Login(t.Context(), wire.Login{User: "u", Password: "p"}); core.KindOf(err) != core.Unavailable || calls != 1 {
 		t.Errorf("a login is sent once: %v after %d calls", err, calls)
 	}
 
@@ -141,12 +141,12 @@ func TestClientRetries(t *testing.T) {
 		w.Header().Set("Retry-After", "3600")
 		w.WriteHeader(http.StatusTooManyRequests)
 	})
-	if _, err := late.Server(t.Context(), "a/b"); hub.KindOf(err) != hub.RateLimited {
+	if _, err := late.Server(t.Context(), "a/b"); core.KindOf(err) != core.RateLimited {
 		t.Errorf("an hour is not waited for: %v", err)
 	}
 
 	gone, _ := wire.NewClient("http://127.0.0.1:1", wire.ClientOptions{Backoff: time.Millisecond})
-	if _, err := gone.Server(t.Context(), "a/b"); hub.KindOf(err) != hub.Unavailable || !strings.HasPrefix(err.Error(), "cannot reach the hub at http://127.0.0.1:1: ") {
+	if _, err := gone.Server(t.Context(), "a/b"); core.KindOf(err) != core.Unavailable || !strings.HasPrefix(err.Error(), "cannot reach the hub at http://127.0.0.1:1: ") {
 		t.Errorf("nobody there: %v", err)
 	}
 }
@@ -214,7 +214,7 @@ func TestClientPublish(t *testing.T) {
 		}
 
 		w.WriteHeader(http.StatusAccepted)
-		_ = json.NewEncoder(w).Encode(wire.Publication{Version: wire.Version{Version: "1.0.0", State: hub.Submitted}})
+		_ = json.NewEncoder(w).Encode(wire.Publication{Version: wire.Version{Version: "1.0.0", State: core.Submitted}})
 	})
 
 	var sent int64
@@ -224,7 +224,7 @@ func TestClientPublish(t *testing.T) {
 		Bundle:   func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(bundle)), nil },
 		Progress: func(n int64) { sent = n },
 	})
-	if err != nil || pub.State != hub.Submitted || sent != int64(len(bundle)) {
+	if err != nil || pub.State != core.Submitted || sent != int64(len(bundle)) {
 		t.Errorf("%+v %v, sent %d", pub, err, sent)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Organization is an organization as its members see it.
@@ -105,7 +105,7 @@ type AuditEvent struct {
 }
 
 // NewAuditEvent renders an event.
-func NewAuditEvent(e hub.Event) AuditEvent {
+func NewAuditEvent(e core.Event) AuditEvent {
 	return AuditEvent{Seq: e.Seq, At: e.At.UTC(), Actor: e.ActorName, ActorID: e.Actor, Address: e.Address, Action: e.Action, Name: e.Name,
 		Before: e.Before, After: e.After, Reason: e.Reason, RequestID: e.RequestID}
 }

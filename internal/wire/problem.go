@@ -5,7 +5,7 @@ import (
 	"errors"
 	"net/http"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Problem is the body of every error answer: RFC 9457 problem details with our kind and hint, and an
@@ -15,7 +15,7 @@ type Problem struct {
 	Title     string         `json:"title" doc:"HTTP status text." example:"Not Found"`
 	Status    int            `json:"status" doc:"HTTP status code." example:"404"`
 	Detail    string         `json:"detail" doc:"Error message." example:"@acme/postgres has no version 9.0.0"`
-	Kind      hub.Kind       `json:"kind" doc:"Stable error code." example:"not_found"`
+	Kind      core.Kind      `json:"kind" doc:"Stable error code." example:"not_found"`
 	Hint      string         `json:"hint,omitempty" doc:"What to do next." example:"its latest version is 2.3.1"`
 	RequestID string         `json:"requestId,omitempty" doc:"Include this when you contact the operator." example:"7K2M9QH4T1VB3N8D"`
 	Errors    []ProblemIssue `json:"errors,omitempty" doc:"Individual errors."`
@@ -30,38 +30,38 @@ type ProblemIssue struct {
 	Line     int    `json:"line,omitempty" doc:"Line in the manifest." example:"12"`
 }
 
-var statusOf = map[hub.Kind]int{
-	hub.Invalid:         http.StatusUnprocessableEntity,
-	hub.Malformed:       http.StatusBadRequest,
-	hub.NotFound:        http.StatusNotFound,
-	hub.Exists:          http.StatusConflict,
-	hub.Conflict:        http.StatusConflict,
-	hub.Unauthenticated: http.StatusUnauthorized,
-	hub.Forbidden:       http.StatusForbidden,
-	hub.Gone:            http.StatusGone,
-	hub.TooLarge:        http.StatusRequestEntityTooLarge,
-	hub.RateLimited:     http.StatusTooManyRequests,
-	hub.Unavailable:     http.StatusServiceUnavailable,
-	hub.Integrity:       http.StatusUnprocessableEntity,
+var statusOf = map[core.Kind]int{
+	core.Invalid:         http.StatusUnprocessableEntity,
+	core.Malformed:       http.StatusBadRequest,
+	core.NotFound:        http.StatusNotFound,
+	core.Exists:          http.StatusConflict,
+	core.Conflict:        http.StatusConflict,
+	core.Unauthenticated: http.StatusUnauthorized,
+	core.Forbidden:       http.StatusForbidden,
+	core.Gone:            http.StatusGone,
+	core.TooLarge:        http.StatusRequestEntityTooLarge,
+	core.RateLimited:     http.StatusTooManyRequests,
+	core.Unavailable:     http.StatusServiceUnavailable,
+	core.Integrity:       http.StatusUnprocessableEntity,
 }
 
-var kindOf = map[int]hub.Kind{
-	http.StatusBadRequest:            hub.Malformed,
-	http.StatusUnauthorized:          hub.Unauthenticated,
-	http.StatusForbidden:             hub.Forbidden,
-	http.StatusNotFound:              hub.NotFound,
-	http.StatusConflict:              hub.Conflict,
-	http.StatusGone:                  hub.Gone,
-	http.StatusRequestEntityTooLarge: hub.TooLarge,
-	http.StatusUnprocessableEntity:   hub.Invalid,
-	http.StatusTooManyRequests:       hub.RateLimited,
-	http.StatusBadGateway:            hub.Unavailable,
-	http.StatusServiceUnavailable:    hub.Unavailable,
-	http.StatusGatewayTimeout:        hub.Unavailable,
+var kindOf = map[int]core.Kind{
+	http.StatusBadRequest:            core.Malformed,
+	http.StatusUnauthorized:          core.Unauthenticated,
+	http.StatusForbidden:             core.Forbidden,
+	http.StatusNotFound:              core.NotFound,
+	http.StatusConflict:              core.Conflict,
+	http.StatusGone:                  core.Gone,
+	http.StatusRequestEntityTooLarge: core.TooLarge,
+	http.StatusUnprocessableEntity:   core.Invalid,
+	http.StatusTooManyRequests:       core.RateLimited,
+	http.StatusBadGateway:            core.Unavailable,
+	http.StatusServiceUnavailable:    core.Unavailable,
+	http.StatusGatewayTimeout:        core.Unavailable,
 }
 
 // Status returns the HTTP status of an error kind; 500 for internal errors.
-func Status(k hub.Kind) int {
+func Status(k core.Kind) int {
 	if s, ok := statusOf[k]; ok {
 		return s
 	}
@@ -70,11 +70,11 @@ func Status(k hub.Kind) int {
 }
 
 // KindOf returns the error kind of an HTTP status, for answers that carry no kind of their own.
-func KindOf(status int) hub.Kind { return kindOf[status] }
+func KindOf(status int) core.Kind { return kindOf[status] }
 
 // NewProblem makes the body for an error. An error without a kind is internal: its text is not shown.
 func NewProblem(err error, requestID string) *Problem {
-	p := &Problem{RequestID: requestID, Kind: hub.KindOf(err)}
+	p := &Problem{RequestID: requestID, Kind: core.KindOf(err)}
 	p.Status = Status(p.Kind)
 	p.Title = http.StatusText(p.Status)
 
@@ -96,13 +96,13 @@ func NewProblem(err error, requestID string) *Problem {
 }
 
 // HubError turns a received Problem into the error the server had.
-func (p *Problem) HubError() *hub.Error {
+func (p *Problem) HubError() *core.Error {
 	kind := p.Kind
 	if Status(kind) == http.StatusInternalServerError {
 		kind = KindOf(p.Status)
 	}
 
-	e := hub.Errorf(kind, "%s", p.Detail)
+	e := core.Errorf(kind, "%s", p.Detail)
 
 	e.Hint = p.Hint
 	if e.Message == "" {
@@ -110,14 +110,14 @@ func (p *Problem) HubError() *hub.Error {
 	}
 
 	for _, i := range p.Errors {
-		e.Issues = append(e.Issues, hub.Issue{Path: i.Location, Message: i.Message, Severity: hub.SeverityError, Line: i.Line})
+		e.Issues = append(e.Issues, core.Issue{Path: i.Location, Message: i.Message, Severity: core.SeverityError, Line: i.Line})
 	}
 
 	return e
 }
 
-func asHubError(err error) *hub.Error {
-	var e *hub.Error
+func asHubError(err error) *core.Error {
+	var e *core.Error
 	if errors.As(err, &e) {
 		return e
 	}

@@ -3,17 +3,17 @@ package wire
 import (
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // KeyLimits restrict an API key to less than its account may do.
 type KeyLimits struct {
-	Targets   []string         `json:"targets,omitempty" maxItems:"50" doc:"The only servers and namespaces that the key works for. Default: all." example:"acme/postgres"`
-	Actions   []hub.Permission `json:"actions,omitempty" maxItems:"6" enum:"read,stage,publish,maintain,manage,audit" doc:"The only actions of the key, in addition to reading. Default: all but manage."`
-	Addresses []string         `json:"addresses,omitempty" maxItems:"50" doc:"The only IP addresses and networks that the key works from. Default: all." example:"192.0.2.0/24"`
+	Targets   []string          `json:"targets,omitempty" maxItems:"50" doc:"The only servers and namespaces that the key works for. Default: all." example:"acme/postgres"`
+	Actions   []core.Permission `json:"actions,omitempty" maxItems:"6" enum:"read,stage,publish,maintain,manage,audit" doc:"The only actions of the key, in addition to reading. Default: all but manage."`
+	Addresses []string          `json:"addresses,omitempty" maxItems:"50" doc:"The only IP addresses and networks that the key works from. Default: all." example:"192.0.2.0/24"`
 }
 
-// Build is the CI job that uploaded a version, as its issuer signed it. It has the fields of hub.Build.
+// Build is the CI job that uploaded a version, as its issuer signed it. It has the fields of core.Build.
 type Build struct {
 	Issuer       string `json:"issuer" doc:"Who signed the identity token." example:"https://token.actions.githubusercontent.com"`
 	Repository   string `json:"repository,omitempty" doc:"Name of the repository at that time." example:"acme/postgres"`
@@ -39,9 +39,9 @@ type Review struct {
 
 // Publishing says how a hub accepts versions.
 type Publishing struct {
-	Staging      bool             `json:"staging" doc:"Whether versions can be staged for approval."`
-	Visibilities []hub.Visibility `json:"visibilities" enum:"public,internal,private" doc:"Visibilities that the hub supports."`
-	Audience     string           `json:"audience" doc:"Audience that identity tokens must have." example:"https://hub.acme.example"`
+	Staging      bool              `json:"staging" doc:"Whether versions can be staged for approval."`
+	Visibilities []core.Visibility `json:"visibilities" enum:"public,internal,private" doc:"Visibilities that the hub supports."`
+	Audience     string            `json:"audience" doc:"Audience that identity tokens must have." example:"https://hub.acme.example"`
 }
 
 // Issuer signs the identity tokens of CI jobs.

@@ -1,6 +1,6 @@
 package wire
 
-import "github.com/mcphub/mcphub/internal/hub"
+import "github.com/mcphub/mcphub/internal/core"
 
 // SearchResult is one page of search results.
 type SearchResult struct {
@@ -17,8 +17,8 @@ type SearchResult struct {
 // SearchHit is a server and why it was found.
 type SearchHit struct {
 	Server
-	Why  []hub.Reason `json:"why,omitempty" doc:"Where it matches, the strongest first."`
-	Also []Listing    `json:"alsoListed,omitempty" doc:"Other entries for the same package, which are not separate results."`
+	Why  []core.Reason `json:"why,omitempty" doc:"Where it matches, the strongest first."`
+	Also []Listing     `json:"alsoListed,omitempty" doc:"Other entries for the same package, which are not separate results."`
 }
 
 // Listing is another entry for the package of a server.
@@ -48,7 +48,7 @@ type FacetValue struct {
 
 // SuggestResult is what a text that is being typed may become.
 type SuggestResult struct {
-	Suggestions []hub.Suggestion `json:"suggestions" doc:"Best first."`
+	Suggestions []core.Suggestion `json:"suggestions" doc:"Best first."`
 }
 
 // RelatedResult lists servers that are for the like.

@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/scan"
 )
 
@@ -14,7 +14,7 @@ import (
 type Security struct {
 	Name       string           `json:"name" doc:"Server name." example:"@acme/postgres"`
 	Version    string           `json:"version" doc:"Version number." example:"1.2.0"`
-	State      hub.State        `json:"state" doc:"Status of the version." example:"published"`
+	State      core.State       `json:"state" doc:"Status of the version." example:"published"`
 	Score      scan.Score       `json:"score" doc:"The security score."`
 	Full       bool             `json:"full" doc:"False if only the quick checks ran, which read the manifest."`
 	Waiting    bool             `json:"waiting" doc:"Whether a scan is requested or running."`
@@ -36,7 +36,7 @@ type ClearedFinding struct {
 type Vulnerability struct {
 	Advisory string    `json:"advisory" doc:"ID of the advisory." example:"GHSA-xxxx-xxxx-xxxx"`
 	Package  string    `json:"package" doc:"Affected package." example:"npm:left-pad@1.3.0"`
-	Severity hub.Risk  `json:"severity" doc:"How much harm it can do." enum:"low,medium,high,critical"`
+	Severity core.Risk `json:"severity" doc:"How much harm it can do." enum:"low,medium,high,critical"`
 	FoundAt  time.Time `json:"foundAt" doc:"When a scan first found it."`
 	FoundIn  string    `json:"foundIn" doc:"Version that had it then." example:"1.2.0"`
 	GoneIn   string    `json:"goneIn,omitempty" doc:"Version in which a scan no longer found it. Missing while it is open." example:"1.2.1"`

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Server is a server in lists, search results and details.
@@ -14,7 +14,7 @@ type Server struct {
 	Title       string            `json:"title,omitempty" doc:"Display name." example:"Postgres"`
 	Description string            `json:"description" doc:"Full description. The official API may shorten it." example:"Runs SQL queries on PostgreSQL."`
 	Version     string            `json:"version" doc:"Latest version." example:"2.3.1"`
-	State       hub.State         `json:"state" doc:"Status of the latest version." example:"published"`
+	State       core.State        `json:"state" doc:"Status of the latest version." example:"published"`
 	License     string            `json:"license,omitempty" example:"Apache-2.0" doc:"SPDX expression."`
 	Homepage    string            `json:"homepage,omitempty" doc:"URL of the project's site." example:"https://acme.example/postgres"`
 	Repository  string            `json:"repository,omitempty" doc:"URL of the source code." example:"https://github.com/acme/postgres"`
@@ -29,7 +29,7 @@ type Server struct {
 	Prompts     int               `json:"prompts" doc:"Number of prompts in the latest version." example:"1"`
 	Installs    int64             `json:"installs" doc:"Number of installs from this hub." example:"1280"`
 	Score       int               `json:"score" doc:"Metadata score, 0 to 100: how complete the description of the server is. Halved for deprecated servers. Not a security score." example:"85"`
-	Visibility  hub.Visibility    `json:"visibility,omitempty" doc:"Who can see the server: everyone, everyone with an account, or those with a role for it." enum:"public,internal,private"`
+	Visibility  core.Visibility   `json:"visibility,omitempty" doc:"Who can see the server: everyone, everyone with an account, or those with a role for it." enum:"public,internal,private"`
 	Mirrored    bool              `json:"mirrored" doc:"True if the server was imported from another catalog or registry."`
 	Origin      string            `json:"origin,omitempty" doc:"Catalog or registry that the server was imported from." example:"docker/mcp-registry"`
 	DistTags    map[string]string `json:"distTags,omitempty" doc:"Versions by dist-tag." example:"{\"beta\":\"3.0.0-beta.1\"}"`
@@ -38,7 +38,7 @@ type Server struct {
 }
 
 // NewServer renders a server.
-func NewServer(s *hub.Server) Server {
+func NewServer(s *core.Server) Server {
 	return Server{
 		ID: s.ID, Name: s.Name.String(), Title: s.Title, Description: s.Description,
 		Version: s.Latest.Version, State: s.Latest.State, License: s.License, Homepage: s.Homepage,
@@ -61,7 +61,7 @@ type Version struct {
 	ID             string     `json:"id" format:"uuid" doc:"ID of the version."`
 	Name           string     `json:"name" example:"@acme/postgres" doc:"Server name."`
 	Version        string     `json:"version" example:"2.3.1" doc:"Version number."`
-	State          hub.State  `json:"state" example:"published" doc:"Status of the version."`
+	State          core.State `json:"state" example:"published" doc:"Status of the version."`
 	Message        string     `json:"message,omitempty" doc:"Reason for the deprecation, yank or rejection." example:"use 2.3.2, which fixes a crash"`
 	Replacement    string     `json:"replacement,omitempty" doc:"The server to use instead." example:"@acme/sql"`
 	Latest         bool       `json:"latest" doc:"Whether this is the latest version of the server."`
@@ -89,20 +89,20 @@ type Bundle struct {
 // VersionDetail is a version with all that was published with it.
 type VersionDetail struct {
 	Version
-	Manifest     json.RawMessage  `json:"manifest" doc:"The mcp.json in canonical form. manifestDigest is the digest of these exact bytes."`
-	ServerJSON   json.RawMessage  `json:"server" doc:"The server.json of the official registry format."`
-	Capabilities []hub.Capability `json:"capabilities,omitempty" doc:"Declared tools, resources, and prompts."`
-	Readme       string           `json:"readme,omitempty" doc:"Markdown written by the publisher. Sanitize it before you show it." example:"# Postgres"`
-	Description  string           `json:"description,omitempty" doc:"Full description of this version." example:"Runs SQL queries on PostgreSQL."`
-	Build        *Build           `json:"build,omitempty" doc:"The CI job that uploaded this version, if a trusted publisher did."`
-	PublishedBy  string           `json:"publishedBy,omitempty" doc:"Account that published this version. Missing for imported versions." example:"acme"`
-	Provenance   *Provenance      `json:"provenance,omitempty" doc:"Where the version comes from. Missing on hubs without a transparency log."`
-	Proof        *Proof           `json:"proof,omitempty" doc:"Proof that the version is in the transparency log, if you asked for it."`
-	Policies     []HubPolicy      `json:"policies,omitempty" doc:"The policies that apply when you install it, if you asked for the proof."`
+	Manifest     json.RawMessage   `json:"manifest" doc:"The mcp.json in canonical form. manifestDigest is the digest of these exact bytes."`
+	ServerJSON   json.RawMessage   `json:"server" doc:"The server.json of the official registry format."`
+	Capabilities []core.Capability `json:"capabilities,omitempty" doc:"Declared tools, resources, and prompts."`
+	Readme       string            `json:"readme,omitempty" doc:"Markdown written by the publisher. Sanitize it before you show it." example:"# Postgres"`
+	Description  string            `json:"description,omitempty" doc:"Full description of this version." example:"Runs SQL queries on PostgreSQL."`
+	Build        *Build            `json:"build,omitempty" doc:"The CI job that uploaded this version, if a trusted publisher did."`
+	PublishedBy  string            `json:"publishedBy,omitempty" doc:"Account that published this version. Missing for imported versions." example:"acme"`
+	Provenance   *Provenance       `json:"provenance,omitempty" doc:"Where the version comes from. Missing on hubs without a transparency log."`
+	Proof        *Proof            `json:"proof,omitempty" doc:"Proof that the version is in the transparency log, if you asked for it."`
+	Policies     []HubPolicy       `json:"policies,omitempty" doc:"The policies that apply when you install it, if you asked for the proof."`
 }
 
 // NewVersion renders a version.
-func NewVersion(v *hub.Version) Version {
+func NewVersion(v *core.Version) Version {
 	w := Version{
 		ID: v.ID, Name: v.Name.String(), Version: v.Version, State: v.State, Message: v.Message,
 		Replacement: v.Replacement, Latest: v.Latest, Mirrored: v.Mirrored, ManifestDigest: v.ManifestDigest,
@@ -122,7 +122,7 @@ func NewVersion(v *hub.Version) Version {
 }
 
 // NewVersionDetail renders a version whole.
-func NewVersionDetail(v *hub.Version) VersionDetail {
+func NewVersionDetail(v *core.Version) VersionDetail {
 	return VersionDetail{
 		Version: NewVersion(v), Manifest: v.Manifest, ServerJSON: v.ServerJSON,
 		Capabilities: v.Capabilities, Readme: v.ShownReadme(), Description: v.FullText, PublishedBy: v.Publisher,
@@ -145,13 +145,13 @@ type ServerDetail struct {
 
 // CapabilityList is one page of capability names.
 type CapabilityList struct {
-	Capabilities []hub.CapabilityCount `json:"capabilities" doc:"Names, and how many servers declare each."`
-	NextCursor   string                `json:"nextCursor,omitempty" doc:"Send this as cursor to get the next page. Missing on the last page." example:"eyJ0IjoidG9vbCJ9"`
+	Capabilities []core.CapabilityCount `json:"capabilities" doc:"Names, and how many servers declare each."`
+	NextCursor   string                 `json:"nextCursor,omitempty" doc:"Send this as cursor to get the next page. Missing on the last page." example:"eyJ0IjoidG9vbCJ9"`
 }
 
 // ServerCapabilities is what one version declares.
 type ServerCapabilities struct {
-	Name         string           `json:"name" doc:"Server name." example:"@acme/postgres"`
-	Version      string           `json:"version" doc:"Version number." example:"2.3.1"`
-	Capabilities []hub.Capability `json:"capabilities" doc:"Declared tools, resources, and prompts."`
+	Name         string            `json:"name" doc:"Server name." example:"@acme/postgres"`
+	Version      string            `json:"version" doc:"Version number." example:"2.3.1"`
+	Capabilities []core.Capability `json:"capabilities" doc:"Declared tools, resources, and prompts."`
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/capability"
 )
@@ -19,7 +19,7 @@ type summary struct {
 func summaryOf(m *manifest.Manifest) summary {
 	s := summary{m.Version, map[string]string{}}
 	for _, c := range manifest.CapabilitiesOf(m) {
-		s.capabilities[c.Name] += capability.Fingerprint([]hub.Capability{c})
+		s.capabilities[c.Name] += capability.Fingerprint([]core.Capability{c})
 	}
 
 	return s

@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -31,7 +31,7 @@ func refresh(ctx context.Context, a *app.App, m *manifest.Manifest, keep bool) e
 	}
 
 	if !keep {
-		offer, err := a.Packages().Offer(ctx, hub.Name(spec.Package.RegistryType+":"+spec.Package.Identifier))
+		offer, err := a.Packages().Offer(ctx, core.Name(spec.Package.RegistryType+":"+spec.Package.Identifier))
 		if err != nil {
 			return err
 		}
@@ -48,7 +48,7 @@ func refresh(ctx context.Context, a *app.App, m *manifest.Manifest, keep bool) e
 
 	for i, c := range r.Capabilities {
 		if !permissive.MatchString(m.License) || strings.Contains(c.Description+string(c.Schema), a.UserHome) || onlyNames(m) {
-			r.Capabilities[i] = hub.Capability{Type: c.Type, Name: c.Name, URI: c.URI}
+			r.Capabilities[i] = core.Capability{Type: c.Type, Name: c.Name, URI: c.URI}
 		}
 	}
 
@@ -63,12 +63,12 @@ func refresh(ctx context.Context, a *app.App, m *manifest.Manifest, keep bool) e
 	return nil
 }
 
-func isResource(c hub.Capability) bool { return c.Type == hub.Resource }
+func isResource(c core.Capability) bool { return c.Type == core.Resource }
 
 // onlyNames reports whether an entry leaves out the descriptions of its tools on purpose.
 func onlyNames(m *manifest.Manifest) bool {
 	all := manifest.CapabilitiesOf(m)
-	return len(all) > 0 && !slices.ContainsFunc(all, func(c hub.Capability) bool { return c.Description != "" })
+	return len(all) > 0 && !slices.ContainsFunc(all, func(c core.Capability) bool { return c.Description != "" })
 }
 
 func inspect(ctx context.Context, a *app.App, m *manifest.Manifest, spec manifest.ServerSpec) (*gateway.Report, error) {
@@ -94,12 +94,12 @@ func inspect(ctx context.Context, a *app.App, m *manifest.Manifest, spec manifes
 		}
 	}
 
-	l, err := a.Launcher().Launch(ctx, install.Project{Dir: dir}, hub.Name(m.Name), m, o)
+	l, err := a.Launcher().Launch(ctx, install.Project{Dir: dir}, core.Name(m.Name), m, o)
 	if err != nil || l.Server == nil {
 		return nil, cmp.Or(err, errors.New("values are missing"))
 	}
 
-	l.Server.Sandbox.Network = slices.DeleteFunc(l.Server.Sandbox.Network, func(rule string) bool { return !hub.Loopback(rule) })
+	l.Server.Sandbox.Network = slices.DeleteFunc(l.Server.Sandbox.Network, func(rule string) bool { return !core.Loopback(rule) })
 
 	ctx, cancel := context.WithTimeout(ctx, launcher.StartTime)
 	defer cancel()
@@ -123,7 +123,7 @@ func example(in values.Input, dir string) string {
 }
 
 func reason(err error) string {
-	if e, ok := errors.AsType[*hub.Error](err); ok && len(e.Issues) > 0 {
+	if e, ok := errors.AsType[*core.Error](err); ok && len(e.Issues) > 0 {
 		var lines []string
 		for _, issue := range e.Issues[:min(len(e.Issues), 4)] {
 			lines = append(lines, issue.Message)

@@ -9,14 +9,14 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/advisory"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 )
 
 // Finding is an advisory or a quarantine that affects a locked server.
 type Finding struct {
 	advisory.Record
-	Server  hub.Name // as the lockfile names it
+	Server  core.Name // as the lockfile names it
 	Locked  *install.Locked
 	Hub     string   // URL of the hub that has the record
 	Package *Package // nil if it is about the server itself
@@ -82,7 +82,7 @@ func (a *Auditor) source(url string) *source {
 	s := &source{Kept: Of(a.Home, url)}
 	open := func(name string) *advisory.Database {
 		db, err := advisory.Open(s.path(name))
-		if err != nil && hub.KindOf(err) != hub.NotFound {
+		if err != nil && core.KindOf(err) != core.NotFound {
 			s.err = err
 		}
 
@@ -102,7 +102,7 @@ func (a *Auditor) source(url string) *source {
 
 // Hubs returns the hubs that have a say about a server: the one in the lockfile, and the one that the settings name for it,
 // which may be a mirror. After them, the default hub has a say about its packages.
-func (a *Auditor) Hubs(id hub.Name, e *install.Locked) (ofServer, ofPackages []string) {
+func (a *Auditor) Hubs(id core.Name, e *install.Locked) (ofServer, ofPackages []string) {
 	add := func(urls []string, url string) []string {
 		if url = strings.TrimRight(url, "/"); url == "" || slices.Contains(urls, url) {
 			return urls
@@ -120,7 +120,7 @@ func (a *Auditor) Hubs(id hub.Name, e *install.Locked) (ofServer, ofPackages []s
 
 // Asked returns the hubs that may be asked about a server: those that the settings name for it, and others that have answered
 // before. The lockfile of a cloned repository could name any address.
-func (a *Auditor) Asked(id hub.Name, e *install.Locked) []string {
+func (a *Auditor) Asked(id core.Name, e *install.Locked) []string {
 	_, all := a.Hubs(id, e)
 
 	return slices.DeleteFunc(all, func(url string) bool {
@@ -152,7 +152,7 @@ func (r *Result) Recalls() []Finding {
 }
 
 // Check returns what is known about a server. If a file is damaged, it returns an error and what the others say.
-func (a *Auditor) Check(id hub.Name, e *install.Locked) (*Result, error) {
+func (a *Auditor) Check(id core.Name, e *install.Locked) (*Result, error) {
 	ofServer, ofPackages := a.Hubs(id, e)
 	r := &Result{Listed: len(ofServer) == 0, Unchecked: map[string]int{}}
 
@@ -179,7 +179,7 @@ func (a *Auditor) Check(id hub.Name, e *install.Locked) (*Result, error) {
 
 		t, ok := treeOf(art)
 		if !ok {
-			failed = hub.Errorf(hub.Integrity, "the locked packages of %s are damaged", id).WithHint("restore mcpm-lock.json from version control")
+			failed = core.Errorf(core.Integrity, "the locked packages of %s are damaged", id).WithHint("restore mcpm-lock.json from version control")
 		}
 
 		a.checkTree(r, t, ecosystems[art.Type], ofPackages, Finding{Server: id, Locked: e})
@@ -200,12 +200,12 @@ func opaque(art *install.Artifact) bool {
 		return art.Tree == nil
 	}
 
-	return art.Type != "bundle" && art.Type != hub.RemotePackage
+	return art.Type != "bundle" && art.Type != core.RemotePackage
 }
 
 func urgency(f *Finding) int {
 	if f.Recalls() {
-		return hub.Critical.Rank() + 1
+		return core.Critical.Rank() + 1
 	}
 
 	return f.Risk().Rank()
@@ -270,7 +270,7 @@ func (a *Auditor) About(hubs []string, ecosystem, name string) (out []advisory.R
 
 // AboutServer returns the records about all versions of a locked server. Of a private one, only those that affect the locked
 // version are known.
-func (a *Auditor) AboutServer(id hub.Name, e *install.Locked) (out []advisory.Record) {
+func (a *Auditor) AboutServer(id core.Name, e *install.Locked) (out []advisory.Record) {
 	hubs, _ := a.Hubs(id, e)
 	for _, url := range hubs {
 		both := a.source(url).aboutServer(e.Of(id), e.Manifest)
@@ -281,11 +281,11 @@ func (a *Auditor) AboutServer(id hub.Name, e *install.Locked) (out []advisory.Re
 }
 
 // aboutServer returns the records in the current list, and the held recalls.
-func (s *source) aboutServer(name hub.Name, manifestDigest string) [2][]advisory.Record {
+func (s *source) aboutServer(name core.Name, manifestDigest string) [2][]advisory.Record {
 	return [...][]advisory.Record{s.serverIn(s.recalls, name, manifestDigest), s.inForce(s.serverIn(s.held, name, manifestDigest), manifestDigest)}
 }
 
-func (s *source) serverIn(db *advisory.Database, name hub.Name, manifestDigest string) []advisory.Record {
+func (s *source) serverIn(db *advisory.Database, name core.Name, manifestDigest string) []advisory.Record {
 	out := s.lookup(db, advisory.MCP, name.String())
 
 	for _, sealed := range s.lookup(db, advisory.Sealed, advisory.SealedName(manifestDigest)) {

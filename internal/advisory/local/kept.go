@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/advisory"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/rogpeppe/go-internal/lockedfile"
 )
@@ -97,11 +97,11 @@ func (k Kept) Change(fn func(*State) error) error {
 		return err
 	}
 
-	return install.WriteCache(k.path(stateFile), hub.JSON(s))
+	return install.WriteCache(k.path(stateFile), core.JSON(s))
 }
 
 func writeError(err error) error {
-	return hub.Errorf(hub.Unavailable, "cannot store advisories: %v", err).WithHint("check the permissions and the free space of MCPM_HOME")
+	return core.Errorf(core.Unavailable, "cannot store advisories: %v", err).WithHint("check the permissions and the free space of MCPM_HOME")
 }
 
 // HasList reports whether a list of recalls was ever accepted.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/advisory"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 )
 
@@ -97,7 +97,7 @@ type tree struct {
 }
 
 // ecosystems has the ecosystem for each type of artifact.
-var ecosystems = map[string]string{hub.NPMPackage: advisory.NPM, hub.PyPIPackage: advisory.PyPI}
+var ecosystems = map[string]string{core.NPMPackage: advisory.NPM, core.PyPIPackage: advisory.PyPI}
 
 // EcosystemOf returns the ecosystem for a type of package, or "".
 func EcosystemOf(kind string) string { return ecosystems[kind] }

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/advisory"
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/trust"
 	"github.com/mcphub/mcphub/internal/wire"
@@ -47,7 +47,7 @@ func (r *Remote) Refresh(ctx context.Context) error {
 	}
 
 	if !json.Valid(envelope) { // such as the sign-in page of a network
-		return hub.Errorf(hub.Unavailable, "%s did not send a list of recalls", r.URL)
+		return core.Errorf(core.Unavailable, "%s did not send a list of recalls", r.URL)
 	}
 
 	list, keys, err := r.open(ctx, envelope)
@@ -55,13 +55,13 @@ func (r *Remote) Refresh(ctx context.Context) error {
 		err = r.Change(func(s *State) error { return r.accept(s, list, keys, before) })
 	}
 
-	if hub.KindOf(err) != hub.Integrity {
+	if core.KindOf(err) != core.Integrity {
 		return err
 	}
 
 	_ = r.Change(func(s *State) error { s.Refused = err.Error(); return nil }) // the first error matters
 
-	return hub.Errorf(hub.Integrity, "the list of recalls from %s was refused: %v", r.URL, err).WithHint("%s", r.afterRestore()).WithCause(err)
+	return core.Errorf(core.Integrity, "the list of recalls from %s was refused: %v", r.URL, err).WithHint("%s", r.afterRestore()).WithCause(err)
 }
 
 // intact reports whether a database can be read to its end.
@@ -87,7 +87,7 @@ func (r *Remote) open(ctx context.Context, envelope []byte) (list *advisory.Reca
 			payload, err = root.Open(envelope, advisory.RecallListType)
 		}
 
-		if hub.KindOf(err) != hub.NotFound && !errors.Is(err, trust.ErrUnknownKey) {
+		if core.KindOf(err) != core.NotFound && !errors.Is(err, trust.ErrUnknownKey) {
 			break
 		}
 	}
@@ -198,11 +198,11 @@ func (r *Remote) download(ctx context.Context, name string, offered advisory.Fil
 
 	sum := sha256.New()
 	if _, err := io.Copy(io.MultiWriter(packed, sum), io.LimitReader(body, min(offered.Size, advisory.MaxFile))); err != nil {
-		return hub.Errorf(hub.Unavailable, "cannot download the advisory database from %s: %v", r.URL, err)
+		return core.Errorf(core.Unavailable, "cannot download the advisory database from %s: %v", r.URL, err)
 	}
 
 	if got := "sha256:" + hex.EncodeToString(sum.Sum(nil)); got != offered.Digest {
-		return hub.Errorf(hub.Integrity, "the advisory database from %s has the digest %s, but the hub signed %s", r.URL, got, offered.Digest).
+		return core.Errorf(core.Integrity, "the advisory database from %s has the digest %s, but the hub signed %s", r.URL, got, offered.Digest).
 			WithHint("try again; if the problem persists, contact the operator of the hub")
 	}
 

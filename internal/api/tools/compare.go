@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 type compareIn struct {
@@ -30,7 +30,7 @@ const maxCompared = 5
 func (t *tools) compare(ctx context.Context, in compareIn) (compareOut, error) {
 	names := slices.Compact(slices.Sorted(slices.Values(in.Names)))
 	if len(names) < 2 || len(names) > maxCompared {
-		return compareOut{}, hub.Errorf(hub.Invalid, "compare 2 to %[2]d servers, not %[1]d", len(names), maxCompared)
+		return compareOut{}, core.Errorf(core.Invalid, "compare 2 to %[2]d servers, not %[1]d", len(names), maxCompared)
 	}
 
 	var all []serverOut

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/search"
 )
 
-func asHub(err error, e **hub.Error) bool { return errors.As(err, e) }
+func asHub(err error, e **core.Error) bool { return errors.As(err, e) }
 
 type searchIn struct {
 	Query string `json:"query" jsonschema:"What the server should do, such as 'read my calendar', optionally with filters."`
@@ -50,11 +50,11 @@ func (t *tools) search(ctx context.Context, in searchIn) (searchOut, error) {
 
 	switch {
 	case strings.TrimSpace(in.Query) == "":
-		return searchOut{}, hub.Errorf(hub.Invalid, "query is empty").WithHint("describe what the server should do")
+		return searchOut{}, core.Errorf(core.Invalid, "query is empty").WithHint("describe what the server should do")
 	case len(in.Query) > maxQuery:
-		return searchOut{}, hub.Errorf(hub.Invalid, "query has %d characters; the maximum is %d", len(in.Query), maxQuery)
+		return searchOut{}, core.Errorf(core.Invalid, "query has %d characters; the maximum is %d", len(in.Query), maxQuery)
 	case in.Limit < 1 || in.Limit > maxFound:
-		return searchOut{}, hub.Errorf(hub.Invalid, "limit must be between 1 and %[2]d, not %[1]d", in.Limit, maxFound)
+		return searchOut{}, core.Errorf(core.Invalid, "limit must be between 1 and %[2]d, not %[1]d", in.Limit, maxFound)
 	}
 
 	p, err := t.Search.Find(ctx, search.Query{Text: in.Query, Limit: in.Limit})
@@ -75,14 +75,14 @@ func (t *tools) search(ctx context.Context, in searchIn) (searchOut, error) {
 	return out, nil
 }
 
-func (t *tools) found(s *hub.Server) found {
+func (t *tools) found(s *core.Server) found {
 	return found{
 		Name: s.Name.String(), Title: s.Title, Version: s.Latest.Version, Description: short(s.Description), Tools: s.Latest.Tools,
-		Runs: s.Latest.PackageTypes, Score: s.Score, Installs: s.Installs, Deprecated: s.Latest.State == hub.Deprecated, Page: t.page(s.Name),
+		Runs: s.Latest.PackageTypes, Score: s.Score, Installs: s.Installs, Deprecated: s.Latest.State == core.Deprecated, Page: t.page(s.Name),
 	}
 }
 
-func (t *tools) page(n hub.Name) string { return t.BaseURL + "/servers/" + n.String() }
+func (t *tools) page(n core.Name) string { return t.BaseURL + "/servers/" + n.String() }
 
 const maxText = 600 // maximum length of a description in a result, in bytes
 

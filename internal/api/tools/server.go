@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/registry"
 )
@@ -93,12 +93,12 @@ func (t *tools) server(ctx context.Context, in serverIn) (serverOut, error) {
 		out.Published = v.PublishedAt.Format(time.DateOnly)
 	}
 
-	versions, out.MoreVersions = hub.First(versions, maxVersions)
+	versions, out.MoreVersions = core.First(versions, maxVersions)
 	for _, other := range versions {
 		out.Versions = append(out.Versions, other.Version)
 	}
 
-	capabilities, more := hub.First(v.Capabilities, maxCapabilities)
+	capabilities, more := core.First(v.Capabilities, maxCapabilities)
 	out.MoreCapabilities = more
 
 	for _, c := range capabilities {
@@ -160,7 +160,7 @@ func (t *tools) installation(ctx context.Context, in installationIn) (installati
 	}
 
 	if v.Facts.Unstartable() {
-		return installationOut{}, hub.Errorf(hub.Conflict, "mcpm does not support packages from %s", strings.Join(v.Facts.PackageTypes, " and ")).
+		return installationOut{}, core.Errorf(core.Conflict, "mcpm does not support packages from %s", strings.Join(v.Facts.PackageTypes, " and ")).
 			WithHint("look for a similar server with an npm, PyPI or container package")
 	}
 
@@ -183,7 +183,7 @@ func (t *tools) installation(ctx context.Context, in installationIn) (installati
 			known = append(known, h.ID)
 		}
 
-		return installationOut{}, hub.Errorf(hub.NotFound, "unknown AI application %q", in.Host).WithHint("supported applications: %s", strings.Join(known, ", "))
+		return installationOut{}, core.Errorf(core.NotFound, "unknown AI application %q", in.Host).WithHint("supported applications: %s", strings.Join(known, ", "))
 	}
 
 	out.Command = "mcpm install -g " + name // AI applications start globally installed servers

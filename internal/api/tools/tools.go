@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/mcphub/mcphub/internal/search"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
@@ -18,7 +18,7 @@ import (
 // Config configures the tools.
 type Config struct {
 	Registry *registry.Service
-	Security func(context.Context, *hub.Version) ([]string, error) // sums up the scan of a version
+	Security func(context.Context, *core.Version) ([]string, error) // sums up the scan of a version
 	Search   *search.Service
 	BaseURL  string // public URL of the hub, without a trailing slash
 	Version  string // version of the program
@@ -78,14 +78,14 @@ func told(err error) error {
 		return nil
 	}
 
-	k := hub.KindOf(err)
-	if k == "" || k == hub.Unavailable {
-		return hub.Errorf(hub.Unavailable, "the hub is unavailable; try again later")
+	k := core.KindOf(err)
+	if k == "" || k == core.Unavailable {
+		return core.Errorf(core.Unavailable, "the hub is unavailable; try again later")
 	}
 
-	var e *hub.Error
+	var e *core.Error
 	if asHub(err, &e) && e.Hint != "" {
-		return hub.Errorf(k, "%s; %s", strings.TrimSuffix(e.Message, "."), e.Hint)
+		return core.Errorf(k, "%s; %s", strings.TrimSuffix(e.Message, "."), e.Hint)
 	}
 
 	return err

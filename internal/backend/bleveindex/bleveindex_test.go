@@ -11,7 +11,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/backend/bleveindex"
 	"github.com/mcphub/mcphub/internal/conform"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func open(t testing.TB, dir string) *bleveindex.Index {
@@ -28,11 +28,11 @@ func open(t testing.TB, dir string) *bleveindex.Index {
 }
 
 func TestMemory(t *testing.T) {
-	conform.Index(t, func(t *testing.T) hub.Index { return open(t, "") })
+	conform.Index(t, func(t *testing.T) core.Index { return open(t, "") })
 }
 
 func TestDirectory(t *testing.T) {
-	conform.Index(t, func(t *testing.T) hub.Index { return open(t, filepath.Join(t.TempDir(), "new", "index")) })
+	conform.Index(t, func(t *testing.T) core.Index { return open(t, filepath.Join(t.TempDir(), "new", "index")) })
 }
 
 func count(t *testing.T, x *bleveindex.Index, want int64) {
@@ -47,7 +47,7 @@ func TestOpenAgain(t *testing.T) {
 	dir := t.TempDir()
 
 	x := open(t, dir)
-	if err := x.Put(context.Background(), []hub.Document{{ID: "1", Name: "acme/db"}}); err != nil {
+	if err := x.Put(context.Background(), []core.Document{{ID: "1", Name: "acme/db"}}); err != nil {
 		t.Fatal(err)
 	}
 
@@ -87,7 +87,7 @@ func TestOpenRebuilds(t *testing.T) {
 			dir := t.TempDir()
 
 			x := open(t, dir)
-			if err := x.Put(context.Background(), []hub.Document{{ID: "1", Name: "acme/db"}}); err != nil {
+			if err := x.Put(context.Background(), []core.Document{{ID: "1", Name: "acme/db"}}); err != nil {
 				t.Fatal(err)
 			}
 
@@ -106,7 +106,7 @@ func TestOpenRebuilds(t *testing.T) {
 				t.Error("Rebuilt does not tell")
 			}
 
-			if err := x.Put(context.Background(), []hub.Document{{ID: "1", Name: "acme/db"}}); err != nil {
+			if err := x.Put(context.Background(), []core.Document{{ID: "1", Name: "acme/db"}}); err != nil {
 				t.Fatal(err)
 			}
 
@@ -119,11 +119,11 @@ func TestOpenTwiceIsRefused(t *testing.T) {
 	dir := t.TempDir()
 
 	x := open(t, dir)
-	if err := x.Put(context.Background(), []hub.Document{{ID: "1", Name: "acme/db"}}); err != nil {
+	if err := x.Put(context.Background(), []core.Document{{ID: "1", Name: "acme/db"}}); err != nil {
 		t.Fatal(err)
 	}
 
-	if _, err := bleveindex.Open(dir); hub.KindOf(err) != hub.Unavailable {
+	if _, err := bleveindex.Open(dir); core.KindOf(err) != core.Unavailable {
 		t.Fatalf("the second Open: %v", err)
 	}
 
@@ -146,16 +146,16 @@ func filled(b *testing.B, n int) *bleveindex.Index {
 	zipf := rand.NewZipf(r, 1.1, 3, uint64(len(words)-1))
 	word := func() string { return words[zipf.Uint64()] }
 
-	docs := make([]hub.Document, n)
+	docs := make([]core.Document, n)
 	for i := range docs {
-		d := hub.Document{ID: fmt.Sprintf("id-%06d", i), Name: hub.Name(fmt.Sprintf("io.github.%s/%s-%s", word(), word(), word())), Title: word() + " " + word(),
-			Labels: hub.Labels{hub.FacetPackage: {[]string{"npm", "pypi", "oci"}[i%3]}, hub.FacetTransport: {"stdio"}}, Score: i % 100}
+		d := core.Document{ID: fmt.Sprintf("id-%06d", i), Name: core.Name(fmt.Sprintf("io.github.%s/%s-%s", word(), word(), word())), Title: word() + " " + word(),
+			Labels: core.Labels{core.FacetPackage: {[]string{"npm", "pypi", "oci"}[i%3]}, core.FacetTransport: {"stdio"}}, Score: i % 100}
 		for range 15 {
 			d.Description += word() + " "
 		}
 
 		for range i % 8 {
-			d.Capabilities = append(d.Capabilities, hub.Capability{Type: hub.Tool, Name: word() + "_" + word(), Description: word() + " " + word()})
+			d.Capabilities = append(d.Capabilities, core.Capability{Type: core.Tool, Name: word() + "_" + word(), Description: word() + " " + word()})
 		}
 
 		docs[i] = d
@@ -175,20 +175,20 @@ var queryWords []string
 
 func BenchmarkSearch(b *testing.B) {
 	x := filled(b, 27_000)
-	for name, q := range map[string]func(i int) hub.SearchQuery{
-		"rare":   func(i int) hub.SearchQuery { return hub.SearchQuery{Text: queryWords[500+i%2000]} },
-		"common": func(i int) hub.SearchQuery { return hub.SearchQuery{Text: queryWords[i%10]} },
-		"two": func(i int) hub.SearchQuery {
-			return hub.SearchQuery{Text: queryWords[i%50] + " " + queryWords[100+i%500]}
+	for name, q := range map[string]func(i int) core.SearchQuery{
+		"rare":   func(i int) core.SearchQuery { return core.SearchQuery{Text: queryWords[500+i%2000]} },
+		"common": func(i int) core.SearchQuery { return core.SearchQuery{Text: queryWords[i%10]} },
+		"two": func(i int) core.SearchQuery {
+			return core.SearchQuery{Text: queryWords[i%50] + " " + queryWords[100+i%500]}
 		},
-		"filter": func(i int) hub.SearchQuery {
-			return hub.SearchQuery{Text: queryWords[100+i%500], Filter: hub.Labels{hub.FacetPackage: {"npm"}}}
+		"filter": func(i int) core.SearchQuery {
+			return core.SearchQuery{Text: queryWords[100+i%500], Filter: core.Labels{core.FacetPackage: {"npm"}}}
 		},
-		"facets": func(i int) hub.SearchQuery {
-			return hub.SearchQuery{Text: queryWords[i%10], Facets: []hub.Facet{hub.FacetPackage, hub.FacetTransport, hub.FacetTool}}
+		"facets": func(i int) core.SearchQuery {
+			return core.SearchQuery{Text: queryWords[i%10], Facets: []core.Facet{core.FacetPackage, core.FacetTransport, core.FacetTool}}
 		},
-		"typing": func(i int) hub.SearchQuery { return hub.SearchQuery{Text: queryWords[i%50][:2], Typing: true} },
-		"empty":  func(i int) hub.SearchQuery { return hub.SearchQuery{} },
+		"typing": func(i int) core.SearchQuery { return core.SearchQuery{Text: queryWords[i%50][:2], Typing: true} },
+		"empty":  func(i int) core.SearchQuery { return core.SearchQuery{} },
 	} {
 		b.Run(name, func(b *testing.B) {
 			for i := 0; b.Loop(); i++ {
@@ -212,10 +212,10 @@ func TestLarge(t *testing.T) {
 	}
 	defer x.Close()
 
-	var docs []hub.Document
+	var docs []core.Document
 
 	for i := range 200 {
-		d := hub.Document{ID: fmt.Sprintf("%03d", i), Name: hub.Name(fmt.Sprintf("acme/n%03dx", i)), Description: "Reads database rows " + []string{"quickly", "slowly"}[i%2]}
+		d := core.Document{ID: fmt.Sprintf("%03d", i), Name: core.Name(fmt.Sprintf("acme/n%03dx", i)), Description: "Reads database rows " + []string{"quickly", "slowly"}[i%2]}
 		if i == 7 || i == 8 {
 			d.Description += " of zebras"
 		}
@@ -236,7 +236,7 @@ func TestLarge(t *testing.T) {
 			total int64 // the index counts as large
 			first string
 		}{"quickly zebra database": {2, "008"}, "database quickly": {100, ""}, "zebra nobodyhasit": {2, ""}, "database": {200, ""}} {
-			res, err := x.Search(t.Context(), hub.SearchQuery{Text: text, Limit: 5})
+			res, err := x.Search(t.Context(), core.SearchQuery{Text: text, Limit: 5})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -257,12 +257,12 @@ func TestLargeNarrows(t *testing.T) {
 	}
 	defer x.Close()
 
-	var docs []hub.Document
+	var docs []core.Document
 
 	for i := range 5000 {
-		d := hub.Document{ID: fmt.Sprintf("0198f000-0000-7000-8000-%012d", i), Name: hub.Name(fmt.Sprint("acme/s", i)), Description: "a database"}
+		d := core.Document{ID: fmt.Sprintf("0198f000-0000-7000-8000-%012d", i), Name: core.Name(fmt.Sprint("acme/s", i)), Description: "a database"}
 		if i < 2400 {
-			d.Name, d.Description = hub.Name(fmt.Sprint("acme/s", i, "-database")), "a thing"
+			d.Name, d.Description = core.Name(fmt.Sprint("acme/s", i, "-database")), "a thing"
 		}
 
 		if i == 77 {
@@ -279,7 +279,7 @@ func TestLargeNarrows(t *testing.T) {
 	x.SetLarge(100)
 
 	for text, want := range map[string]int64{"database": 2400, "databases": 2400, "a database thing": 2400} {
-		res, err := x.Search(t.Context(), hub.SearchQuery{Text: text, Limit: 5})
+		res, err := x.Search(t.Context(), core.SearchQuery{Text: text, Limit: 5})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -299,15 +299,15 @@ func TestFacetsFollow(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		doc := func(i int, labels ...string) hub.Document {
-			return hub.Document{ID: fmt.Sprintf("0198f000-0000-7000-8000-%012d", i), Name: hub.Name(fmt.Sprint("acme/s", i)), Description: "words",
-				Labels: hub.Labels{hub.FacetCategory: labels, hub.FacetTool: {"tool"}}}
+		doc := func(i int, labels ...string) core.Document {
+			return core.Document{ID: fmt.Sprintf("0198f000-0000-7000-8000-%012d", i), Name: core.Name(fmt.Sprint("acme/s", i)), Description: "words",
+				Labels: core.Labels{core.FacetCategory: labels, core.FacetTool: {"tool"}}}
 		}
 		counted := func(what, want string) {
 			t.Helper()
 
-			for _, q := range []hub.SearchQuery{{Limit: 1}, {Text: "words", Limit: 1}, {Text: "words"}} {
-				q.Facets = []hub.Facet{hub.FacetCategory}
+			for _, q := range []core.SearchQuery{{Limit: 1}, {Text: "words", Limit: 1}, {Text: "words"}} {
+				q.Facets = []core.Facet{core.FacetCategory}
 
 				res, err := x.Search(ctx, q)
 				if got := fmt.Sprint(res.Facets); err != nil || got != "map[category:"+want+"]" {
@@ -315,7 +315,7 @@ func TestFacetsFollow(t *testing.T) {
 				}
 			}
 		}
-		put := func(docs ...hub.Document) {
+		put := func(docs ...core.Document) {
 			t.Helper()
 
 			if err := x.Put(ctx, docs); err != nil {
@@ -340,8 +340,8 @@ func TestFacetsFollow(t *testing.T) {
 
 		counted("merged", "[{many 40} {files 1} {maps 1}]")
 
-		err = x.Rebuild(ctx, func(put func(context.Context, []hub.Document) error) error {
-			return put(ctx, []hub.Document{doc(7, "new")})
+		err = x.Rebuild(ctx, func(put func(context.Context, []core.Document) error) error {
+			return put(ctx, []core.Document{doc(7, "new")})
 		})
 		if err != nil {
 			t.Fatal(err)

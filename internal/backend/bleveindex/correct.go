@@ -15,7 +15,7 @@ const (
 	maxSimilar = 2000 // similar words that are compared
 )
 
-// Correct implements hub.Index.
+// Correct implements core.Index.
 func (x *Index) Correct(ctx context.Context, list []string) (map[string]string, error) {
 	x.mu.RLock()
 	defer x.mu.RUnlock()

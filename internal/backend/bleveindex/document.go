@@ -9,7 +9,7 @@ import (
 	index "github.com/blevesearch/bleve_index_api"
 
 	"github.com/mcphub/mcphub/internal/analysis"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Fields for sorting. The others are those of package analysis.
@@ -56,7 +56,7 @@ func optionsOf(f analysis.Field) index.FieldIndexingOptions {
 	return freq
 }
 
-func newDocument(d hub.Document) *document.Document {
+func newDocument(d core.Document) *document.Document {
 	doc := document.NewDocument(d.ID)
 
 	fields := analysis.Fields(d)
@@ -78,12 +78,12 @@ func newDocument(d hub.Document) *document.Document {
 }
 
 // rank returns a value that sorts by score, then by installs, then by ID.
-func rank(d hub.Document) string {
+func rank(d core.Document) string {
 	return fmt.Sprintf("%03d %s %s", 100-max(0, min(d.Score, 100)), descending(d.Installs), d.ID)
 }
 
 // descending returns a value that sorts higher numbers first.
 func descending(n int64) string { return fmt.Sprintf("%019d", math.MaxInt64-max(0, n)) }
 
-var sortFields = map[hub.SearchSort]string{hub.ByRelevance: fieldRank, hub.ByScore: fieldRank, hub.ByInstalls: fieldInstalls,
-	hub.ByUpdated: fieldUpdated, hub.ByName: fieldOrder}
+var sortFields = map[core.SearchSort]string{core.ByRelevance: fieldRank, core.ByScore: fieldRank, core.ByInstalls: fieldInstalls,
+	core.ByUpdated: fieldUpdated, core.ByName: fieldOrder}

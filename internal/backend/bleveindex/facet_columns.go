@@ -10,7 +10,7 @@ import (
 	index "github.com/blevesearch/bleve_index_api"
 
 	"github.com/mcphub/mcphub/internal/analysis"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // facetColumns keeps the labels of all documents in memory, as numbers. The engine stores them compressed, and
@@ -25,9 +25,9 @@ type facetColumns struct {
 // labelTable has the values and facets of all labels, by number.
 type labelTable struct {
 	values  []string
-	facetOf []uint8     // index in facets
-	ranks   []int32     // position of each value in alphabetical order; may lack the latest labels
-	facets  []hub.Facet // in the order of their first occurrence
+	facetOf []uint8      // index in facets
+	ranks   []int32      // position of each value in alphabetical order; may lack the latest labels
+	facets  []core.Facet // in the order of their first occurrence
 }
 
 // compare sorts labels by value. Thousands of publishers have one server each, so it is called often.
@@ -83,7 +83,7 @@ func (c *facetColumns) snapshot(r *scorch.IndexSnapshot) ([]numberedSegment, lab
 }
 
 // filter returns the labels of all segments, and for each facet of a filter the numbers of its values.
-func (c *facetColumns) filter(r *scorch.IndexSnapshot, filter hub.Labels) ([]numberedSegment, [][]uint32, error) {
+func (c *facetColumns) filter(r *scorch.IndexSnapshot, filter core.Labels) ([]numberedSegment, [][]uint32, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -177,7 +177,7 @@ func (c *facetColumns) readSegment(r index.IndexReader, base, end uint64) (*segm
 			text := string(term)
 			c.labelNumbers[text] = n
 			facet, value, _ := strings.Cut(text, labelSeparator)
-			c.labels.values, c.labels.facetOf = append(c.labels.values, value), append(c.labels.facetOf, c.labels.facetNumber(hub.Facet(facet)))
+			c.labels.values, c.labels.facetOf = append(c.labels.values, value), append(c.labels.facetOf, c.labels.facetNumber(core.Facet(facet)))
 		}
 
 		col.ids = append(col.ids, n)
@@ -232,7 +232,7 @@ func (c *segmentLabels) splitCommon(labels int) *segmentLabels {
 }
 
 // facetNumber returns the index of a facet, which it adds if necessary.
-func (k *labelTable) facetNumber(f hub.Facet) uint8 {
+func (k *labelTable) facetNumber(f core.Facet) uint8 {
 	i := slices.Index(k.facets, f)
 	if i < 0 {
 		i = len(k.facets)

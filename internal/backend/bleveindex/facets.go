@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/analysis"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/topk"
 )
 
@@ -35,7 +35,7 @@ func labelsOf(fields []analysis.Field) []byte {
 }
 
 // countFacets returns the most frequent values of facets among documents.
-func (x *Index) countFacets(r *reader, docs docSet, facets []hub.Facet) (map[hub.Facet][]hub.FacetCount, error) {
+func (x *Index) countFacets(r *reader, docs docSet, facets []core.Facet) (map[core.Facet][]core.FacetCount, error) {
 	if len(facets) == 0 {
 		return nil, nil
 	}
@@ -62,7 +62,7 @@ func (x *Index) countFacets(r *reader, docs docSet, facets []hub.Facet) (map[hub
 	heaps := make([]*topk.Heap[int32], len(all.facets)) // nil for facets that are not needed
 	for i, f := range all.facets {
 		if slices.Contains(facets, f) {
-			heaps[i] = topk.New(hub.MaxFacetValues, order)
+			heaps[i] = topk.New(core.MaxFacetValues, order)
 		}
 	}
 
@@ -81,15 +81,15 @@ func (x *Index) countFacets(r *reader, docs docSet, facets []hub.Facet) (map[hub
 		}
 	}
 
-	out := make(map[hub.Facet][]hub.FacetCount, len(facets))
+	out := make(map[core.Facet][]core.FacetCount, len(facets))
 	for _, f := range facets {
 		out[f] = nil
 		if at := slices.Index(all.facets, f); at >= 0 {
 			top := heaps[at].Sorted()
 
-			list := make([]hub.FacetCount, len(top))
+			list := make([]core.FacetCount, len(top))
 			for j, i := range top {
-				list[j] = hub.FacetCount{Value: all.values[i], Count: int(counts[i])}
+				list[j] = core.FacetCount{Value: all.values[i], Count: int(counts[i])}
 			}
 
 			out[f] = list

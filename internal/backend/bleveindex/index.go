@@ -17,8 +17,8 @@ import (
 	index "github.com/blevesearch/bleve_index_api"
 	bolterrors "go.etcd.io/bbolt/errors"
 
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 )
 
 const (
@@ -29,7 +29,7 @@ const (
 	batchSize = 1000
 )
 
-// Index is a hub.Index.
+// Index is a core.Index.
 type Index struct {
 	mu           sync.RWMutex // write lock: Rebuild and Close
 	index        bleve.Index
@@ -45,7 +45,7 @@ type Index struct {
 	closed         bool
 }
 
-var _ hub.Index = (*Index)(nil)
+var _ core.Index = (*Index)(nil)
 
 // Open opens the index in a directory, which it creates if necessary, or an index in memory if dir is "". It replaces a
 // broken index, or one with another schema, by an empty one: then Rebuilt returns true, and the caller has to fill it.
@@ -71,7 +71,7 @@ func Open(dir string) (*Index, error) {
 	}
 
 	if errors.Is(why, bolterrors.ErrTimeout) {
-		return nil, hub.Errorf(hub.Unavailable, "the search index %q is open in another process", x.dir).
+		return nil, core.Errorf(core.Unavailable, "the search index %q is open in another process", x.dir).
 			WithHint("stop the other mcphub, or use another data directory").WithCause(why)
 	}
 
@@ -180,8 +180,8 @@ func (x *Index) Close() error {
 	return x.index.Close()
 }
 
-// Put implements hub.Index.
-func (x *Index) Put(ctx context.Context, docs []hub.Document) error {
+// Put implements core.Index.
+func (x *Index) Put(ctx context.Context, docs []core.Document) error {
 	for len(docs) > 0 {
 		n := min(len(docs), batchSize)
 		part := docs[:n]
@@ -204,7 +204,7 @@ func (x *Index) Put(ctx context.Context, docs []hub.Document) error {
 	return nil
 }
 
-// Delete implements hub.Index.
+// Delete implements core.Index.
 func (x *Index) Delete(ctx context.Context, ids []string) error {
 	if len(ids) == 0 {
 		return nil
@@ -239,8 +239,8 @@ func (x *Index) batch(ctx context.Context, fill func(*bleve.Batch) error) error 
 	return nil
 }
 
-// Rebuild implements hub.Index. It fills a new index, and then replaces the old one.
-func (x *Index) Rebuild(ctx context.Context, fill func(put func(context.Context, []hub.Document) error) error) error {
+// Rebuild implements core.Index. It fills a new index, and then replaces the old one.
+func (x *Index) Rebuild(ctx context.Context, fill func(put func(context.Context, []core.Document) error) error) error {
 	fresh := &Index{}
 	if x.dir != "" {
 		fresh.dir = x.dir + ".new"
@@ -296,7 +296,7 @@ func (x *Index) swap(fresh *Index) error {
 	return x.openExisting()
 }
 
-// Count implements hub.Index.
+// Count implements core.Index.
 func (x *Index) Count(context.Context) (int64, error) {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
@@ -316,8 +316,8 @@ func failed(what string, err error) error {
 	}
 
 	if strings.Contains(err.Error(), syscall.ENOSPC.Error()) { // Bleve keeps only the text of the cause
-		return hub.Errorf(hub.Unavailable, "the search index cannot be %s: the disk is full", what).WithCause(err)
+		return core.Errorf(core.Unavailable, "the search index cannot be %s: the disk is full", what).WithCause(err)
 	}
 
-	return hub.Errorf(hub.Unavailable, "the search index cannot be %s", what).WithCause(err)
+	return core.Errorf(core.Unavailable, "the search index cannot be %s", what).WithCause(err)
 }

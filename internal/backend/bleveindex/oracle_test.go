@@ -12,7 +12,7 @@ import (
 	"github.com/blevesearch/bleve/v2/search/query"
 
 	"github.com/mcphub/mcphub/internal/analysis"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // translate converts a query to one of Bleve.
@@ -72,17 +72,17 @@ func TestAsBleve(t *testing.T) {
 	}
 	defer x.Close()
 
-	doc := func(i int) hub.Document {
-		d := hub.Document{ID: fmt.Sprintf("%04d", i), Name: hub.Name("acme/" + strings.ReplaceAll(some(2), " ", "-") + fmt.Sprint(i%7)), Title: some(3), Description: some(12), Readme: some(30)}
+	doc := func(i int) core.Document {
+		d := core.Document{ID: fmt.Sprintf("%04d", i), Name: core.Name("acme/" + strings.ReplaceAll(some(2), " ", "-") + fmt.Sprint(i%7)), Title: some(3), Description: some(12), Readme: some(30)}
 		for range rng.IntN(4) {
-			d.Capabilities = append(d.Capabilities, hub.Capability{Type: hub.Tool, Name: strings.ReplaceAll(some(2), " ", "_"), Description: some(5)})
+			d.Capabilities = append(d.Capabilities, core.Capability{Type: core.Tool, Name: strings.ReplaceAll(some(2), " ", "_"), Description: some(5)})
 		}
 
 		return d
 	}
 
 	for from := 0; from < 600; from += 150 { // more than one segment
-		var docs []hub.Document
+		var docs []core.Document
 		for i := from; i < from+150; i++ {
 			docs = append(docs, doc(i))
 		}
@@ -110,7 +110,7 @@ func TestAsBleve(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		got, err := x.Search(t.Context(), hub.SearchQuery{Text: text, Typing: i%4 == 0, Limit: 1000})
+		got, err := x.Search(t.Context(), core.SearchQuery{Text: text, Typing: i%4 == 0, Limit: 1000})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -119,7 +119,7 @@ func TestAsBleve(t *testing.T) {
 			t.Fatalf("%q: %d found, Bleve finds %d", text, got.Total, want.Total)
 		}
 
-		page, err := x.Search(t.Context(), hub.SearchQuery{Text: text, Typing: i%4 == 0, Limit: 1 + i%30, Offset: i % 7})
+		page, err := x.Search(t.Context(), core.SearchQuery{Text: text, Typing: i%4 == 0, Limit: 1 + i%30, Offset: i % 7})
 		if err != nil {
 			t.Fatal(err)
 		}

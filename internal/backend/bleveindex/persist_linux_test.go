@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/backend/bleveindex"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // TestFullDisk: changes fail on a full disk, searches do not, and nothing is lost when there is space again.
@@ -31,12 +31,12 @@ func TestFullDisk(t *testing.T) {
 	}
 
 	put := func(i int) error {
-		return x.Put(t.Context(), []hub.Document{{ID: fmt.Sprint(i), Name: hub.Name(fmt.Sprint("acme/db", i)), Description: "Queries postgres"}})
+		return x.Put(t.Context(), []core.Document{{ID: fmt.Sprint(i), Name: core.Name(fmt.Sprint("acme/db", i)), Description: "Queries postgres"}})
 	}
 	finds := func(want int) {
 		t.Helper()
 
-		if r, err := x.Search(t.Context(), hub.SearchQuery{Text: "postgres", Limit: 10}); err != nil || len(r.Hits) != want {
+		if r, err := x.Search(t.Context(), core.SearchQuery{Text: "postgres", Limit: 10}); err != nil || len(r.Hits) != want {
 			t.Fatalf("%+v, %v", r, err)
 		}
 	}
@@ -45,7 +45,7 @@ func TestFullDisk(t *testing.T) {
 	_ = os.WriteFile(ballast, make([]byte, 4<<20), 0o600) // writes what fits
 
 	for i := range 2 {
-		if err := put(i); hub.KindOf(err) != hub.Unavailable || !strings.Contains(err.Error(), "the disk is full") {
+		if err := put(i); core.KindOf(err) != core.Unavailable || !strings.Contains(err.Error(), "the disk is full") {
 			t.Fatalf("on a full disk: %v", err)
 		}
 

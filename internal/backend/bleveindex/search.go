@@ -4,13 +4,13 @@ import (
 	"context"
 
 	"github.com/mcphub/mcphub/internal/analysis"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
-// Search implements hub.Index.
-func (x *Index) Search(ctx context.Context, q hub.SearchQuery) (hub.SearchResult, error) {
+// Search implements core.Index.
+func (x *Index) Search(ctx context.Context, q core.SearchQuery) (core.SearchResult, error) {
 	if err := analysis.CheckQuery(q); err != nil {
-		return hub.SearchResult{}, err
+		return core.SearchResult{}, err
 	}
 
 	x.mu.RLock()
@@ -18,19 +18,19 @@ func (x *Index) Search(ctx context.Context, q hub.SearchQuery) (hub.SearchResult
 
 	r, err := x.open(ctx)
 	if err != nil {
-		return hub.SearchResult{}, failed("searched", err)
+		return core.SearchResult{}, failed("searched", err)
 	}
 	defer x.close(r)
 
 	out, err := x.search(r, q)
 	if err != nil {
-		return hub.SearchResult{}, failed("searched", err)
+		return core.SearchResult{}, failed("searched", err)
 	}
 
 	return out, nil
 }
 
-func (x *Index) search(r *reader, q hub.SearchQuery) (out hub.SearchResult, err error) {
+func (x *Index) search(r *reader, q core.SearchQuery) (out core.SearchResult, err error) {
 	docs, err := x.applyFilters(r, q)
 	if err != nil {
 		return out, err
@@ -57,9 +57,9 @@ func (x *Index) search(r *reader, q hub.SearchQuery) (out hub.SearchResult, err 
 
 	switch {
 	case q.Limit == 0:
-	case q.Sort == hub.ByID:
+	case q.Sort == core.ByID:
 		out.Hits, err = x.pageByScore(r, &textMatches{nameOrAlso: docs, all: docs}, q.Offset, q.Limit)
-	case a != nil && q.Sort == hub.ByRelevance:
+	case a != nil && q.Sort == core.ByRelevance:
 		out.Hits, err = x.pageByScore(r, a, q.Offset, q.Limit)
 	default:
 		out.Hits, err = x.pageByField(r, docs, sortFields[q.Sort], q.Offset, q.Limit)
@@ -73,7 +73,7 @@ func (x *Index) search(r *reader, q hub.SearchQuery) (out hub.SearchResult, err 
 }
 
 // applyFilters returns the documents that match the filters of a query, or nil if it has none.
-func (x *Index) applyFilters(r *reader, q hub.SearchQuery) (docSet, error) {
+func (x *Index) applyFilters(r *reader, q core.SearchQuery) (docSet, error) {
 	if q.Among != nil {
 		return x.filterDocs(r, q.Among, q.Filter)
 	}
@@ -109,7 +109,7 @@ func (x *Index) applyFilters(r *reader, q hub.SearchQuery) (docSet, error) {
 
 // filterDocs returns the documents with these IDs that match a filter. They are few, so it checks the labels of each
 // instead of reading all documents with a label.
-func (x *Index) filterDocs(r *reader, ids []string, filter hub.Labels) (docSet, error) {
+func (x *Index) filterDocs(r *reader, ids []string, filter core.Labels) (docSet, error) {
 	docs := r.set()
 	if err := x.docIDs.add(r, ids, docs); err != nil {
 		return nil, err
@@ -137,7 +137,7 @@ func (x *Index) filterDocs(r *reader, ids []string, filter hub.Labels) (docSet, 
 }
 
 // pageByScore returns a page of hits by score. Equal scores are sorted by ID.
-func (x *Index) pageByScore(r *reader, a *textMatches, offset, limit int) ([]hub.Hit, error) {
+func (x *Index) pageByScore(r *reader, a *textMatches, offset, limit int) ([]core.Hit, error) {
 	ids, err := x.docIDs.snapshot(r)
 	if err != nil {
 		return nil, err
@@ -146,9 +146,9 @@ func (x *Index) pageByScore(r *reader, a *textMatches, offset, limit int) ([]hub
 	list := ids.best(a, offset+limit)
 	list = list[min(offset, len(list)):]
 
-	hits := make([]hub.Hit, len(list))
+	hits := make([]core.Hit, len(list))
 	for i, m := range list {
-		hits[i] = hub.Hit{ID: ids.id(m.doc), Score: m.score, Tier: a.tier(m.doc)}
+		hits[i] = core.Hit{ID: ids.id(m.doc), Score: m.score, Tier: a.tier(m.doc)}
 	}
 
 	return hits, nil

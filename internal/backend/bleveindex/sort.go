@@ -7,7 +7,7 @@ import (
 
 	index "github.com/blevesearch/bleve_index_api"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // sortOrders keeps the sorted documents of each segment, by field. Segments never change, so each is sorted once per
@@ -80,7 +80,7 @@ type segmentCursor struct {
 }
 
 // pageByField returns a page of documents in the order of a field. It merges the sorted segments.
-func (x *Index) pageByField(r *reader, docs docSet, field string, offset, limit int) ([]hub.Hit, error) {
+func (x *Index) pageByField(r *reader, docs docSet, field string, offset, limit int) ([]core.Hit, error) {
 	values, err := r.snapshot.DocValueReader([]string{field})
 	if err != nil {
 		return nil, err
@@ -123,7 +123,7 @@ func (x *Index) pageByField(r *reader, docs docSet, field string, offset, limit 
 		}
 	}
 
-	var hits []hub.Hit
+	var hits []core.Hit
 
 	for n := 0; n < offset+limit && len(cursors) > 0; n++ {
 		first := 0
@@ -135,7 +135,7 @@ func (x *Index) pageByField(r *reader, docs docSet, field string, offset, limit 
 
 		c := &cursors[first]
 		if n >= offset {
-			hits = append(hits, hub.Hit{ID: ids.id(c.base + c.remaining[0])})
+			hits = append(hits, core.Hit{ID: ids.id(c.base + c.remaining[0])})
 		}
 
 		c.remaining = c.remaining[1:]

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/analysis"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Boosts of name matches, so far apart that no sum of lower scores reaches the next level.
@@ -74,19 +74,19 @@ func (x *Index) matchNames(r *reader, asked []analysis.Query, typing bool) ([][]
 }
 
 // tier returns how the name of a document matches.
-func (a *textMatches) tier(doc uint32) hub.Tier {
+func (a *textMatches) tier(doc uint32) core.Tier {
 	has := func(list []match) bool {
 		_, ok := slices.BinarySearchFunc(list, doc, compareDoc)
 		return ok
 	}
 	switch {
 	case has(a.exact):
-		return hub.TierExact
+		return core.TierExact
 	case has(a.prefix):
-		return hub.TierPrefix
+		return core.TierPrefix
 	}
 
-	return hub.TierWords
+	return core.TierWords
 }
 
 func compareDoc(m match, doc uint32) int { return int(m.doc) - int(doc) }

@@ -17,9 +17,9 @@ import (
 	"gocloud.dev/blob"
 	"gocloud.dev/gcerrors"
 
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
-	"github.com/mcphub/mcphub/internal/hub/neterr"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
+	"github.com/mcphub/mcphub/internal/lib/neterr"
 )
 
 const (
@@ -39,10 +39,10 @@ func keyOf(digest string) (string, error) {
 		digest = strings.ToValidUTF8(digest[:80], "") + "..."
 	}
 
-	return "", hub.Errorf(hub.Invalid, "invalid digest %q: expected %q and 64 lowercase hexadecimal digits", digest, digestPrefix)
+	return "", core.Errorf(core.Invalid, "invalid digest %q: expected %q and 64 lowercase hexadecimal digits", digest, digestPrefix)
 }
 
-// Write implements hub.Blobs.
+// Write implements core.Blobs.
 func (s *Store) Write(ctx context.Context, r io.Reader, max int64) (digest string, size int64, err error) {
 	f, err := os.CreateTemp(s.stage, "blob-*")
 	if err != nil {
@@ -60,7 +60,7 @@ func (s *Store) Write(ctx context.Context, r io.Reader, max int64) (digest strin
 	case err != nil:
 		return "", 0, fmt.Errorf("blobstore: read: %w", err)
 	case size > max:
-		return "", 0, hub.Errorf(hub.TooLarge, "more than %d bytes", max)
+		return "", 0, core.Errorf(core.TooLarge, "more than %d bytes", max)
 	}
 
 	digest = digestPrefix + hex.EncodeToString(hash.Sum(nil))
@@ -127,7 +127,7 @@ func (s storage) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// Open implements hub.Blobs. The context must live as long as the reader.
+// Open implements core.Blobs. The context must live as long as the reader.
 func (s *Store) Open(ctx context.Context, digest string, offset, length int64) (io.ReadCloser, error) {
 	key, err := keyOf(digest)
 	if err != nil {
@@ -135,7 +135,7 @@ func (s *Store) Open(ctx context.Context, digest string, offset, length int64) (
 	}
 
 	if offset < 0 {
-		return nil, hub.Errorf(hub.Invalid, "invalid offset %d", offset)
+		return nil, core.Errorf(core.Invalid, "invalid offset %d", offset)
 	}
 
 	r, err := s.bucket.NewRangeReader(ctx, key, offset, length, nil)
@@ -150,7 +150,7 @@ func (s *Store) Open(ctx context.Context, digest string, offset, length int64) (
 	return r, nil
 }
 
-// Size implements hub.Blobs.
+// Size implements core.Blobs.
 func (s *Store) Size(ctx context.Context, digest string) (int64, error) {
 	key, err := keyOf(digest)
 	if err != nil {
@@ -165,7 +165,7 @@ func (s *Store) Size(ctx context.Context, digest string) (int64, error) {
 	return attr.Size, nil
 }
 
-// Remove implements hub.Blobs.
+// Remove implements core.Blobs.
 func (s *Store) Remove(ctx context.Context, digest string) error {
 	key, err := keyOf(digest)
 	if err != nil {
@@ -179,7 +179,7 @@ func (s *Store) Remove(ctx context.Context, digest string) error {
 	return nil
 }
 
-// List implements hub.Blobs.
+// List implements core.Blobs.
 func (s *Store) List(ctx context.Context, fn func(digest string) error) error {
 	it := s.bucket.List(&blob.ListOptions{Prefix: keyPrefix})
 	for {
@@ -221,7 +221,7 @@ func (s *Store) Ping(ctx context.Context) error {
 // Dir returns the directory that needs space for new blobs: that of the store, or where uploads to a bucket wait.
 func (s *Store) Dir() string { return s.stage }
 
-// Check implements hub.Blobs.
+// Check implements core.Blobs.
 func (s *Store) Check(ctx context.Context) error {
 	if err := s.bucket.WriteAll(ctx, checkKey, []byte(checkKey), nil); err != nil {
 		return failed("written", err)
@@ -247,7 +247,7 @@ func (s *Store) Check(ctx context.Context) error {
 
 func missing(digest string, err error) error {
 	if gcerrors.Code(err) == gcerrors.NotFound {
-		return hub.Errorf(hub.NotFound, "blob %s not found", digest).WithCause(err)
+		return core.Errorf(core.NotFound, "blob %s not found", digest).WithCause(err)
 	}
 
 	return failed("read", err)
@@ -259,17 +259,17 @@ func failed(what string, err error) error {
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return err
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
-		return hub.Errorf(hub.Unavailable, "the disk of the blob storage is full").WithHint("free some space and try again").WithCause(err)
+		return core.Errorf(core.Unavailable, "the disk of the blob storage is full").WithHint("free some space and try again").WithCause(err)
 	case errors.Is(err, syscall.EROFS):
-		return hub.Errorf(hub.Unavailable, "blobs cannot be %s: the file system is read-only", what).WithCause(err)
+		return core.Errorf(core.Unavailable, "blobs cannot be %s: the file system is read-only", what).WithCause(err)
 	case errors.Is(err, fs.ErrPermission):
-		return hub.Errorf(hub.Unavailable, "blobs cannot be %s: permission denied", what).
+		return core.Errorf(core.Unavailable, "blobs cannot be %s: permission denied", what).
 			WithHint("check that this user can write to the blob directory").WithCause(err)
 	}
 
 	if reason, hint := neterr.Explain(err); reason != "" {
-		return hub.Errorf(hub.Unavailable, "blobs cannot be %s: %s", what, reason).WithHint("%s", hint).WithCause(err)
+		return core.Errorf(core.Unavailable, "blobs cannot be %s: %s", what, reason).WithHint("%s", hint).WithCause(err)
 	}
 
-	return hub.Errorf(hub.Unavailable, "blobs cannot be %s", what).WithCause(err)
+	return core.Errorf(core.Unavailable, "blobs cannot be %s", what).WithCause(err)
 }

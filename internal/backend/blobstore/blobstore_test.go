@@ -10,7 +10,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/conform"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func open(t *testing.T, url string) *blobstore.Store {
@@ -27,30 +27,30 @@ func open(t *testing.T, url string) *blobstore.Store {
 }
 
 func TestDirectory(t *testing.T) {
-	conform.Blobs(t, func(t *testing.T) hub.Blobs { return open(t, filepath.Join(t.TempDir(), "new", "blobs")) })
+	conform.Blobs(t, func(t *testing.T) core.Blobs { return open(t, filepath.Join(t.TempDir(), "new", "blobs")) })
 }
 
 func TestFileURL(t *testing.T) {
-	conform.Blobs(t, func(t *testing.T) hub.Blobs { return open(t, "file://"+filepath.ToSlash(t.TempDir())) })
+	conform.Blobs(t, func(t *testing.T) core.Blobs { return open(t, "file://"+filepath.ToSlash(t.TempDir())) })
 }
 
 func TestMemory(t *testing.T) {
-	conform.Blobs(t, func(t *testing.T) hub.Blobs { return open(t, "mem://") })
+	conform.Blobs(t, func(t *testing.T) core.Blobs { return open(t, "mem://") })
 }
 
 func TestS3(t *testing.T) {
-	conform.Blobs(t, func(t *testing.T) hub.Blobs { return open(t, conform.Bucket(t)) })
+	conform.Blobs(t, func(t *testing.T) core.Blobs { return open(t, conform.Bucket(t)) })
 }
 
 func TestS3Refuses(t *testing.T) {
 	address := conform.Bucket(t)
-	if _, err := blobstore.Open(t.Context(), strings.Replace(address, "//tests", "//nothing", 1)); hub.KindOf(err) != hub.Unavailable {
+	if _, err := blobstore.Open(t.Context(), strings.Replace(address, "//tests", "//nothing", 1)); core.KindOf(err) != core.Unavailable {
 		t.Errorf("a bucket that is not there: %v", err)
 	}
 
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "wrong")
 
-	if _, err := blobstore.Open(t.Context(), address); hub.KindOf(err) != hub.Unavailable {
+	if _, err := blobstore.Open(t.Context(), address); core.KindOf(err) != core.Unavailable {
 		t.Errorf("wrong keys: %v", err)
 	}
 }
@@ -61,9 +61,9 @@ func TestOpenRefuses(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for url, want := range map[string]hub.Kind{"s3://secret:key@bucket": hub.Invalid, "": hub.Invalid, "file://": hub.Invalid, file: hub.Unavailable} {
+	for url, want := range map[string]core.Kind{"s3://secret:key@bucket": core.Invalid, "": core.Invalid, "file://": core.Invalid, file: core.Unavailable} {
 		_, err := blobstore.Open(context.Background(), url)
-		if hub.KindOf(err) != want {
+		if core.KindOf(err) != want {
 			t.Errorf("%q: %v, want %s", url, err, want)
 		}
 
@@ -139,11 +139,11 @@ func TestCheckFailsWhenTheDirectoryIsGone(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if err := s.Check(context.Background()); hub.KindOf(err) != hub.Unavailable {
+	if err := s.Check(context.Background()); core.KindOf(err) != core.Unavailable {
 		t.Errorf("Check: %v", err)
 	}
 
-	if _, _, err := s.Write(context.Background(), strings.NewReader("x"), 3); hub.KindOf(err) != hub.Unavailable {
+	if _, _, err := s.Write(context.Background(), strings.NewReader("x"), 3); core.KindOf(err) != core.Unavailable {
 		t.Errorf("Write: %v", err)
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/distribution/distribution/v3/registry/storage/driver"
 	"github.com/mcphub/mcphub/internal/backend/blobstore/images"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const (
@@ -21,14 +21,14 @@ const (
 	stagingStale = 24 * time.Hour // after it, a staged file is left from a crash
 )
 
-// Store is a hub.Blobs.
+// Store is a core.Blobs.
 type Store struct {
 	bucket *blob.Bucket
 	dir    string // where finished files are renamed to, or "" if they are uploaded
 	stage  string // where files are staged
 }
 
-var _ hub.Blobs = (*Store)(nil)
+var _ core.Blobs = (*Store)(nil)
 
 // Open opens the store at url: "file:///dir", a path to a directory, which it creates, "s3://bucket", or "mem://",
 // which is lost when the process ends. It fails with Invalid for other schemes, and with Unavailable if it cannot
@@ -49,13 +49,13 @@ func Open(ctx context.Context, url string) (*Store, error) {
 		return &Store{bucket: memblob.OpenBucket(nil), stage: os.TempDir()}, nil
 	}
 
-	return nil, hub.Errorf(hub.Invalid, "blobs %q: unknown scheme %q", scheme+"://...", scheme).
+	return nil, core.Errorf(core.Invalid, "blobs %q: unknown scheme %q", scheme+"://...", scheme).
 		WithHint("use a directory, file:///directory, s3://bucket or mem://")
 }
 
 func openDir(dir string) (*Store, error) {
 	if dir == "" {
-		return nil, hub.Errorf(hub.Invalid, "blobs: the directory is empty").WithHint("use a directory or file:///directory")
+		return nil, core.Errorf(core.Invalid, "blobs: the directory is empty").WithHint("use a directory or file:///directory")
 	}
 
 	dir, err := filepath.Abs(dir)
@@ -80,7 +80,7 @@ func openDir(dir string) (*Store, error) {
 }
 
 func dirFailed(dir string, err error) error {
-	return hub.Errorf(hub.Unavailable, "cannot use the blob directory %q", dir).
+	return core.Errorf(core.Unavailable, "cannot use the blob directory %q", dir).
 		WithHint("check that this user can write there").WithCause(err)
 }
 

@@ -9,8 +9,8 @@ import (
 	"gocloud.dev/blob"
 	_ "gocloud.dev/blob/s3blob" // registers s3://
 
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/neterr"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/neterr"
 )
 
 // bucketTime limits the access check of a bucket.
@@ -22,13 +22,13 @@ const bucketTime = 20 * time.Second
 func openS3(ctx context.Context, address string) (*Store, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" || u.User != nil {
-		return nil, hub.Errorf(hub.Invalid, "invalid bucket URL; expected s3://BUCKET?region=REGION").
+		return nil, core.Errorf(core.Invalid, "invalid bucket URL; expected s3://BUCKET?region=REGION").
 			WithHint("set the keys in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
 	}
 
 	b, err := blob.OpenBucket(ctx, address)
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "cannot open the bucket %s", u.Host).WithHint("%s", err.Error()).WithCause(err)
+		return nil, core.Errorf(core.Invalid, "cannot open the bucket %s", u.Host).WithHint("%s", err.Error()).WithCause(err)
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, bucketTime)
@@ -38,10 +38,10 @@ func openS3(ctx context.Context, address string) (*Store, error) {
 		b.Close()
 
 		if reason, hint := neterr.Explain(err); reason != "" {
-			return nil, hub.Errorf(hub.Unavailable, "cannot access the bucket %s: %s", u.Host, reason).WithHint("%s", hint).WithCause(err)
+			return nil, core.Errorf(core.Unavailable, "cannot access the bucket %s: %s", u.Host, reason).WithHint("%s", hint).WithCause(err)
 		}
 
-		return nil, hub.Errorf(hub.Unavailable, "cannot access the bucket %s", u.Host).
+		return nil, core.Errorf(core.Unavailable, "cannot access the bucket %s", u.Host).
 			WithHint("check region, endpoint, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and that the bucket exists").WithCause(err)
 	}
 

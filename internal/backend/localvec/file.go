@@ -10,8 +10,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 )
 
 // magic is the beginning of a file; its last byte is the format.
@@ -204,7 +204,7 @@ func readRecord(r io.Reader) (e entry, n int64, ok bool) {
 	return e, int64(size) + 8, err == nil
 }
 
-var errRecord = hub.Errorf(hub.Integrity, "a vector record is damaged")
+var errRecord = core.Errorf(core.Integrity, "a vector record is damaged")
 
 // recordReader reads the body of a record. bad is set if a part is missing.
 type recordReader struct {

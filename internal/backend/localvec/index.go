@@ -6,10 +6,10 @@ import (
 	"path/filepath"
 	"sync"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
-// Index is a hub.Vectors.
+// Index is a core.Vectors.
 type Index struct {
 	dir          string // "" for an index in memory
 	startLoading func() // starts to read the file, once
@@ -26,7 +26,7 @@ type Index struct {
 	background     sync.WaitGroup
 }
 
-var _ hub.Vectors = (*Index)(nil)
+var _ core.Vectors = (*Index)(nil)
 
 const (
 	fileName = "vectors.log"
@@ -63,7 +63,7 @@ func Open(dir string) (*Index, error) {
 }
 
 func failed(what string, err error) error {
-	return hub.Errorf(hub.Unavailable, "the vector index cannot be %s", what).WithCause(err)
+	return core.Errorf(core.Unavailable, "the vector index cannot be %s", what).WithCause(err)
 }
 
 // waitLoaded waits until the file is read.
@@ -111,8 +111,8 @@ func (x *Index) Close() error {
 	return x.file.close()
 }
 
-// Put implements hub.Vectors.
-func (x *Index) Put(ctx context.Context, docs []hub.VectorDoc) error {
+// Put implements core.Vectors.
+func (x *Index) Put(ctx context.Context, docs []core.VectorDoc) error {
 	return x.apply(ctx, func(s *set) ([]entry, error) {
 		entries := make([]entry, len(docs))
 		dims := s.dims
@@ -128,7 +128,7 @@ func (x *Index) Put(ctx context.Context, docs []hub.VectorDoc) error {
 	})
 }
 
-// Delete implements hub.Vectors.
+// Delete implements core.Vectors.
 func (x *Index) Delete(ctx context.Context, ids []string) error {
 	return x.apply(ctx, func(s *set) ([]entry, error) {
 		var entries []entry
@@ -233,8 +233,8 @@ func (x *Index) replace(fresh *set) error {
 	return nil
 }
 
-// Rebuild implements hub.Vectors.
-func (x *Index) Rebuild(ctx context.Context, fill func(put func(context.Context, []hub.VectorDoc) error) error) error {
+// Rebuild implements core.Vectors.
+func (x *Index) Rebuild(ctx context.Context, fill func(put func(context.Context, []core.VectorDoc) error) error) error {
 	if err := x.waitLoaded(ctx); err != nil {
 		return err
 	}
@@ -272,7 +272,7 @@ func (x *Index) Rebuild(ctx context.Context, fill func(put func(context.Context,
 	return x.replace(fresh.data)
 }
 
-// Count implements hub.Vectors.
+// Count implements core.Vectors.
 func (x *Index) Count(ctx context.Context) (int64, error) {
 	if err := x.waitLoaded(ctx); err != nil {
 		return 0, err
@@ -284,10 +284,10 @@ func (x *Index) Count(ctx context.Context) (int64, error) {
 	return int64(len(x.data.byID)), x.checkOpen()
 }
 
-// Nearest implements hub.Vectors.
-func (x *Index) Nearest(ctx context.Context, q hub.VectorQuery) ([]hub.Hit, error) {
-	if q.Limit < 1 || q.Limit > hub.MaxSearch {
-		return nil, hub.Errorf(hub.Invalid, "a search returns 1 to %d results, not %d", hub.MaxSearch, q.Limit)
+// Nearest implements core.Vectors.
+func (x *Index) Nearest(ctx context.Context, q core.VectorQuery) ([]core.Hit, error) {
+	if q.Limit < 1 || q.Limit > core.MaxSearch {
+		return nil, core.Errorf(core.Invalid, "a search returns 1 to %d results, not %d", core.MaxSearch, q.Limit)
 	}
 
 	if err := x.waitLoaded(ctx); err != nil {
@@ -306,7 +306,7 @@ func (x *Index) Nearest(ctx context.Context, q hub.VectorQuery) ([]hub.Hit, erro
 	}
 
 	if len(q.Vector) != x.data.dims {
-		return nil, hub.Errorf(hub.Invalid, "the vector has %d dimensions, the index has %d", len(q.Vector), x.data.dims)
+		return nil, core.Errorf(core.Invalid, "the vector has %d dimensions, the index has %d", len(q.Vector), x.data.dims)
 	}
 
 	return x.data.nearest(q), nil

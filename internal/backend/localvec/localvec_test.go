@@ -14,7 +14,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/backend/localvec"
 	"github.com/mcphub/mcphub/internal/conform"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func open(t testing.TB, dir string) *localvec.Index {
@@ -31,18 +31,18 @@ func open(t testing.TB, dir string) *localvec.Index {
 }
 
 func TestMemory(t *testing.T) {
-	conform.Vectors(t, func(t *testing.T) hub.Vectors { return open(t, "") })
+	conform.Vectors(t, func(t *testing.T) core.Vectors { return open(t, "") })
 }
 
 func TestDirectory(t *testing.T) {
-	conform.Vectors(t, func(t *testing.T) hub.Vectors { return open(t, filepath.Join(t.TempDir(), "new")) })
+	conform.Vectors(t, func(t *testing.T) core.Vectors { return open(t, filepath.Join(t.TempDir(), "new")) })
 }
 
-func doc(id string, v ...float32) hub.VectorDoc {
-	return hub.VectorDoc{ID: id, Labels: hub.Labels{hub.FacetLicense: {"MIT"}}, Parts: [][]float32{v}}
+func doc(id string, v ...float32) core.VectorDoc {
+	return core.VectorDoc{ID: id, Labels: core.Labels{core.FacetLicense: {"MIT"}}, Parts: [][]float32{v}}
 }
 
-func put(t testing.TB, x *localvec.Index, docs ...hub.VectorDoc) {
+func put(t testing.TB, x *localvec.Index, docs ...core.VectorDoc) {
 	t.Helper()
 
 	if err := x.Put(context.Background(), docs); err != nil {
@@ -53,7 +53,7 @@ func put(t testing.TB, x *localvec.Index, docs ...hub.VectorDoc) {
 func found(t testing.TB, x *localvec.Index) string {
 	t.Helper()
 
-	hits, err := x.Nearest(context.Background(), hub.VectorQuery{Vector: []float32{1, 0}, Limit: 1000, Filter: hub.Labels{hub.FacetLicense: {"MIT"}}})
+	hits, err := x.Nearest(context.Background(), core.VectorQuery{Vector: []float32{1, 0}, Limit: 1000, Filter: core.Labels{core.FacetLicense: {"MIT"}}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -156,7 +156,7 @@ func TestCompacts(t *testing.T) {
 	x := open(t, dir)
 
 	for range 300 {
-		var docs []hub.VectorDoc
+		var docs []core.VectorDoc
 		for i := range 10 {
 			docs = append(docs, doc(fmt.Sprint(i), 1, 0))
 		}
@@ -220,9 +220,9 @@ func BenchmarkNearest(b *testing.B) {
 			}
 
 			for i := 0; i < n; i += 1000 {
-				docs := make([]hub.VectorDoc, 1000)
+				docs := make([]core.VectorDoc, 1000)
 				for j := range docs {
-					docs[j] = hub.VectorDoc{ID: fmt.Sprintf("%08d", i+j), Parts: [][]float32{vector()}}
+					docs[j] = core.VectorDoc{ID: fmt.Sprintf("%08d", i+j), Parts: [][]float32{vector()}}
 				}
 
 				put(b, x, docs...)
@@ -230,7 +230,7 @@ func BenchmarkNearest(b *testing.B) {
 
 			q := vector()
 			for b.Loop() {
-				if _, err := x.Nearest(b.Context(), hub.VectorQuery{Vector: q, Limit: 100}); err != nil {
+				if _, err := x.Nearest(b.Context(), core.VectorQuery{Vector: q, Limit: 100}); err != nil {
 					b.Fatal(err)
 				}
 			}
@@ -272,7 +272,7 @@ func TestGroups(t *testing.T) {
 	x := open(t, dir)
 	have := map[string][]float32{}
 	change := func(from, to int) {
-		var docs []hub.VectorDoc
+		var docs []core.VectorDoc
 
 		for i := from; i < to; i++ {
 			d := doc(fmt.Sprint(i), near(topics[r.IntN(len(topics))], .7)...)
@@ -313,7 +313,7 @@ func TestGroups(t *testing.T) {
 		for range 50 {
 			q := near(topics[r.IntN(len(topics))], .7)
 
-			hits, err := x.Nearest(t.Context(), hub.VectorQuery{Vector: q, Limit: 20})
+			hits, err := x.Nearest(t.Context(), core.VectorQuery{Vector: q, Limit: 20})
 			if err != nil || len(hits) != 20 {
 				t.Fatal(len(hits), err)
 			}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/vec"
 )
 
@@ -14,7 +14,7 @@ import (
 // nearest clusters. This finds about 95 % of the 60 nearest servers of 27,000, and 97 % of a million.
 const probeFactor = 20
 
-func (s *set) nearest(q hub.VectorQuery) []hub.Hit {
+func (s *set) nearest(q core.VectorQuery) []core.Hit {
 	query, scale := vec.Quantize(q.Vector)
 	if scale == 0 {
 		return nil // a zero vector is similar to nothing
@@ -30,12 +30,12 @@ func (s *set) nearest(q hub.VectorQuery) []hub.Hit {
 		}
 	}
 
-	hits := make([]hub.Hit, len(top.list))
+	hits := make([]core.Hit, len(top.list))
 	for i, it := range top.list {
-		hits[i] = hub.Hit{ID: s.ids[it.n], Score: float64(it.near * scale)}
+		hits[i] = core.Hit{ID: s.ids[it.n], Score: float64(it.near * scale)}
 	}
 
-	slices.SortFunc(hits, func(a, b hub.Hit) int { return cmp.Or(cmp.Compare(b.Score, a.Score), strings.Compare(a.ID, b.ID)) })
+	slices.SortFunc(hits, func(a, b core.Hit) int { return cmp.Or(cmp.Compare(b.Score, a.Score), strings.Compare(a.ID, b.ID)) })
 
 	return hits
 }

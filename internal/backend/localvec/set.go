@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/vec"
 )
 
@@ -26,7 +26,7 @@ const (
 )
 
 // newEntry quantizes the vectors of a server. The first vector of an index sets dims.
-func newEntry(d hub.VectorDoc, dims *int) (entry, error) {
+func newEntry(d core.VectorDoc, dims *int) (entry, error) {
 	e := entry{id: d.ID}
 	for facet, values := range d.Labels {
 		for _, v := range values {
@@ -36,7 +36,7 @@ func newEntry(d hub.VectorDoc, dims *int) (entry, error) {
 	}
 
 	if len(d.Parts) > maxParts {
-		return e, hub.Errorf(hub.Invalid, "a server has %d vectors; at most %d are allowed", len(d.Parts), maxParts)
+		return e, core.Errorf(core.Invalid, "a server has %d vectors; at most %d are allowed", len(d.Parts), maxParts)
 	}
 
 	for _, p := range d.Parts {
@@ -45,7 +45,7 @@ func newEntry(d hub.VectorDoc, dims *int) (entry, error) {
 		}
 
 		if len(p) != *dims || len(p) == 0 {
-			return e, hub.Errorf(hub.Invalid, "a vector has %d dimensions, the index has %d", len(p), *dims).WithHint("rebuild the index: mcphub admin reindex")
+			return e, core.Errorf(core.Invalid, "a vector has %d dimensions, the index has %d", len(p), *dims).WithHint("rebuild the index: mcphub admin reindex")
 		}
 
 		b, scale := vec.Quantize(p)
@@ -196,7 +196,7 @@ func (s *set) entries() iter.Seq[entry] {
 }
 
 // filter returns which servers match a filter, or nil for all.
-func (s *set) filter(filter hub.Labels) []bool {
+func (s *set) filter(filter core.Labels) []bool {
 	var out []bool
 
 	for facet, values := range filter {

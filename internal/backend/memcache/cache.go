@@ -6,13 +6,13 @@ import (
 
 	"github.com/maypok86/otter/v2"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // entryOverhead is the approximate size of an entry besides its key and value.
 const entryOverhead = 128
 
-// Cache is a hub.Cache with a maximum size in bytes. It evicts the least useful entries.
+// Cache is a core.Cache with a maximum size in bytes. It evicts the least useful entries.
 type Cache struct {
 	entries *otter.Cache[string, entry]
 	now     func() time.Time
@@ -24,7 +24,7 @@ type entry struct {
 	until time.Time
 }
 
-var _ hub.Cache = (*Cache)(nil)
+var _ core.Cache = (*Cache)(nil)
 
 // NewCache returns a cache of about maxBytes, including keys and overhead. now defaults to time.Now.
 func NewCache(maxBytes int64, now func() time.Time) *Cache {
@@ -45,7 +45,7 @@ func NewCache(maxBytes int64, now func() time.Time) *Cache {
 	})}
 }
 
-// Get implements hub.Cache.
+// Get implements core.Cache.
 func (c *Cache) Get(_ context.Context, key string) ([]byte, bool) {
 	e, ok := c.entries.GetIfPresent(key)
 	if !ok || !c.now().Before(e.until) {
@@ -55,7 +55,7 @@ func (c *Cache) Get(_ context.Context, key string) ([]byte, bool) {
 	return e.value, true
 }
 
-// Set implements hub.Cache. It does not store values larger than an eighth of the cache, which would evict many others.
+// Set implements core.Cache. It does not store values larger than an eighth of the cache, which would evict many others.
 func (c *Cache) Set(_ context.Context, key string, value []byte, ttl time.Duration) {
 	if ttl <= 0 || int64(len(key)+len(value)) > c.max/8 {
 		c.entries.Invalidate(key)

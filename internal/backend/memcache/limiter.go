@@ -7,10 +7,10 @@ import (
 
 	"github.com/maypok86/otter/v2"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
-// Limiter is a hub.Limiter with the generic cell rate algorithm: for each key it stores when the previous calls would
+// Limiter is a core.Limiter with the generic cell rate algorithm: for each key it stores when the previous calls would
 // be finished if they were evenly spaced. It stores a limited number of keys; a forgotten key may use a full burst
 // again.
 type Limiter struct {
@@ -24,7 +24,7 @@ type debt struct {
 	paid time.Time
 }
 
-var _ hub.Limiter = (*Limiter)(nil)
+var _ core.Limiter = (*Limiter)(nil)
 
 // NewLimiter returns a limiter that stores at most maxKeys keys. now defaults to time.Now.
 func NewLimiter(maxKeys int, now func() time.Time) *Limiter {
@@ -35,19 +35,19 @@ func NewLimiter(maxKeys int, now func() time.Time) *Limiter {
 	return &Limiter{now: now, keys: otter.Must(&otter.Options[string, *debt]{MaximumSize: max(maxKeys, 1)})}
 }
 
-// Allow implements hub.Limiter. A rate without calls or without a window allows nothing.
-func (l *Limiter) Allow(_ context.Context, key string, rate hub.Rate) hub.Allowance {
+// Allow implements core.Limiter. A rate without calls or without a window allows nothing.
+func (l *Limiter) Allow(_ context.Context, key string, rate core.Rate) core.Allowance {
 	return l.check(key, rate, true)
 }
 
-// Peek implements hub.Limiter.
-func (l *Limiter) Peek(_ context.Context, key string, rate hub.Rate) hub.Allowance {
+// Peek implements core.Limiter.
+func (l *Limiter) Peek(_ context.Context, key string, rate core.Rate) core.Allowance {
 	return l.check(key, rate, false)
 }
 
-func (l *Limiter) check(key string, rate hub.Rate, count bool) hub.Allowance {
+func (l *Limiter) check(key string, rate core.Rate, count bool) core.Allowance {
 	if rate.Limit <= 0 || rate.Window <= 0 {
-		return hub.Allowance{Retry: rate.Window, Reset: rate.Window}
+		return core.Allowance{Retry: rate.Window, Reset: rate.Window}
 	}
 
 	d, ok := l.keys.GetIfPresent(key)
@@ -69,7 +69,7 @@ func (l *Limiter) check(key string, rate hub.Rate, count bool) hub.Allowance {
 
 	next := paid.Add(each)
 
-	a := hub.Allowance{Limit: rate.Limit}
+	a := core.Allowance{Limit: rate.Limit}
 	if over := next.Sub(now) - rate.Window; over > 0 {
 		a.Retry, a.Reset = over, paid.Sub(now)
 		return a

@@ -8,15 +8,15 @@ import (
 
 	"github.com/mcphub/mcphub/internal/backend/memcache"
 	"github.com/mcphub/mcphub/internal/conform"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func TestCache(t *testing.T) {
-	conform.Cache(t, func(t *testing.T, c *conform.Clock) hub.Cache { return memcache.NewCache(1<<20, c.Now) })
+	conform.Cache(t, func(t *testing.T, c *conform.Clock) core.Cache { return memcache.NewCache(1<<20, c.Now) })
 }
 
 func TestLimiter(t *testing.T) {
-	conform.Limiter(t, func(t *testing.T, c *conform.Clock) hub.Limiter { return memcache.NewLimiter(1000, c.Now) })
+	conform.Limiter(t, func(t *testing.T, c *conform.Clock) core.Limiter { return memcache.NewLimiter(1000, c.Now) })
 }
 
 func TestCacheIsBounded(t *testing.T) {
@@ -70,7 +70,7 @@ func BenchmarkAllow(b *testing.B) {
 
 	b.RunParallel(func(pb *testing.PB) {
 		for pb.Next() {
-			l.Allow(ctx, "203.0.113.7", hub.Rate{Limit: 1000, Window: time.Second})
+			l.Allow(ctx, "203.0.113.7", core.Rate{Limit: 1000, Window: time.Second})
 		}
 	})
 }

@@ -15,7 +15,7 @@ const (
 	maxSimilar = 100 // similar words for each
 )
 
-// Correct implements hub.Index. The engine suggests words with up to two edits; this function selects the most similar
+// Correct implements core.Index. The engine suggests words with up to two edits; this function selects the most similar
 // one, as the embedded index does.
 func (x *Index) Correct(ctx context.Context, list []string) (map[string]string, error) {
 	if err := x.ready(ctx); err != nil {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/analysis"
 	"github.com/mcphub/mcphub/internal/cluster"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // object is JSON.
@@ -26,7 +26,7 @@ func mappings() object {
 	text := object{"type": "text", "analyzer": "whitespace", "index_options": "freqs"}
 
 	facets := object{}
-	for _, f := range hub.IndexedFacets {
+	for _, f := range core.IndexedFacets {
 		facets[string(f)] = keyword
 	}
 
@@ -39,17 +39,17 @@ func mappings() object {
 }
 
 // sorts are the fields for each order without a score. The ID is always added.
-var sorts = map[hub.SearchSort][]string{hub.ByRelevance: {"score", "installs"}, hub.ByScore: {"score", "installs"}, hub.ByInstalls: {"installs"},
-	hub.ByUpdated: {"updated"}, hub.ByName: nil}
+var sorts = map[core.SearchSort][]string{core.ByRelevance: {"score", "installs"}, core.ByScore: {"score", "installs"}, core.ByInstalls: {"installs"},
+	core.ByUpdated: {"updated"}, core.ByName: nil}
 
-func newDocument(d hub.Document) object {
+func newDocument(d core.Document) object {
 	labels := object{}
 
 	out := object{"f": labels, "id": d.ID, "score": d.Score, "installs": max(0, d.Installs), "updated": d.UpdatedAt.UnixMicro(), "order": analysis.Label(string(d.Name))}
 	for _, f := range analysis.Fields(d) {
 		switch facet := f.Facet(); {
 		case facet != "":
-			if analysis.CheckFacets([]hub.Facet{facet}) == nil {
+			if analysis.CheckFacets([]core.Facet{facet}) == nil {
 				labels[string(facet)] = f.Split()
 			}
 		case f.Name == analysis.ExactName || f.Name == analysis.NamePrefix:
@@ -75,7 +75,7 @@ func (b *bulk) line(v any) error {
 	return enc.Encode(v)
 }
 
-func (b *bulk) index(d hub.Document) error {
+func (b *bulk) index(d core.Document) error {
 	if err := b.line(object{"index": object{"_id": d.ID}}); err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/cluster"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // schema changes whenever documents are made differently. Hubs with different schemas use different indexes.
@@ -20,7 +20,7 @@ const schema = "9"
 // fillSuffix is the end of the alias through which a new index is filled.
 const fillSuffix = "-filling"
 
-// Index is a hub.Index.
+// Index is a core.Index.
 type Index struct {
 	c      *cluster.Client
 	alias  string
@@ -30,7 +30,7 @@ type Index struct {
 	there bool
 }
 
-var _ hub.Index = (*Index)(nil)
+var _ core.Index = (*Index)(nil)
 
 const urlForm = "opensearch://[USER:PASSWORD@]HOST:PORT[,HOST:PORT]/NAME, or opensearchs:// for TLS; elasticsearch(s):// too"
 
@@ -47,7 +47,7 @@ func Open(address string) (*Index, error) {
 	for key, v := range t.Query {
 		n, err := strconv.Atoi(v[0])
 		if key != "shards" || err != nil || n < 1 || n > 64 {
-			return nil, hub.Errorf(hub.Invalid, "invalid setting %s=%s in the search URL", key, v[0]).WithHint("the only setting is shards, from 1 to 64")
+			return nil, core.Errorf(core.Invalid, "invalid setting %s=%s in the search URL", key, v[0]).WithHint("the only setting is shards, from 1 to 64")
 		}
 
 		x.shards = n
@@ -120,11 +120,11 @@ func checkVersion(ctx context.Context, c *cluster.Client) error {
 	}
 
 	if err != nil {
-		return hub.Errorf(hub.Unavailable, "the server at --search is not OpenSearch or Elasticsearch").WithHint("use %s", urlForm)
+		return core.Errorf(core.Unavailable, "the server at --search is not OpenSearch or Elasticsearch").WithHint("use %s", urlForm)
 	}
 
 	if major < oldest {
-		return hub.Errorf(hub.Unavailable, "unsupported search engine: %s %s", product, about.Version.Number).
+		return core.Errorf(core.Unavailable, "unsupported search engine: %s %s", product, about.Version.Number).
 			WithHint("use OpenSearch 2 or later, or Elasticsearch 8 or later")
 	}
 
@@ -137,8 +137,8 @@ func (x *Index) create(ctx context.Context, name, alias string) error {
 		"settings": object{"index": object{"number_of_shards": x.shards, "auto_expand_replicas": "0-1"}}}, nil)
 }
 
-// Put implements hub.Index.
-func (x *Index) Put(ctx context.Context, docs []hub.Document) error {
+// Put implements core.Index.
+func (x *Index) Put(ctx context.Context, docs []core.Document) error {
 	if err := x.ready(ctx); err != nil {
 		return failed("changed", err)
 	}
@@ -150,7 +150,7 @@ func (x *Index) Put(ctx context.Context, docs []hub.Document) error {
 	return nil
 }
 
-func (x *Index) put(ctx context.Context, index string, docs []hub.Document, options string) error {
+func (x *Index) put(ctx context.Context, index string, docs []core.Document, options string) error {
 	var b bulk
 	for _, d := range docs {
 		if err := b.index(d); err != nil {
@@ -167,7 +167,7 @@ func (x *Index) put(ctx context.Context, index string, docs []hub.Document, opti
 	return b.send(ctx, x.c, index, options)
 }
 
-// Delete implements hub.Index.
+// Delete implements core.Index.
 func (x *Index) Delete(ctx context.Context, ids []string) error {
 	if err := x.ready(ctx); err != nil {
 		return failed("changed", err)
@@ -193,7 +193,7 @@ func (x *Index) Delete(ctx context.Context, ids []string) error {
 	return nil
 }
 
-// Count implements hub.Index.
+// Count implements core.Index.
 func (x *Index) Count(ctx context.Context) (int64, error) {
 	if err := x.ready(ctx); err != nil {
 		return 0, failed("counted", err)
@@ -207,8 +207,8 @@ func (x *Index) Count(ctx context.Context) (int64, error) {
 	return out.Count, nil
 }
 
-// Rebuild implements hub.Index. It also removes the remains of an interrupted Rebuild, so only one may run at a time.
-func (x *Index) Rebuild(ctx context.Context, fill func(put func(context.Context, []hub.Document) error) error) error {
+// Rebuild implements core.Index. It also removes the remains of an interrupted Rebuild, so only one may run at a time.
+func (x *Index) Rebuild(ctx context.Context, fill func(put func(context.Context, []core.Document) error) error) error {
 	if err := checkVersion(ctx, x.c); err != nil {
 		return failed("rebuilt", err)
 	}
@@ -218,7 +218,7 @@ func (x *Index) Rebuild(ctx context.Context, fill func(put func(context.Context,
 		return failed("rebuilt", err)
 	}
 
-	err := fill(func(ctx context.Context, docs []hub.Document) error {
+	err := fill(func(ctx context.Context, docs []core.Document) error {
 		if err := x.put(ctx, fresh+fillSuffix, docs, "refresh=false"); err != nil {
 			return failed("rebuilt", err)
 		}

@@ -15,7 +15,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/backend/opensearch"
 	"github.com/mcphub/mcphub/internal/conform"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // cluster returns the addresses of the test cluster, separated by commas.
@@ -64,11 +64,11 @@ func open(t *testing.T, settings string) *opensearch.Index {
 }
 
 func TestIndex(t *testing.T) {
-	conform.Index(t, func(t *testing.T) hub.Index { return open(t, "") })
+	conform.Index(t, func(t *testing.T) core.Index { return open(t, "") })
 }
 
 func TestShards(t *testing.T) {
-	conform.Index(t, func(t *testing.T) hub.Index { return open(t, "?shards=3") })
+	conform.Index(t, func(t *testing.T) core.Index { return open(t, "?shards=3") })
 }
 
 // stand starts a mock engine with this description.
@@ -119,7 +119,7 @@ func TestIntroduction(t *testing.T) {
 		})
 
 		n, err := x.Count(t.Context())
-		if want == "" && (err != nil || n != 7) || want != "" && (hub.KindOf(err) != hub.Unavailable || !strings.Contains(err.Error(), want)) {
+		if want == "" && (err != nil || n != 7) || want != "" && (core.KindOf(err) != core.Unavailable || !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s: %d, %v, want %q", about, n, err, want)
 		}
 	}
@@ -132,14 +132,14 @@ func TestRejected(t *testing.T) {
 			_, _ = io.WriteString(w, `{"errors":true,"items":[{"index":{"status":201}},{"index":{"status":429,"error":{"type":"es_rejected_execution_exception","reason":"full"}}}]}`)
 		}
 	})
-	if err := x.Put(t.Context(), []hub.Document{{ID: "1"}, {ID: "2"}}); hub.KindOf(err) != hub.Unavailable {
+	if err := x.Put(t.Context(), []core.Document{{ID: "1"}, {ID: "2"}}); core.KindOf(err) != core.Unavailable {
 		t.Error(err)
 	}
 }
 
 func TestOpenRefuses(t *testing.T) {
 	for _, bad := range []string{"opensearch:", "opensearch://h:9200", "opensearch://h:9200/UP", "opensearch://h/x?shards=0", "opensearch://h/x?replicas=2"} {
-		if _, err := opensearch.Open(bad); hub.KindOf(err) != hub.Invalid {
+		if _, err := opensearch.Open(bad); core.KindOf(err) != core.Invalid {
 			t.Errorf("%s: %v", bad, err)
 		}
 	}
@@ -168,7 +168,7 @@ func TestShare(t *testing.T) {
 		}
 	}
 
-	if err := one.Put(ctx, []hub.Document{{ID: "1", Name: "acme/one"}}); err != nil {
+	if err := one.Put(ctx, []core.Document{{ID: "1", Name: "acme/one"}}); err != nil {
 		t.Fatal(err)
 	}
 
@@ -179,8 +179,8 @@ func TestShare(t *testing.T) {
 		t.Fatal(res, err)
 	}
 
-	err = two.Rebuild(ctx, func(put func(context.Context, []hub.Document) error) error {
-		return put(ctx, []hub.Document{{ID: "2", Name: "acme/two"}, {ID: "3", Name: "acme/three"}})
+	err = two.Rebuild(ctx, func(put func(context.Context, []core.Document) error) error {
+		return put(ctx, []core.Document{{ID: "2", Name: "acme/two"}, {ID: "3", Name: "acme/three"}})
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -188,7 +188,7 @@ func TestShare(t *testing.T) {
 
 	count(one, 2)
 
-	if err := one.Put(ctx, []hub.Document{{ID: "4", Name: "acme/four"}}); err != nil {
+	if err := one.Put(ctx, []core.Document{{ID: "4", Name: "acme/four"}}); err != nil {
 		t.Fatal(err)
 	}
 
@@ -210,7 +210,7 @@ func TestGone(t *testing.T) {
 	x := open(t, "")
 	ctx := t.Context()
 
-	docs := []hub.Document{{ID: "1", Name: "acme/one"}}
+	docs := []core.Document{{ID: "1", Name: "acme/one"}}
 	if err := x.Put(ctx, docs); err != nil {
 		t.Fatal(err)
 	}
@@ -222,12 +222,12 @@ func TestGone(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	var e *hub.Error
-	if err := x.Put(ctx, docs); !errors.As(err, &e) || e.Kind != hub.Unavailable || !strings.Contains(e.Hint, "reindex") {
+	var e *core.Error
+	if err := x.Put(ctx, docs); !errors.As(err, &e) || e.Kind != core.Unavailable || !strings.Contains(e.Hint, "reindex") {
 		t.Fatal(err)
 	}
 
-	err := x.Rebuild(ctx, func(put func(context.Context, []hub.Document) error) error { return put(ctx, docs) })
+	err := x.Rebuild(ctx, func(put func(context.Context, []core.Document) error) error { return put(ctx, docs) })
 	if n, countErr := x.Count(ctx); err != nil || countErr != nil || n != 1 {
 		t.Error(n, err, countErr)
 	}
@@ -239,15 +239,15 @@ func TestDown(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	var e *hub.Error
-	if _, err := x.Search(t.Context(), hub.SearchQuery{Limit: 1}); !errors.As(err, &e) || e.Kind != hub.Unavailable || !strings.Contains(e.Hint, "--search") {
+	var e *core.Error
+	if _, err := x.Search(t.Context(), core.SearchQuery{Limit: 1}); !errors.As(err, &e) || e.Kind != core.Unavailable || !strings.Contains(e.Hint, "--search") {
 		t.Error(err)
 	}
 
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 
-	if _, err := x.Search(ctx, hub.SearchQuery{Limit: 1}); !errors.Is(err, context.Canceled) {
+	if _, err := x.Search(ctx, core.SearchQuery{Limit: 1}); !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/analysis"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Boosts of name matches. The engine scores with 32-bit floats, so higher boosts would leave fewer digits for the
@@ -18,18 +18,18 @@ const (
 	boostPrefix = 10_000
 )
 
-// Search implements hub.Index.
-func (x *Index) Search(ctx context.Context, q hub.SearchQuery) (hub.SearchResult, error) {
+// Search implements core.Index.
+func (x *Index) Search(ctx context.Context, q core.SearchQuery) (core.SearchResult, error) {
 	if err := analysis.CheckQuery(q); err != nil {
-		return hub.SearchResult{}, err
+		return core.SearchResult{}, err
 	}
 
 	if err := x.ready(ctx); err != nil {
-		return hub.SearchResult{}, failed("searched", err)
+		return core.SearchResult{}, failed("searched", err)
 	}
 
 	ask := analysis.NewQuery(analysis.Truncate(q.Text), q.Typing)
-	ranked := ask != nil && q.Sort == hub.ByRelevance
+	ranked := ask != nil && q.Sort == core.ByRelevance
 
 	body := object{"size": q.Limit, "from": q.Offset, "track_total_hits": true, "query": addFilters(ask, q), "sort": order(q.Sort, ranked)}
 	if len(q.Facets) > 0 {
@@ -53,19 +53,19 @@ func (x *Index) Search(ctx context.Context, q hub.SearchQuery) (hub.SearchResult
 		}
 	}
 	if err := x.c.Read(ctx, http.MethodPost, "/"+x.alias+"/_search?"+searchOptions(q.Text), body, &out); err != nil {
-		return hub.SearchResult{}, failed("searched", err)
+		return core.SearchResult{}, failed("searched", err)
 	}
 
-	res := hub.SearchResult{Total: out.Hits.Total.Value, Hits: make([]hub.Hit, 0, len(out.Hits.Hits))}
+	res := core.SearchResult{Total: out.Hits.Total.Value, Hits: make([]core.Hit, 0, len(out.Hits.Hits))}
 	for _, h := range out.Hits.Hits {
-		hit := hub.Hit{ID: h.ID, Score: h.Score}
+		hit := core.Hit{ID: h.ID, Score: h.Score}
 		switch {
 		case ranked && h.Score == 0: // the text does not find it
 			continue
 		case ranked && slices.Contains(h.Matched, analysis.ExactName):
-			hit.Tier = hub.TierExact
+			hit.Tier = core.TierExact
 		case ranked && slices.Contains(h.Matched, analysis.NamePrefix):
-			hit.Tier = hub.TierPrefix
+			hit.Tier = core.TierPrefix
 		}
 
 		res.Hits = append(res.Hits, hit)
@@ -73,15 +73,15 @@ func (x *Index) Search(ctx context.Context, q hub.SearchQuery) (hub.SearchResult
 
 	for name, a := range out.Aggregations {
 		if res.Facets == nil {
-			res.Facets = map[hub.Facet][]hub.FacetCount{}
+			res.Facets = map[core.Facet][]core.FacetCount{}
 		}
 
-		var list []hub.FacetCount
+		var list []core.FacetCount
 		for _, b := range a.Buckets {
-			list = append(list, hub.FacetCount{Value: b.Key, Count: b.Count})
+			list = append(list, core.FacetCount{Value: b.Key, Count: b.Count})
 		}
 
-		res.Facets[hub.Facet(name)] = list
+		res.Facets[core.Facet(name)] = list
 	}
 
 	return res, nil
@@ -97,11 +97,11 @@ func searchOptions(text string) string {
 		"&filter_path=hits.total.value,hits.hits._id,hits.hits._score,hits.hits.matched_queries,aggregations.*.buckets,suggest", h.Sum32())
 }
 
-func order(sort hub.SearchSort, ranked bool) []object {
+func order(sort core.SearchSort, ranked bool) []object {
 	var out []object
 	if ranked {
 		out = append(out, object{"_score": "desc"})
-	} else if sort == hub.ByName {
+	} else if sort == core.ByName {
 		out = append(out, object{"order": "asc"})
 	} else {
 		for _, field := range sorts[sort] {
@@ -112,10 +112,10 @@ func order(sort hub.SearchSort, ranked bool) []object {
 	return append(out, object{"id": "asc"})
 }
 
-func counts(facets []hub.Facet) object {
+func counts(facets []core.Facet) object {
 	out := object{}
 	for _, f := range facets {
-		out[string(f)] = object{"terms": object{"field": analysis.FacetFieldPrefix + string(f), "size": hub.MaxFacetValues, "shard_size": 1000,
+		out[string(f)] = object{"terms": object{"field": analysis.FacetFieldPrefix + string(f), "size": core.MaxFacetValues, "shard_size": 1000,
 			"order": []object{{"_count": "desc"}, {"_key": "asc"}}}}
 	}
 
@@ -123,7 +123,7 @@ func counts(facets []hub.Facet) object {
 }
 
 // addFilters adds the filters of a search, which do not affect the score.
-func addFilters(ask *analysis.Query, q hub.SearchQuery) object {
+func addFilters(ask *analysis.Query, q core.SearchQuery) object {
 	var must, filter []object
 
 	if ask != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/uptrace/bun"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore/engine"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 type accountRow struct {
@@ -24,14 +24,14 @@ type accountRow struct {
 	CreatedAt    int64  `bun:"created_at"`
 }
 
-func (r *accountRow) hub() *hub.Account {
-	return &hub.Account{ID: r.ID, Name: r.Name, Email: r.Email, PasswordHash: r.PasswordHash, Role: hub.Role(r.Role),
+func (r *accountRow) hub() *core.Account {
+	return &core.Account{ID: r.ID, Name: r.Name, Email: r.Email, PasswordHash: r.PasswordHash, Role: core.Role(r.Role),
 		Disabled: r.Disabled, CreatedAt: instant(r.CreatedAt)}
 }
 
-// Account implements hub.Accounts. It searches IDs first, so that no one can take over another account by using its ID
+// Account implements core.Accounts. It searches IDs first, so that no one can take over another account by using its ID
 // as a name.
-func (s *Store) Account(ctx context.Context, ref string) (*hub.Account, error) {
+func (s *Store) Account(ctx context.Context, ref string) (*core.Account, error) {
 	lower := strings.ToLower(ref)
 	for _, try := range []struct{ text, arg string }{
 		{"SELECT * FROM accounts WHERE id = ?", ref},
@@ -47,17 +47,17 @@ func (s *Store) Account(ctx context.Context, ref string) (*hub.Account, error) {
 		}
 	}
 
-	return nil, hub.Errorf(hub.NotFound, "account %s not found", shortQuote(ref))
+	return nil, core.Errorf(core.NotFound, "account %s not found", shortQuote(ref))
 }
 
-// Accounts implements hub.Accounts.
-func (s *Store) Accounts(ctx context.Context) ([]*hub.Account, error) {
+// Accounts implements core.Accounts.
+func (s *Store) Accounts(ctx context.Context) ([]*core.Account, error) {
 	var rows []accountRow
 	if err := s.db.Read.NewSelect().Model(&rows).Order("name").Scan(ctx); err != nil {
 		return nil, s.db.Fail(err)
 	}
 
-	out := make([]*hub.Account, len(rows))
+	out := make([]*core.Account, len(rows))
 	for i := range rows {
 		out[i] = rows[i].hub()
 	}
@@ -65,8 +65,8 @@ func (s *Store) Accounts(ctx context.Context) ([]*hub.Account, error) {
 	return out, nil
 }
 
-// CreateAccount implements hub.Accounts.
-func (s *Store) CreateAccount(ctx context.Context, a *hub.Account, ev hub.Event) error {
+// CreateAccount implements core.Accounts.
+func (s *Store) CreateAccount(ctx context.Context, a *core.Account, ev core.Event) error {
 	now := s.stamp(0)
 
 	row := &accountRow{ID: a.ID, Name: strings.ToLower(a.Name), Email: strings.ToLower(a.Email), PasswordHash: a.PasswordHash,
@@ -79,11 +79,11 @@ func (s *Store) CreateAccount(ctx context.Context, a *hub.Account, ev hub.Event)
 		b := engine.NewBatch(tx)
 		b.Insert(row)
 		b.Insert(&namespaceRow{Scope: row.Name, AccountID: a.ID, ClaimedBy: a.ID, CreatedAt: row.CreatedAt})
-		s.appendEvents(ctx, b, newEvent(ev, hub.ActionAccountCreated, a.ID, row.Name, now))
+		s.appendEvents(ctx, b, newEvent(ev, core.ActionAccountCreated, a.ID, row.Name, now))
 
 		return b.Exec(ctx)
 	})
-	if hub.KindOf(err) == hub.Exists {
+	if core.KindOf(err) == core.Exists {
 		return s.accountTaken(ctx, row, err)
 	}
 
@@ -103,15 +103,15 @@ func (s *Store) accountTaken(ctx context.Context, row *accountRow, cause error) 
 		}
 
 		if n == 1 {
-			return hub.Errorf(hub.Exists, "%s %s is taken", try.what, shortQuote(try.arg)).WithHint("choose another one").WithCause(cause)
+			return core.Errorf(core.Exists, "%s %s is taken", try.what, shortQuote(try.arg)).WithHint("choose another one").WithCause(cause)
 		}
 	}
 
 	return cause
 }
 
-// UpdateAccount implements hub.Accounts.
-func (s *Store) UpdateAccount(ctx context.Context, a *hub.Account, ev hub.Event) error {
+// UpdateAccount implements core.Accounts.
+func (s *Store) UpdateAccount(ctx context.Context, a *core.Account, ev core.Event) error {
 	row := &accountRow{ID: a.ID, Email: strings.ToLower(a.Email), PasswordHash: a.PasswordHash, Role: string(a.Role), Disabled: a.Disabled}
 
 	err := s.db.Tx(ctx, func(tx bun.Tx) error {
@@ -128,35 +128,35 @@ func (s *Store) UpdateAccount(ctx context.Context, a *hub.Account, ev hub.Event)
 		}
 
 		if n, err := res.RowsAffected(); err != nil || n == 0 {
-			return hub.Errorf(hub.NotFound, "no account with the ID %s", shortQuote(a.ID)).WithCause(err)
+			return core.Errorf(core.NotFound, "no account with the ID %s", shortQuote(a.ID)).WithCause(err)
 		}
 
 		b := engine.NewBatch(tx)
 		if a.Disabled {
 			b.Addf("DELETE FROM tokens WHERE account_id = ?", a.ID)
 		} else if old != a.PasswordHash { // the old password must not work any more
-			b.Addf("DELETE FROM tokens WHERE account_id = ? AND kind = ?", a.ID, string(hub.TokenRefresh))
+			b.Addf("DELETE FROM tokens WHERE account_id = ? AND kind = ?", a.ID, string(core.TokenRefresh))
 		}
 
-		s.appendEvents(ctx, b, newEvent(ev, hub.ActionAccountUpdated, a.ID, a.Name, s.stamp(0)))
+		s.appendEvents(ctx, b, newEvent(ev, core.ActionAccountUpdated, a.ID, a.Name, s.stamp(0)))
 
 		return b.Exec(ctx)
 	})
-	if hub.KindOf(err) == hub.Exists {
+	if core.KindOf(err) == core.Exists {
 		return s.accountTaken(ctx, row, err)
 	}
 
 	return err
 }
 
-// AccountEvents implements hub.Accounts.
-func (s *Store) AccountEvents(ctx context.Context, id string, limit int) ([]hub.Event, error) {
+// AccountEvents implements core.Accounts.
+func (s *Store) AccountEvents(ctx context.Context, id string, limit int) ([]core.Event, error) {
 	var rows []eventRow
 	if err := s.db.Read.NewSelect().Model(&rows).Where("actor = ? OR subject = ?", id, id).Order("seq DESC").Limit(int64(limit)).Scan(ctx); err != nil {
 		return nil, s.db.Fail(err)
 	}
 
-	out := make([]hub.Event, len(rows))
+	out := make([]core.Event, len(rows))
 	for i := range rows {
 		out[i] = rows[i].hub()
 	}

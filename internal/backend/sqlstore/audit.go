@@ -6,11 +6,11 @@ import (
 	"github.com/uptrace/bun"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore/engine"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
-// SearchEvents implements hub.Oversight.
-func (s *Store) SearchEvents(ctx context.Context, q hub.EventQuery) ([]hub.Event, error) {
+// SearchEvents implements core.Oversight.
+func (s *Store) SearchEvents(ctx context.Context, q core.EventQuery) ([]core.Event, error) {
 	if q.Limit < 1 || !engine.Storable(q.Text) {
 		return nil, nil
 	}
@@ -38,7 +38,7 @@ func (s *Store) SearchEvents(ctx context.Context, q hub.EventQuery) ([]hub.Event
 		return nil, s.db.Fail(err)
 	}
 
-	out := make([]hub.Event, len(rows))
+	out := make([]core.Event, len(rows))
 	for i := range rows {
 		out[i] = rows[i].hub()
 	}
@@ -47,7 +47,7 @@ func (s *Store) SearchEvents(ctx context.Context, q hub.EventQuery) ([]hub.Event
 }
 
 // eventsOfAccount finds events by their subjects, and not by their names, which users can choose.
-func eventsOfAccount(sel *bun.SelectQuery, q hub.EventQuery) *bun.SelectQuery {
+func eventsOfAccount(sel *bun.SelectQuery, q core.EventQuery) *bun.SelectQuery {
 	sel.Where("actor = ?0 OR subject = ?0", q.OfAccount)
 
 	for _, n := range q.Namespaces {
@@ -58,8 +58,8 @@ func eventsOfAccount(sel *bun.SelectQuery, q hub.EventQuery) *bun.SelectQuery {
 	return sel
 }
 
-// AllNamespaces implements hub.Oversight.
-func (s *Store) AllNamespaces(ctx context.Context, text string, limit int) ([]hub.Namespace, error) {
+// AllNamespaces implements core.Oversight.
+func (s *Store) AllNamespaces(ctx context.Context, text string, limit int) ([]core.Namespace, error) {
 	if !engine.Storable(text) {
 		return nil, nil
 	}
@@ -72,9 +72,9 @@ func (s *Store) AllNamespaces(ctx context.Context, text string, limit int) ([]hu
 		return nil, s.db.Fail(err)
 	}
 
-	out := make([]hub.Namespace, len(rows))
+	out := make([]core.Namespace, len(rows))
 	for i, r := range rows {
-		out[i] = hub.Namespace{Scope: r.Scope, AccountID: r.AccountID, ClaimedBy: r.ClaimedBy, CreatedAt: instant(r.CreatedAt)}
+		out[i] = core.Namespace{Scope: r.Scope, AccountID: r.AccountID, ClaimedBy: r.ClaimedBy, CreatedAt: instant(r.CreatedAt)}
 	}
 
 	return out, nil

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // both runs a benchmark with SQLite and, if available, PostgreSQL.
@@ -21,19 +21,19 @@ func both(b *testing.B, bench func(b *testing.B, s *sqlstore.Store)) {
 	b.Run("postgres", func(b *testing.B) { bench(b, openAt(b, postgresURL(b))) })
 }
 
-func newServer(i int) *hub.Server {
-	return &hub.Server{ID: hub.NewID(), Name: hub.Name(fmt.Sprintf("io.github.user%05d/server-%d", i, i%7)), Title: "A server",
+func newServer(i int) *core.Server {
+	return &core.Server{ID: core.NewID(), Name: core.Name(fmt.Sprintf("io.github.user%05d/server-%d", i, i%7)), Title: "A server",
 		Description: "What this server does, in a sentence of the usual length for such things.", Origin: "https://registry.example"}
 }
 
-func newVersion(s *hub.Server, number string) *hub.Version {
+func newVersion(s *core.Server, number string) *core.Version {
 	manifest := fmt.Appendf(nil, `{"name":%q,"version":%q,"description":%q,"padding":"%0800d"}`, s.Name, number, s.Description, 0)
 	sum := sha256.Sum256(manifest)
 
-	return &hub.Version{ID: hub.NewID(), ServerID: s.ID, Name: s.Name, Version: number, State: hub.Submitted, Format: hub.FormatMCP,
+	return &core.Version{ID: core.NewID(), ServerID: s.ID, Name: s.Name, Version: number, State: core.Submitted, Format: core.FormatMCP,
 		Manifest: manifest, ManifestDigest: "sha256:" + hex.EncodeToString(sum[:]), ServerJSON: manifest, Readme: "# Title\n\nText.",
-		Capabilities: []hub.Capability{{Type: hub.Tool, Name: "read"}, {Type: hub.Tool, Name: "tool" + strconv.Itoa(len(s.Name))}},
-		Facts:        hub.LatestFacts{PackageTypes: []string{"npm"}, Transports: []string{"stdio"}, Tools: 2}}
+		Capabilities: []core.Capability{{Type: core.Tool, Name: "read"}, {Type: core.Tool, Name: "tool" + strconv.Itoa(len(s.Name))}},
+		Facts:        core.LatestFacts{PackageTypes: []string{"npm"}, Transports: []string{"stdio"}, Tools: 2}}
 }
 
 // size is the number of servers in the benchmarks, each with four versions.
@@ -45,10 +45,10 @@ func size() int {
 	return 500
 }
 
-func fill(b *testing.B, s *sqlstore.Store) []*hub.Server {
+func fill(b *testing.B, s *sqlstore.Store) []*core.Server {
 	b.Helper()
 
-	var all []*hub.Server
+	var all []*core.Server
 
 	for i := range size() {
 		srv := newServer(i)
@@ -57,8 +57,8 @@ func fill(b *testing.B, s *sqlstore.Store) []*hub.Server {
 		for j := range 4 {
 			v := newVersion(srv, fmt.Sprintf("1.%d.0", j))
 
-			v.State, v.Mirrored = hub.Published, true
-			if _, err := s.Import(context.Background(), srv, v, hub.Event{}); err != nil {
+			v.State, v.Mirrored = core.Published, true
+			if _, err := s.Import(context.Background(), srv, v, core.Event{}); err != nil {
 				b.Fatal(err)
 			}
 		}
@@ -80,33 +80,33 @@ func BenchmarkRead(b *testing.B) {
 		}
 
 		middle := all[len(all)/2].Name
-		page := func(q hub.CatalogQuery) func() error {
+		page := func(q core.CatalogQuery) func() error {
 			q.Limit = 30
 			return func() error { _, err := s.Page(ctx, q); return err }
 		}
 
-		list := func(q hub.ServerQuery) func() error {
+		list := func(q core.ServerQuery) func() error {
 			q.Limit = 30
 			return func() error { _, err := s.List(ctx, q); return err }
 		}
 		for name, run := range map[string]func() error{
-			"Page":               page(hub.CatalogQuery{AfterName: middle, AfterVersion: "1.1.0"}),
-			"PageLatest":         page(hub.CatalogQuery{AfterName: middle, Version: "latest"}),
-			"PageNumber":         page(hub.CatalogQuery{AfterName: middle, Version: "1.2.0"}),
-			"PageSearchMany":     page(hub.CatalogQuery{Search: "server-3"}),
-			"PageSearchNone":     page(hub.CatalogQuery{Search: "nothing"}),
-			"PageSearchOne":      page(hub.CatalogQuery{Search: "user00321", Version: "latest"}),
-			"PageSinceFew":       page(hub.CatalogQuery{UpdatedSince: last.UpdatedAt.Add(-time.Microsecond)}),
-			"PageSinceAll":       page(hub.CatalogQuery{UpdatedSince: last.CreatedAt.Add(-time.Hour)}),
-			"ListUpdated":        list(hub.ServerQuery{Sort: hub.SortUpdated}),
-			"ListFilteredRare":   list(hub.ServerQuery{Sort: hub.SortName, PackageType: "cargo"}),
-			"ListFilteredCommon": list(hub.ServerQuery{Sort: hub.SortName, PackageType: "npm"}),
+			"Page":               page(core.CatalogQuery{AfterName: middle, AfterVersion: "1.1.0"}),
+			"PageLatest":         page(core.CatalogQuery{AfterName: middle, Version: "latest"}),
+			"PageNumber":         page(core.CatalogQuery{AfterName: middle, Version: "1.2.0"}),
+			"PageSearchMany":     page(core.CatalogQuery{Search: "server-3"}),
+			"PageSearchNone":     page(core.CatalogQuery{Search: "nothing"}),
+			"PageSearchOne":      page(core.CatalogQuery{Search: "user00321", Version: "latest"}),
+			"PageSinceFew":       page(core.CatalogQuery{UpdatedSince: last.UpdatedAt.Add(-time.Microsecond)}),
+			"PageSinceAll":       page(core.CatalogQuery{UpdatedSince: last.CreatedAt.Add(-time.Hour)}),
+			"ListUpdated":        list(core.ServerQuery{Sort: core.SortUpdated}),
+			"ListFilteredRare":   list(core.ServerQuery{Sort: core.SortName, PackageType: "cargo"}),
+			"ListFilteredCommon": list(core.ServerQuery{Sort: core.SortName, PackageType: "npm"}),
 			"Version":            func() error { _, err := s.Version(ctx, last.ID, "latest", false); return err },
 			"Server":             func() error { _, err := s.Server(ctx, string(last.Name)); return err },
 			"Versions":           func() error { _, err := s.Versions(ctx, last.ID); return err },
 			"CountServers":       func() error { _, _, err := s.CountServers(ctx); return err },
 			"Capabilities": func() error {
-				_, err := s.CountCapabilities(ctx, hub.CapabilityQuery{Limit: 30})
+				_, err := s.CountCapabilities(ctx, core.CapabilityQuery{Limit: 30})
 				return err
 			},
 		} {
@@ -124,17 +124,17 @@ func BenchmarkRead(b *testing.B) {
 }
 
 // publishOne makes the changes of a publication: Submit, then Transition to published.
-func publishOne(s *sqlstore.Store, srv *hub.Server, number string) error {
+func publishOne(s *sqlstore.Store, srv *core.Server, number string) error {
 	v := newVersion(srv, number)
-	job := hub.NewID()
+	job := core.NewID()
 
-	err := s.Submit(context.Background(), hub.Submission{Server: srv, Version: v, Job: hub.Job{ID: job, Kind: hub.JobPublish, Subject: v.ID}})
+	err := s.Submit(context.Background(), core.Submission{Server: srv, Version: v, Job: core.Job{ID: job, Kind: core.JobPublish, Subject: v.ID}})
 	if err != nil {
 		return err
 	}
 
-	_, err = s.Transition(context.Background(), hub.Transition{VersionID: v.ID, From: hub.Submitted, Server: srv, DoneJob: job,
-		Steps: []hub.Step{{To: hub.Validating}, {To: hub.Scanning}, {To: hub.Published}}})
+	_, err = s.Transition(context.Background(), core.Transition{VersionID: v.ID, From: core.Submitted, Server: srv, DoneJob: job,
+		Steps: []core.Step{{To: core.Validating}, {To: core.Scanning}, {To: core.Published}}})
 
 	return err
 }
@@ -154,8 +154,8 @@ func BenchmarkPublishAtOnce(b *testing.B) {
 	both(b, func(b *testing.B, s *sqlstore.Store) {
 		srv := newServer(1)
 		for i := 0; b.Loop(); i++ {
-			err := s.Submit(context.Background(), hub.Submission{Server: srv, Version: newVersion(srv, fmt.Sprintf("1.0.%d", i)),
-				Steps: []hub.Step{{To: hub.Validating}, {To: hub.Scanning}, {To: hub.Published}}})
+			err := s.Submit(context.Background(), core.Submission{Server: srv, Version: newVersion(srv, fmt.Sprintf("1.0.%d", i)),
+				Steps: []core.Step{{To: core.Validating}, {To: core.Scanning}, {To: core.Published}}})
 			if err != nil {
 				b.Fatal(err)
 			}
@@ -168,9 +168,9 @@ func BenchmarkImportUnchanged(b *testing.B) {
 		srv := newServer(1)
 		v := newVersion(srv, "1.0.0")
 
-		v.State, v.Mirrored = hub.Published, true
+		v.State, v.Mirrored = core.Published, true
 		for b.Loop() {
-			if _, err := s.Import(context.Background(), srv, v, hub.Event{}); err != nil {
+			if _, err := s.Import(context.Background(), srv, v, core.Event{}); err != nil {
 				b.Fatal(err)
 			}
 		}
@@ -183,8 +183,8 @@ func BenchmarkImport(b *testing.B) {
 			srv := newServer(i / 4)
 			v := newVersion(srv, fmt.Sprintf("1.%d.0", i%4))
 
-			v.State, v.Mirrored = hub.Published, true
-			if _, err := s.Import(context.Background(), srv, v, hub.Event{}); err != nil {
+			v.State, v.Mirrored = core.Published, true
+			if _, err := s.Import(context.Background(), srv, v, core.Event{}); err != nil {
 				b.Fatal(err)
 			}
 		}

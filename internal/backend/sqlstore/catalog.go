@@ -8,14 +8,14 @@ import (
 	"github.com/uptrace/bun"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore/engine"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // fewChanges is the number of changed versions up to which sorting them is faster than walking the index.
 const fewChanges = 1000
 
-// Page implements hub.Catalog. All its conditions use columns of one index, so that only the returned rows are read.
-func (s *Store) Page(ctx context.Context, q hub.CatalogQuery) ([]hub.CatalogRow, error) {
+// Page implements core.Catalog. All its conditions use columns of one index, so that only the returned rows are read.
+func (s *Store) Page(ctx context.Context, q core.CatalogQuery) ([]core.CatalogRow, error) {
 	if err := atMost100(q.Names); err != nil || q.Limit < 1 {
 		return nil, err
 	}
@@ -55,10 +55,10 @@ func (s *Store) Page(ctx context.Context, q hub.CatalogQuery) ([]hub.CatalogRow,
 	}
 	defer rows.Close()
 
-	out := make([]hub.CatalogRow, 0, min(q.Limit, 100))
+	out := make([]core.CatalogRow, 0, min(q.Limit, 100))
 
 	for rows.Next() {
-		var r hub.CatalogRow
+		var r core.CatalogRow
 		if err := rows.Scan(&r.Name, &r.Version, &r.ServerJSON, &r.Meta); err != nil {
 			return nil, s.db.Fail(err)
 		}
@@ -69,8 +69,8 @@ func (s *Store) Page(ctx context.Context, q hub.CatalogQuery) ([]hub.CatalogRow,
 	return out, s.db.Fail(rows.Err())
 }
 
-// LatestOf implements hub.Catalog.
-func (s *Store) LatestOf(ctx context.Context, serverIDs []string) ([]hub.CatalogRow, error) {
+// LatestOf implements core.Catalog.
+func (s *Store) LatestOf(ctx context.Context, serverIDs []string) ([]core.CatalogRow, error) {
 	if err := atMost100(serverIDs); err != nil || len(serverIDs) == 0 {
 		return nil, err
 	}
@@ -85,12 +85,12 @@ func (s *Store) LatestOf(ctx context.Context, serverIDs []string) ([]hub.Catalog
 	}
 	defer rows.Close()
 
-	found := make(map[string]hub.CatalogRow, len(serverIDs))
+	found := make(map[string]core.CatalogRow, len(serverIDs))
 
 	for rows.Next() {
 		var (
 			id string
-			r  hub.CatalogRow
+			r  core.CatalogRow
 		)
 		if err := rows.Scan(&id, &r.Name, &r.Version, &r.ServerJSON, &r.Meta); err != nil {
 			return nil, s.db.Fail(err)
@@ -99,7 +99,7 @@ func (s *Store) LatestOf(ctx context.Context, serverIDs []string) ([]hub.Catalog
 		found[id] = r
 	}
 
-	out := make([]hub.CatalogRow, 0, len(found))
+	out := make([]core.CatalogRow, 0, len(found))
 
 	for _, id := range serverIDs {
 		if r, ok := found[id]; ok {
@@ -110,18 +110,18 @@ func (s *Store) LatestOf(ctx context.Context, serverIDs []string) ([]hub.Catalog
 	return out, s.db.Fail(rows.Err())
 }
 
-// Names implements hub.Catalog.
-func (s *Store) Names(ctx context.Context) ([]hub.Name, error) {
+// Names implements core.Catalog.
+func (s *Store) Names(ctx context.Context) ([]core.Name, error) {
 	rows, err := s.db.Query(ctx, "SELECT name FROM servers ORDER BY name")
 	if err != nil {
 		return nil, err
 	}
 	defer rows.Close()
 
-	var out []hub.Name
+	var out []core.Name
 
 	for rows.Next() {
-		var name hub.Name
+		var name core.Name
 		if err := rows.Scan(&name); err != nil {
 			return nil, s.db.Fail(err)
 		}
@@ -143,7 +143,7 @@ func (p *pageQuery) add(cond string, values ...any) {
 	p.args = append(p.args, values...)
 }
 
-func (s *Store) pageQuery(q hub.CatalogQuery) *pageQuery {
+func (s *Store) pageQuery(q core.CatalogQuery) *pageQuery {
 	p := &pageQuery{columns: "SELECT v.name, v.version, v.server_json, v.meta_json", from: " FROM versions v", order: "v.name, v.version"}
 	searched := "v.name"
 
@@ -209,8 +209,8 @@ type capabilityRow struct {
 	ServerID string `bun:"server_id,pk"`
 }
 
-// CountCapabilities implements hub.Capabilities.
-func (s *Store) CountCapabilities(ctx context.Context, q hub.CapabilityQuery) ([]hub.CapabilityCount, error) {
+// CountCapabilities implements core.Capabilities.
+func (s *Store) CountCapabilities(ctx context.Context, q core.CapabilityQuery) ([]core.CapabilityCount, error) {
 	if q.Limit < 1 || !engine.Storable(string(q.Type), q.Prefix) {
 		return nil, nil
 	}
@@ -227,7 +227,7 @@ func (s *Store) CountCapabilities(ctx context.Context, q hub.CapabilityQuery) ([
 		// By bytes, on every database: from the prefix up to the last text that starts with it. The key begins with the
 		// type, so all of them are named.
 		if q.Type == "" {
-			sel.Where("type IN (?)", bun.List(hub.CapabilityTypes))
+			sel.Where("type IN (?)", bun.List(core.CapabilityTypes))
 		}
 
 		sel.Where("name >= ?", q.Prefix).Where("name <= ?", q.Prefix+string(utf8.MaxRune)).Where("substr(name, 1, length(?)) = ?", q.Prefix, q.Prefix)
@@ -246,9 +246,9 @@ func (s *Store) CountCapabilities(ctx context.Context, q hub.CapabilityQuery) ([
 		return nil, s.db.Fail(err)
 	}
 
-	out := make([]hub.CapabilityCount, len(rows))
+	out := make([]core.CapabilityCount, len(rows))
 	for i, r := range rows {
-		out[i] = hub.CapabilityCount{Type: hub.CapabilityType(r.Type), Name: r.Name, Servers: r.Servers}
+		out[i] = core.CapabilityCount{Type: core.CapabilityType(r.Type), Name: r.Name, Servers: r.Servers}
 	}
 
 	return out, nil

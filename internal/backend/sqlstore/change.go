@@ -7,7 +7,7 @@ import (
 	"github.com/uptrace/bun"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore/engine"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // change is a visible change of a server's versions, in a transaction that locks the server. It updates the latest
@@ -25,7 +25,7 @@ var stateColumns = []string{"state", "shown", "latest", "message", "replacement"
 
 // apply updates the latest version after v changed, and stores v. fresh: v was not visible before, so it only has to be
 // compared with the latest version. insert: v is not stored yet.
-func (c *change) apply(ctx context.Context, v *versionRow, before hub.State, fresh, insert bool) error {
+func (c *change) apply(ctx context.Context, v *versionRow, before core.State, fresh, insert bool) error {
 	held := c.srv.LatestID
 
 	old, next, err := c.findLatest(ctx, v, before, fresh)
@@ -64,7 +64,7 @@ func (c *change) apply(ctx context.Context, v *versionRow, before hub.State, fre
 
 // findLatest returns the previous and the new latest version, each of which may be nil. A pointer equal to v means v
 // itself.
-func (c *change) findLatest(ctx context.Context, v *versionRow, before hub.State, fresh bool) (old, next *versionRow, err error) {
+func (c *change) findLatest(ctx context.Context, v *versionRow, before core.State, fresh bool) (old, next *versionRow, err error) {
 	if c.srv.LatestID != "" {
 		if c.srv.LatestID == v.ID {
 			old = v
@@ -74,19 +74,19 @@ func (c *change) findLatest(ctx context.Context, v *versionRow, before hub.State
 	}
 
 	if fresh {
-		keys := []hub.VersionKey{v.key()}
+		keys := []core.VersionKey{v.key()}
 		if old != nil {
-			keys = []hub.VersionKey{old.key(), v.key()}
+			keys = []core.VersionKey{old.key(), v.key()}
 		}
 
-		if hub.Latest(keys) == v.ID {
+		if core.Latest(keys) == v.ID {
 			return old, v, nil
 		}
 
 		return old, old, nil
 	}
 
-	if before.Resolvable() == hub.State(v.State).Resolvable() {
+	if before.Resolvable() == core.State(v.State).Resolvable() {
 		return old, old, nil // its rank among the others is the same
 	}
 
@@ -95,7 +95,7 @@ func (c *change) findLatest(ctx context.Context, v *versionRow, before hub.State
 		return nil, nil, err
 	}
 
-	switch id := hub.Latest(keys); {
+	switch id := core.Latest(keys); {
 	case id == v.ID:
 		return old, v, nil
 	case old != nil && id == old.ID:
@@ -107,7 +107,7 @@ func (c *change) findLatest(ctx context.Context, v *versionRow, before hub.State
 }
 
 // keys returns the keys of all visible versions, including the new state of v.
-func (c *change) keys(ctx context.Context, v *versionRow) ([]hub.VersionKey, error) {
+func (c *change) keys(ctx context.Context, v *versionRow) ([]core.VersionKey, error) {
 	var rows []versionRow
 
 	err := c.tx.NewRaw("SELECT id, version, state, published_at, mirrored FROM versions WHERE server_id = ? AND shown >= 1 AND id <> ? ORDER BY published_at, id",
@@ -116,7 +116,7 @@ func (c *change) keys(ctx context.Context, v *versionRow) ([]hub.VersionKey, err
 		return nil, err
 	}
 
-	keys := []hub.VersionKey{v.key()}
+	keys := []core.VersionKey{v.key()}
 	for i := range rows {
 		keys = append(keys, rows[i].key())
 	}
@@ -157,7 +157,7 @@ func (c *change) facts(next *versionRow, before string) error {
 		return nil
 	}
 
-	var declared []hub.Capability
+	var declared []core.Capability
 	if len(next.Capabilities) > 0 {
 		if err := json.Unmarshal(next.Capabilities, &declared); err != nil {
 			return err
@@ -185,7 +185,7 @@ var latestColumns = []string{"latest_id", "latest_version", "latest_state", "lat
 	"latest_runtime", "latest_tools", "latest_resources", "latest_prompts", "updated_at"}
 
 // storeServer stores the server after apply: all columns of a new one, and otherwise the facts of its latest version.
-func (c *change) storeServer(isNew, latest bool, display *hub.Server) {
+func (c *change) storeServer(isNew, latest bool, display *core.Server) {
 	if isNew {
 		c.b.InsertFirst(c.srv) // the version's row points at it
 		return
@@ -198,7 +198,7 @@ func (c *change) storeServer(isNew, latest bool, display *hub.Server) {
 	c.saveServer(display)
 }
 
-func (c *change) saveServer(display *hub.Server) {
+func (c *change) saveServer(display *core.Server) {
 	up := c.tx.NewUpdate().Model(c.srv).Column(latestColumns...).WherePK()
 	if display != nil {
 		c.srv.display(display)

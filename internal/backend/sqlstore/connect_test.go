@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // refusing starts a server that answers each login with an error code of PostgreSQL, and returns its address.
@@ -52,13 +52,13 @@ func TestOpenSaysWhy(t *testing.T) {
 		"57P03": "the server is starting or shutting down",
 	} {
 		_, err := sqlstore.Open(t.Context(), "postgres://hub:secret@"+refusing(t, code)+"/hub?sslmode=disable", sqlstore.Options{})
-		if hub.KindOf(err) != hub.Unavailable || err.Error() != "cannot connect to the database (postgres): "+want {
+		if core.KindOf(err) != core.Unavailable || err.Error() != "cannot connect to the database (postgres): "+want {
 			t.Errorf("%s: %v", code, err)
 		}
 	}
 
 	_, err := sqlstore.Open(t.Context(), "postgres://hub@127.0.0.1:port/hub?password=secret", sqlstore.Options{})
-	if hub.KindOf(err) != hub.Invalid || strings.Contains(err.Error(), "secret") {
+	if core.KindOf(err) != core.Invalid || strings.Contains(err.Error(), "secret") {
 		t.Errorf("invalid URL: %v", err)
 	}
 }
@@ -118,13 +118,13 @@ func TestBrokenConnection(t *testing.T) {
 
 	cuts <- struct{}{}
 
-	if err := s.SetSetting(t.Context(), "the-key", []byte("value")); hub.KindOf(err) != hub.Unavailable {
+	if err := s.SetSetting(t.Context(), "the-key", []byte("value")); core.KindOf(err) != core.Unavailable {
 		t.Fatalf("write: %v", err)
 	}
 
 	cuts <- struct{}{}
 
-	if _, err := s.Setting(t.Context(), "the-key"); hub.KindOf(err) != hub.NotFound || len(cuts) > 0 {
+	if _, err := s.Setting(t.Context(), "the-key"); core.KindOf(err) != core.NotFound || len(cuts) > 0 {
 		t.Errorf("read: %v, %d cuts left", err, len(cuts))
 	}
 }

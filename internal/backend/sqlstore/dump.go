@@ -13,8 +13,8 @@ import (
 	"github.com/uptrace/bun"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore/engine"
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 )
 
 // A dump consists of lines of JSON: a header, then [table, row] for each row, then a footer with the number of rows,
@@ -89,13 +89,13 @@ func (r rowsOf[T]) load(ctx context.Context, db *engine.DB, tx bun.Tx, raw [][]b
 	rows := make([]T, len(raw))
 	for i, b := range raw {
 		if err := decodeRow(db.Write, b, &rows[i]); err != nil {
-			return hub.Errorf(hub.Invalid, "the dump has an invalid row of %s", r.table).WithCause(err)
+			return core.Errorf(core.Invalid, "the dump has an invalid row of %s", r.table).WithCause(err)
 		}
 	}
 
 	_, err := tx.NewInsert().Model(&rows).Exec(ctx)
 	if db.Refused(err) {
-		return hub.Errorf(hub.Invalid, "the dump has inconsistent rows of %s", r.table).
+		return core.Errorf(core.Invalid, "the dump has inconsistent rows of %s", r.table).
 			WithHint("the file was changed or truncated; use another dump").WithCause(err)
 	}
 
@@ -141,12 +141,12 @@ func (s *Store) Dump(ctx context.Context, w io.Writer) error {
 // file appears when it is complete.
 func (s *Store) Backup(ctx context.Context, path string) (err error) {
 	if _, err := os.Lstat(path); err == nil {
-		return hub.Errorf(hub.Exists, "the file %q already exists", path).WithHint("choose another name")
+		return core.Errorf(core.Exists, "the file %q already exists", path).WithHint("choose another name")
 	}
 
 	f, err := os.CreateTemp(filepath.Dir(path), ".mcphub-backup-*") // made with mode 0600
 	if err != nil {
-		return hub.Errorf(hub.Unavailable, "cannot write the backup %q", path).WithCause(err)
+		return core.Errorf(core.Unavailable, "cannot write the backup %q", path).WithCause(err)
 	}
 	defer atomicfile.Discard(f)
 
@@ -155,7 +155,7 @@ func (s *Store) Backup(ctx context.Context, path string) (err error) {
 	}
 
 	if err := atomicfile.Commit(f, path, filepath.Dir(path)); err != nil {
-		return hub.Errorf(hub.Unavailable, "cannot write the backup %q", path).WithCause(err)
+		return core.Errorf(core.Unavailable, "cannot write the backup %q", path).WithCause(err)
 	}
 
 	return nil
@@ -173,11 +173,11 @@ func (s *Store) Load(ctx context.Context, r io.Reader) error {
 
 	var h dumpHeader
 	if err := dec.Decode(&h); err != nil || h.Format != dumpFormat {
-		return hub.Errorf(hub.Invalid, "not a dump of mcphub, or an unsupported format").WithCause(err)
+		return core.Errorf(core.Invalid, "not a dump of mcphub, or an unsupported format").WithCause(err)
 	}
 
 	if h.Schema > newest {
-		return hub.Errorf(hub.Conflict, "the dump has schema version %d; this mcphub supports up to %d", h.Schema, newest).
+		return core.Errorf(core.Conflict, "the dump has schema version %d; this mcphub supports up to %d", h.Schema, newest).
 			WithHint("use a newer mcphub")
 	}
 
@@ -189,7 +189,7 @@ func (s *Store) Load(ctx context.Context, r io.Reader) error {
 			}
 
 			if some > 0 {
-				return hub.Errorf(hub.Conflict, "the database is not empty: it has %s", t.name()).
+				return core.Errorf(core.Conflict, "the database is not empty: it has %s", t.name()).
 					WithHint("load a dump into a new database")
 			}
 		}
@@ -241,14 +241,14 @@ func (s *Store) loadRows(ctx context.Context, tx bun.Tx, dec *json.Decoder) erro
 	for {
 		var line json.RawMessage
 		if err := dec.Decode(&line); err != nil {
-			return hub.Errorf(hub.Invalid, "the dump is truncated after %d rows", n).
+			return core.Errorf(core.Invalid, "the dump is truncated after %d rows", n).
 				WithHint("use another dump").WithCause(err)
 		}
 
 		if bytes.HasPrefix(line, []byte("{")) {
 			var f dumpFooter
 			if err := json.Unmarshal(line, &f); err != nil || f.Rows != n {
-				return hub.Errorf(hub.Invalid, "the dump has %d rows but declares %d", n, f.Rows).WithCause(err)
+				return core.Errorf(core.Invalid, "the dump has %d rows but declares %d", n, f.Rows).WithCause(err)
 			}
 
 			return flush()
@@ -259,7 +259,7 @@ func (s *Store) loadRows(ctx context.Context, tx bun.Tx, dec *json.Decoder) erro
 			name string
 		)
 		if err := json.Unmarshal(line, &row); err != nil || len(row) != 2 || json.Unmarshal(row[0], &name) != nil || byName[name] == nil {
-			return hub.Errorf(hub.Invalid, "line %d of the dump is not a [table, row] of a known table", n+2).WithCause(err)
+			return core.Errorf(core.Invalid, "line %d of the dump is not a [table, row] of a known table", n+2).WithCause(err)
 		}
 
 		if name != current || len(group) >= loadRows || size >= loadBytes {

@@ -7,7 +7,7 @@ import (
 	"github.com/uptrace/bun"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore/engine"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 type eventRow struct {
@@ -28,7 +28,7 @@ type eventRow struct {
 }
 
 // newEvent returns a row for ev. It sets the fields that the store determines or the caller omitted.
-func newEvent(ev hub.Event, action, subject, name string, now int64) eventRow {
+func newEvent(ev core.Event, action, subject, name string, now int64) eventRow {
 	r := eventRow{At: micros(ev.At), Actor: ev.Actor, ActorName: ev.ActorName, Action: ev.Action, Subject: ev.Subject,
 		Name: ev.Name, Before: string(ev.Before), After: string(ev.After), Reason: ev.Reason, RequestID: ev.RequestID}
 	if r.At == 0 {
@@ -47,8 +47,8 @@ func newEvent(ev hub.Event, action, subject, name string, now int64) eventRow {
 	return r
 }
 
-func (r *eventRow) hub() hub.Event {
-	return hub.Event{Seq: r.Seq, At: instant(r.At), Actor: r.Actor, ActorName: r.ActorName, Action: r.Action,
+func (r *eventRow) hub() core.Event {
+	return core.Event{Seq: r.Seq, At: instant(r.At), Actor: r.Actor, ActorName: r.ActorName, Action: r.Action,
 		Subject: r.Subject, Name: r.Name, Before: rawJSON(r.Before), After: rawJSON(r.After), Reason: r.Reason,
 		RequestID: r.RequestID, Address: r.Address}
 }
@@ -68,7 +68,7 @@ func (s *Store) appendEvents(ctx context.Context, b *engine.Batch, rows ...event
 	}
 
 	for i := range rows {
-		rows[i].Address = hub.ClientOf(ctx).Address
+		rows[i].Address = core.ClientOf(ctx).Address
 	}
 
 	if s.db.EventLock != "" {
@@ -80,11 +80,11 @@ func (s *Store) appendEvents(ctx context.Context, b *engine.Batch, rows ...event
 
 // versionEvent has the data of an event about a version, before or after a change.
 type versionEvent struct {
-	VersionID   string    `json:"versionId"`
-	Version     string    `json:"version"`
-	State       hub.State `json:"state"`
-	Message     string    `json:"message,omitempty"`
-	Replacement string    `json:"replacement,omitempty"`
+	VersionID   string     `json:"versionId"`
+	Version     string     `json:"version"`
+	State       core.State `json:"state"`
+	Message     string     `json:"message,omitempty"`
+	Replacement string     `json:"replacement,omitempty"`
 }
 
 func (v versionEvent) json() json.RawMessage {
@@ -96,8 +96,8 @@ func (v versionEvent) json() json.RawMessage {
 	return b
 }
 
-// EventsAfter implements hub.Events.
-func (s *Store) EventsAfter(ctx context.Context, seq int64, limit int) ([]hub.Event, error) {
+// EventsAfter implements core.Events.
+func (s *Store) EventsAfter(ctx context.Context, seq int64, limit int) ([]core.Event, error) {
 	if limit < 1 {
 		return nil, nil
 	}
@@ -105,8 +105,8 @@ func (s *Store) EventsAfter(ctx context.Context, seq int64, limit int) ([]hub.Ev
 	return s.events(ctx, "SELECT * FROM events WHERE seq > ? ORDER BY seq LIMIT ?", seq, limit)
 }
 
-// EventsOf implements hub.Events.
-func (s *Store) EventsOf(ctx context.Context, subject string, limit int) ([]hub.Event, error) {
+// EventsOf implements core.Events.
+func (s *Store) EventsOf(ctx context.Context, subject string, limit int) ([]core.Event, error) {
 	if limit < 1 {
 		return nil, nil
 	}
@@ -114,14 +114,14 @@ func (s *Store) EventsOf(ctx context.Context, subject string, limit int) ([]hub.
 	return s.events(ctx, "SELECT * FROM events WHERE subject = ? ORDER BY seq LIMIT ?", subject, limit)
 }
 
-func (s *Store) events(ctx context.Context, text string, args ...any) ([]hub.Event, error) {
+func (s *Store) events(ctx context.Context, text string, args ...any) ([]core.Event, error) {
 	rows, err := s.db.Query(ctx, text, args...)
 	if err != nil {
 		return nil, err
 	}
 	defer rows.Close()
 
-	var out []hub.Event
+	var out []core.Event
 
 	for rows.Next() {
 		var r eventRow
@@ -135,17 +135,17 @@ func (s *Store) events(ctx context.Context, text string, args ...any) ([]hub.Eve
 	return out, s.db.Fail(rows.Err())
 }
 
-// LastEvent implements hub.Events.
+// LastEvent implements core.Events.
 func (s *Store) LastEvent(ctx context.Context) (int64, error) {
 	return s.db.Number(ctx, "SELECT coalesce(max(seq), 0) FROM events")
 }
 
-// Cursor implements hub.Events.
+// Cursor implements core.Events.
 func (s *Store) Cursor(ctx context.Context, projector string) (int64, error) {
 	return s.db.Number(ctx, "SELECT seq FROM cursors WHERE projector = ?", projector)
 }
 
-// SetCursor implements hub.Events.
+// SetCursor implements core.Events.
 func (s *Store) SetCursor(ctx context.Context, projector string, seq int64) error {
 	_, err := s.db.Write.NewRaw("INSERT INTO cursors (projector, seq) VALUES (?, ?) ON CONFLICT (projector) DO UPDATE SET seq = excluded.seq",
 		projector, seq).Exec(ctx)

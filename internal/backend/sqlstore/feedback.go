@@ -9,7 +9,7 @@ import (
 	"github.com/uptrace/bun"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore/engine"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 type downloadRow struct {
@@ -32,7 +32,7 @@ type reportRow struct {
 	At       int64  `bun:"at"`
 }
 
-// AddDownloads implements hub.Feedback.
+// AddDownloads implements core.Feedback.
 func (s *Store) AddDownloads(ctx context.Context, counts map[string]int64) error {
 	if len(counts) == 0 {
 		return nil
@@ -51,13 +51,13 @@ func (s *Store) AddDownloads(ctx context.Context, counts map[string]int64) error
 	})
 }
 
-// DownloadsByDay implements hub.Feedback.
-func (s *Store) DownloadsByDay(ctx context.Context, serverID string, since time.Time) ([]hub.DayCount, error) {
+// DownloadsByDay implements core.Feedback.
+func (s *Store) DownloadsByDay(ctx context.Context, serverID string, since time.Time) ([]core.DayCount, error) {
 	return s.byDay(ctx, "SELECT day, downloads FROM downloads_by_day WHERE server_id = ? AND day >= ? ORDER BY day", serverID, since)
 }
 
-// AddReport implements hub.Feedback.
-func (s *Store) AddReport(ctx context.Context, r hub.Report, keep int) error {
+// AddReport implements core.Feedback.
+func (s *Store) AddReport(ctx context.Context, r core.Report, keep int) error {
 	return s.db.Tx(ctx, func(tx bun.Tx) error {
 		b := engine.NewBatch(tx)
 		b.Addf("INSERT INTO reports (id, server_id, kind, version, platform, message, at) VALUES (?, ?, ?, ?, ?, ?, ?)",
@@ -69,20 +69,20 @@ func (s *Store) AddReport(ctx context.Context, r hub.Report, keep int) error {
 	})
 }
 
-// Reports implements hub.Feedback.
-func (s *Store) Reports(ctx context.Context, serverID string) ([]hub.Report, error) {
+// Reports implements core.Feedback.
+func (s *Store) Reports(ctx context.Context, serverID string) ([]core.Report, error) {
 	rows, err := s.db.Query(ctx, "SELECT id, kind, version, platform, message, at FROM reports WHERE server_id = ? ORDER BY at DESC, id DESC", serverID)
 	if err != nil {
 		return nil, err
 	}
 	defer rows.Close()
 
-	var out []hub.Report
+	var out []core.Report
 
 	for rows.Next() {
 		var at int64
 
-		r := hub.Report{ServerID: serverID}
+		r := core.Report{ServerID: serverID}
 		if err := rows.Scan(&r.ID, (*string)(&r.Kind), &r.Version, &r.Platform, &r.Message, &at); err != nil {
 			return nil, s.db.Fail(err)
 		}

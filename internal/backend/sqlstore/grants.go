@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // grantsQuery is one statement, since every request with a credential needs it. Own namespaces have no role.
@@ -15,8 +15,8 @@ UNION ALL SELECT coalesce(s.name, h.target), h.role FROM shares h LEFT JOIN serv
 UNION ALL SELECT coalesce(s.name, h.target), h.role FROM members m JOIN shares h ON h.holder_id = m.group_id
 	LEFT JOIN servers s ON s.id = h.target WHERE m.account_id = ?`
 
-// GrantsOf implements hub.Namespaces.
-func (s *Store) GrantsOf(ctx context.Context, accountID string) (own []string, grants []hub.Grant, err error) {
+// GrantsOf implements core.Namespaces.
+func (s *Store) GrantsOf(ctx context.Context, accountID string) (own []string, grants []core.Grant, err error) {
 	rows, err := s.db.Query(ctx, grantsQuery, accountID, accountID, accountID, accountID)
 	if err != nil {
 		return nil, nil, err
@@ -24,7 +24,7 @@ func (s *Store) GrantsOf(ctx context.Context, accountID string) (own []string, g
 	defer rows.Close()
 
 	for rows.Next() {
-		var g hub.Grant
+		var g core.Grant
 		if err := rows.Scan(&g.Target, &g.Role); err != nil {
 			return nil, nil, s.db.Fail(err)
 		}
@@ -41,8 +41,8 @@ func (s *Store) GrantsOf(ctx context.Context, accountID string) (own []string, g
 	return own, grants, s.db.Fail(rows.Err())
 }
 
-// HoldersOf implements hub.Namespaces.
-func (s *Store) HoldersOf(ctx context.Context, p hub.Permission, target string) ([]string, error) {
+// HoldersOf implements core.Namespaces.
+func (s *Store) HoldersOf(ctx context.Context, p core.Permission, target string) ([]string, error) {
 	scope, _, _ := strings.Cut(strings.ToLower(target), "/")
 
 	var rows []struct{ ID, Role string }
@@ -53,7 +53,7 @@ func (s *Store) HoldersOf(ctx context.Context, p hub.Permission, target string) 
 			UNION ALL SELECT m.account_id, m.role FROM namespaces n JOIN members m ON m.group_id = n.account_id WHERE n.scope = ?0
 			UNION ALL SELECT holder_id, role FROM shared
 			UNION ALL SELECT m.account_id, h.role FROM shared h JOIN members m ON m.group_id = h.holder_id
-		) AS x JOIN accounts a ON a.id = x.id WHERE a.role <> ?2 AND NOT a.disabled`, scope, target, string(hub.RoleOrganization)).Scan(ctx, &rows)
+		) AS x JOIN accounts a ON a.id = x.id WHERE a.role <> ?2 AND NOT a.disabled`, scope, target, string(core.RoleOrganization)).Scan(ctx, &rows)
 	if err != nil {
 		return nil, s.db.Fail(err)
 	}
@@ -61,7 +61,7 @@ func (s *Store) HoldersOf(ctx context.Context, p hub.Permission, target string) 
 	var ids []string
 
 	for _, r := range rows {
-		if hub.MemberRole(r.Role).Allows(p) {
+		if core.MemberRole(r.Role).Allows(p) {
 			ids = append(ids, r.ID)
 		}
 	}

@@ -4,11 +4,11 @@ import (
 	"context"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // checkGuest fails with NotFound if the reasons for which a guest got a token no longer hold.
-func (s *Store) checkGuest(ctx context.Context, g *hub.Guest) error {
+func (s *Store) checkGuest(ctx context.Context, g *core.Guest) error {
 	for target, owner := range g.Owners {
 		same, err := s.OwnedOnlyBy(ctx, target, owner)
 		if err != nil {
@@ -24,7 +24,7 @@ func (s *Store) checkGuest(ctx context.Context, g *hub.Guest) error {
 		return nil
 	}
 
-	_, err := s.Record(ctx, hub.KindPublisher, g.Publisher)
+	_, err := s.Record(ctx, core.KindPublisher, g.Publisher)
 
 	return err
 }
@@ -38,7 +38,7 @@ func (s *Store) OwnedOnlyBy(ctx context.Context, target, accountID string) (bool
 	}
 
 	n, err := s.Namespace(ctx, target)
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return accountID == "", nil
 	}
 

@@ -10,14 +10,14 @@ import (
 	"github.com/uptrace/bun"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore/engine"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
-// Import implements hub.Versions. The version's updated_at is the time of the import, since readers of this hub can see
+// Import implements core.Versions. The version's updated_at is the time of the import, since readers of this hub can see
 // it from then on. It does not change s or v.
-func (s *Store) Import(ctx context.Context, srv *hub.Server, v *hub.Version, ev hub.Event) (hub.ImportResult, error) {
+func (s *Store) Import(ctx context.Context, srv *core.Server, v *core.Version, ev core.Event) (core.ImportResult, error) {
 	if srv.Origin == "" || !v.State.Visible() {
-		return "", hub.Errorf(hub.Invalid, "%s %s: an import needs an origin and a visible state, not %q", srv.Name, v.Version, v.State)
+		return "", core.Errorf(core.Invalid, "%s %s: an import needs an origin and a visible state, not %q", srv.Name, v.Version, v.State)
 	}
 
 	row, err := newVersionRow(v)
@@ -26,10 +26,10 @@ func (s *Store) Import(ctx context.Context, srv *hub.Server, v *hub.Version, ev 
 	}
 
 	if done, err := s.imported(ctx, srv, row); done || err != nil {
-		return hub.Unchanged, err
+		return core.Unchanged, err
 	}
 
-	var result hub.ImportResult
+	var result core.ImportResult
 
 	err = s.db.Tx(ctx, func(tx bun.Tx) (err error) {
 		result, err = s.importInto(ctx, tx, srv, row, ev)
@@ -41,7 +41,7 @@ func (s *Store) Import(ctx context.Context, srv *hub.Server, v *hub.Version, ev 
 
 // imported reports whether the import would change nothing, which is the usual case for repeated imports. It only
 // reads.
-func (s *Store) imported(ctx context.Context, srv *hub.Server, v *versionRow) (bool, error) {
+func (s *Store) imported(ctx context.Context, srv *core.Server, v *versionRow) (bool, error) {
 	n, err := s.db.Number(ctx, `SELECT 1 FROM versions v JOIN servers s ON s.id = v.server_id
 		WHERE s.name = ? AND s.origin <> '' AND v.version = ? AND v.manifest_digest = ? AND v.state = ?`,
 		string(srv.Name), v.Version, v.ManifestDigest, v.State)
@@ -49,7 +49,7 @@ func (s *Store) imported(ctx context.Context, srv *hub.Server, v *versionRow) (b
 	return n == 1, err
 }
 
-func (s *Store) importInto(ctx context.Context, tx bun.Tx, srv *hub.Server, v *versionRow, ev hub.Event) (hub.ImportResult, error) {
+func (s *Store) importInto(ctx context.Context, tx bun.Tx, srv *core.Server, v *versionRow, ev core.Event) (core.ImportResult, error) {
 	row, isNew, err := s.importServer(ctx, tx, srv)
 	if err != nil {
 		return "", err
@@ -65,7 +65,7 @@ func (s *Store) importInto(ctx context.Context, tx bun.Tx, srv *hub.Server, v *v
 
 	completed := !insert && completes(v, old)
 	if !insert && !completed && old.ManifestDigest != v.ManifestDigest {
-		return "", hub.Errorf(hub.Exists, "%s %s already exists with different content: %s, not %s", hub.Name(row.Name), v.Version, old.ManifestDigest, v.ManifestDigest).
+		return "", core.Errorf(core.Exists, "%s %s already exists with different content: %s, not %s", core.Name(row.Name), v.Version, old.ManifestDigest, v.ManifestDigest).
 			WithHint("published versions cannot change; the source catalog must use a new version number")
 	}
 
@@ -75,7 +75,7 @@ func (s *Store) importInto(ctx context.Context, tx bun.Tx, srv *hub.Server, v *v
 	}
 
 	c := &change{tx: tx, b: engine.NewBatch(tx), now: s.stamp(max(row.UpdatedAt, old.UpdatedAt)), srv: row}
-	before := hub.State(old.State)
+	before := core.State(old.State)
 
 	var prior json.RawMessage
 
@@ -87,10 +87,10 @@ func (s *Store) importInto(ctx context.Context, tx bun.Tx, srv *hub.Server, v *v
 				*at = c.now
 			}
 		}
-	case before == hub.Quarantined:
-		return hub.Kept, nil
+	case before == core.Quarantined:
+		return core.Kept, nil
 	case old.State == v.State && !completed:
-		return keptResult(hub.Unchanged, kept, v), nil
+		return keptResult(core.Unchanged, kept, v), nil
 	default:
 		prior = versionEvent{VersionID: old.ID, Version: old.Version, State: before, Message: old.Message, Replacement: old.Replacement}.json()
 		old.State, old.Message, old.Replacement, old.StatusChangedAt = v.State, v.Message, v.Replacement, c.now
@@ -117,10 +117,10 @@ func (s *Store) importInto(ctx context.Context, tx bun.Tx, srv *hub.Server, v *v
 	}
 
 	if isNew {
-		return hub.Imported, nil
+		return core.Imported, nil
 	}
 
-	return keptResult(hub.Updated, kept, v), nil
+	return keptResult(core.Updated, kept, v), nil
 }
 
 // completes reports whether v is the stored version together with its bundle. Versions never change otherwise; this one
@@ -147,9 +147,9 @@ func (c *change) complete(stored, v *versionRow) error {
 }
 
 // keptResult returns Kept for a version that stays removed, or else the result.
-func keptResult(result hub.ImportResult, kept bool, v *versionRow) hub.ImportResult {
-	if kept && withdrawn(hub.State(v.State)) {
-		return hub.Kept
+func keptResult(result core.ImportResult, kept bool, v *versionRow) core.ImportResult {
+	if kept && withdrawn(core.State(v.State)) {
+		return core.Kept
 	}
 
 	return result
@@ -158,7 +158,7 @@ func keptResult(result hub.ImportResult, kept bool, v *versionRow) hub.ImportRes
 // keepDecision sets v to the state that was decided on this hub if that is stricter than the source's, and reports
 // whether it did. id is the ID of the stored version, or "" for a new one.
 func (s *Store) keepDecision(ctx context.Context, tx bun.Tx, row *serverRow, id string, v *versionRow, isNew bool) (bool, error) {
-	offered := hub.State(row.LatestState).Resolvable()
+	offered := core.State(row.LatestState).Resolvable()
 	if isNew || id == "" && offered {
 		return false, nil
 	}
@@ -168,7 +168,7 @@ func (s *Store) keepDecision(ctx context.Context, tx bun.Tx, row *serverRow, id 
 		return false, err
 	}
 
-	made := d.overriding(id, hub.State(v.State), offered)
+	made := d.overriding(id, core.State(v.State), offered)
 	if made == nil {
 		return false, nil
 	}
@@ -180,13 +180,13 @@ func (s *Store) keepDecision(ctx context.Context, tx bun.Tx, row *serverRow, id 
 
 // importEvent returns the event of an import. Its subject is the server, or the version if a decision of this hub was
 // applied to it.
-func importEvent(ev hub.Event, c *change, v *versionRow, prior json.RawMessage, kept bool) eventRow {
-	state := hub.State(v.State)
+func importEvent(ev core.Event, c *change, v *versionRow, prior json.RawMessage, kept bool) eventRow {
+	state := core.State(v.State)
 	if kept {
-		ev.Action, ev.Reason = hub.ActionOf(state), v.Message
+		ev.Action, ev.Reason = core.ActionOf(state), v.Message
 	}
 
-	out := newEvent(ev, hub.ActionOf(state), c.srv.ID, hub.Name(c.srv.Name).String()+" "+v.Version, c.now)
+	out := newEvent(ev, core.ActionOf(state), c.srv.ID, core.Name(c.srv.Name).String()+" "+v.Version, c.now)
 
 	out.Subject = c.srv.ID // the caller does not know the stored ID
 	if kept {
@@ -202,7 +202,7 @@ func importEvent(ev hub.Event, c *change, v *versionRow, prior json.RawMessage, 
 }
 
 // importServer returns the stored server with the name, or a new row that is not stored yet.
-func (s *Store) importServer(ctx context.Context, tx bun.Tx, srv *hub.Server) (row *serverRow, isNew bool, err error) {
+func (s *Store) importServer(ctx context.Context, tx bun.Tx, srv *core.Server) (row *serverRow, isNew bool, err error) {
 	row = new(serverRow)
 
 	err = tx.NewRaw("SELECT * FROM servers WHERE name = ?"+s.db.RowLock, srv.Name).Scan(ctx, row)
@@ -237,7 +237,7 @@ func (s *Store) importServer(ctx context.Context, tx bun.Tx, srv *hub.Server) (r
 	return fresh, true, nil
 }
 
-func publishedHere(name hub.Name) error {
-	return hub.Errorf(hub.Exists, "%s is already published on this hub", name).
+func publishedHere(name core.Name) error {
+	return core.Errorf(core.Exists, "%s is already published on this hub", name).
 		WithHint("imported servers cannot replace published ones")
 }

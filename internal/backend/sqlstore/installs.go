@@ -8,7 +8,7 @@ import (
 	"github.com/uptrace/bun"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore/engine"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 type dayRow struct {
@@ -23,7 +23,7 @@ const secondsOfDay = 24 * 60 * 60
 
 func dayOf(t time.Time) int64 { return t.Unix() / secondsOfDay }
 
-// AddInstalls implements hub.Servers.
+// AddInstalls implements core.Servers.
 func (s *Store) AddInstalls(ctx context.Context, counts map[string]int64) error {
 	if len(counts) == 0 {
 		return nil
@@ -50,19 +50,19 @@ func (s *Store) AddInstalls(ctx context.Context, counts map[string]int64) error 
 	})
 }
 
-// InstallsByDay implements hub.Statistics.
-func (s *Store) InstallsByDay(ctx context.Context, serverID string, since time.Time) ([]hub.DayCount, error) {
+// InstallsByDay implements core.Statistics.
+func (s *Store) InstallsByDay(ctx context.Context, serverID string, since time.Time) ([]core.DayCount, error) {
 	return s.byDay(ctx, "SELECT day, installs FROM installs_by_day WHERE server_id = ? AND day >= ? ORDER BY day", serverID, since)
 }
 
-func (s *Store) byDay(ctx context.Context, query, serverID string, since time.Time) ([]hub.DayCount, error) {
+func (s *Store) byDay(ctx context.Context, query, serverID string, since time.Time) ([]core.DayCount, error) {
 	rows, err := s.db.Query(ctx, query, serverID, dayOf(since))
 	if err != nil {
 		return nil, err
 	}
 	defer rows.Close()
 
-	var out []hub.DayCount
+	var out []core.DayCount
 
 	for rows.Next() {
 		var day, n int64
@@ -70,14 +70,14 @@ func (s *Store) byDay(ctx context.Context, query, serverID string, since time.Ti
 			return nil, s.db.Fail(err)
 		}
 
-		out = append(out, hub.DayCount{Day: time.Unix(day*secondsOfDay, 0).UTC(), Count: n})
+		out = append(out, core.DayCount{Day: time.Unix(day*secondsOfDay, 0).UTC(), Count: n})
 	}
 
 	return out, s.db.Fail(rows.Err())
 }
 
-// Trending implements hub.Statistics.
-func (s *Store) Trending(ctx context.Context, since time.Time, limit int) ([]hub.ServerCount, error) {
+// Trending implements core.Statistics.
+func (s *Store) Trending(ctx context.Context, since time.Time, limit int) ([]core.ServerCount, error) {
 	cond, args := seen(ctx, "s.name", "name")
 
 	rows, err := s.db.Query(ctx, "SELECT d.server_id, sum(d.installs) AS n FROM installs_by_day d JOIN servers s ON s.id = d.server_id "+
@@ -88,10 +88,10 @@ func (s *Store) Trending(ctx context.Context, since time.Time, limit int) ([]hub
 	}
 	defer rows.Close()
 
-	var out []hub.ServerCount
+	var out []core.ServerCount
 
 	for rows.Next() {
-		var c hub.ServerCount
+		var c core.ServerCount
 		if err := rows.Scan(&c.ServerID, &c.Count); err != nil {
 			return nil, s.db.Fail(err)
 		}

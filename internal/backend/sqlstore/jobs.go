@@ -8,7 +8,7 @@ import (
 
 	"github.com/uptrace/bun"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 type jobRow struct {
@@ -27,12 +27,12 @@ type jobRow struct {
 	CreatedAt int64  `bun:"created_at"`
 }
 
-func newJobRow(j hub.Job, now int64) *jobRow {
+func newJobRow(j core.Job, now int64) *jobRow {
 	r := &jobRow{ID: j.ID, Kind: j.Kind, Subject: j.Subject, Payload: string(j.Payload), Attempts: j.Attempts,
 		RunAt: micros(j.RunAt), LeaseBy: j.LeaseBy, LeaseTill: micros(j.LeaseTill), Parked: j.Parked,
 		LastError: j.LastError, CreatedAt: micros(j.CreatedAt)}
 	if r.ID == "" {
-		r.ID = hub.NewID()
+		r.ID = core.NewID()
 	}
 
 	if r.CreatedAt == 0 {
@@ -42,17 +42,17 @@ func newJobRow(j hub.Job, now int64) *jobRow {
 	return r
 }
 
-func (r *jobRow) hub() *hub.Job {
-	return &hub.Job{ID: r.ID, Kind: r.Kind, Subject: r.Subject, Payload: rawJSON(r.Payload), Attempts: r.Attempts,
+func (r *jobRow) hub() *core.Job {
+	return &core.Job{ID: r.ID, Kind: r.Kind, Subject: r.Subject, Payload: rawJSON(r.Payload), Attempts: r.Attempts,
 		RunAt: instant(r.RunAt), LeaseBy: r.LeaseBy, LeaseTill: instant(r.LeaseTill), Parked: r.Parked,
 		LastError: r.LastError, CreatedAt: instant(r.CreatedAt)}
 }
 
 const dueJob = "SELECT id FROM jobs WHERE NOT parked AND run_at <= ? AND lease_till <= ? AND kind IN (?) ORDER BY created_at, id LIMIT 1"
 
-// ClaimJob implements hub.Jobs.
-func (s *Store) ClaimJob(ctx context.Context, worker string, kinds []string, now, till time.Time) (*hub.Job, error) {
-	none := hub.Errorf(hub.NotFound, "no job is due")
+// ClaimJob implements core.Jobs.
+func (s *Store) ClaimJob(ctx context.Context, worker string, kinds []string, now, till time.Time) (*core.Job, error) {
+	none := core.Errorf(core.NotFound, "no job is due")
 	if len(kinds) == 0 {
 		return nil, none
 	}
@@ -79,18 +79,18 @@ func (s *Store) ClaimJob(ctx context.Context, worker string, kinds []string, now
 	return nil, s.db.Fail(err)
 }
 
-// CompleteJob implements hub.Jobs.
+// CompleteJob implements core.Jobs.
 func (s *Store) CompleteJob(ctx context.Context, id, worker string) error {
 	return s.changeHeldJob(ctx, id, worker, "DELETE FROM jobs WHERE id = ? AND lease_by = ?", id, worker)
 }
 
-// RetryJob implements hub.Jobs.
+// RetryJob implements core.Jobs.
 func (s *Store) RetryJob(ctx context.Context, id, worker string, runAt time.Time, reason string) error {
 	return s.changeHeldJob(ctx, id, worker, "UPDATE jobs SET lease_by = '', lease_till = 0, run_at = ?, last_error = ? WHERE id = ? AND lease_by = ?",
 		micros(runAt), reason, id, worker)
 }
 
-// ParkJob implements hub.Jobs.
+// ParkJob implements core.Jobs.
 func (s *Store) ParkJob(ctx context.Context, id, worker, reason string) error {
 	return s.changeHeldJob(ctx, id, worker, "UPDATE jobs SET lease_by = '', lease_till = 0, parked = TRUE, last_error = ? WHERE id = ? AND lease_by = ?",
 		reason, id, worker)
@@ -99,7 +99,7 @@ func (s *Store) ParkJob(ctx context.Context, id, worker, reason string) error {
 // changeHeldJob changes a job that worker holds, or returns a Conflict error. An expired lease still counts if no other
 // worker took the job, since the work is done.
 func (s *Store) changeHeldJob(ctx context.Context, id, worker, text string, args ...any) error {
-	lost := hub.Errorf(hub.Conflict, "the job %s is no longer held by %s", shortQuote(id), shortQuote(worker))
+	lost := core.Errorf(core.Conflict, "the job %s is no longer held by %s", shortQuote(id), shortQuote(worker))
 	if worker == "" {
 		return lost
 	}
@@ -116,7 +116,7 @@ func (s *Store) changeHeldJob(ctx context.Context, id, worker, text string, args
 	return nil
 }
 
-// ReleaseJobs implements hub.Jobs.
+// ReleaseJobs implements core.Jobs.
 func (s *Store) ReleaseJobs(ctx context.Context, worker string) error {
 	if worker == "" {
 		return nil
@@ -127,7 +127,7 @@ func (s *Store) ReleaseJobs(ctx context.Context, worker string) error {
 	return s.db.Fail(err)
 }
 
-// JobCounts implements hub.Jobs.
+// JobCounts implements core.Jobs.
 func (s *Store) JobCounts(ctx context.Context, now time.Time) (waiting, leased, parked int64, err error) {
 	at := micros(now)
 

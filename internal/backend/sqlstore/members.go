@@ -7,7 +7,7 @@ import (
 	"github.com/uptrace/bun"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore/engine"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 type memberRow struct {
@@ -33,15 +33,15 @@ type shareRow struct {
 // groupsOf matches the ID of the organization ?0 and those of its teams, since '/' is the byte before '0'.
 func groupsOf(column string) string { return column + " >= ?0 AND " + column + " < ?0 || '0'" }
 
-// CreateOrganization implements hub.Members.
-func (s *Store) CreateOrganization(ctx context.Context, org *hub.Account, ownerID string, ev hub.Event) error {
+// CreateOrganization implements core.Members.
+func (s *Store) CreateOrganization(ctx context.Context, org *core.Account, ownerID string, ev core.Event) error {
 	now := s.stamp(0)
 
 	err := s.db.Tx(ctx, func(tx bun.Tx) error {
 		b := engine.NewBatch(tx)
-		b.Insert(&accountRow{ID: org.ID, Name: org.Name, Role: string(hub.RoleOrganization), CreatedAt: now})
+		b.Insert(&accountRow{ID: org.ID, Name: org.Name, Role: string(core.RoleOrganization), CreatedAt: now})
 		b.Insert(&namespaceRow{Scope: org.Name, AccountID: org.ID, ClaimedBy: ownerID, CreatedAt: now})
-		b.Insert(&memberRow{GroupID: org.ID, AccountID: ownerID, Role: string(hub.Owner), CreatedAt: now})
+		b.Insert(&memberRow{GroupID: org.ID, AccountID: ownerID, Role: string(core.Owner), CreatedAt: now})
 
 		return s.finish(ctx, b, ev)
 	})
@@ -50,27 +50,27 @@ func (s *Store) CreateOrganization(ctx context.Context, org *hub.Account, ownerI
 }
 
 func explainTaken(name string, err error) error {
-	if hub.KindOf(err) != hub.Exists {
+	if core.KindOf(err) != core.Exists {
 		return err
 	}
 
-	return hub.Errorf(hub.Exists, "the name %s is taken or reserved", shortQuote(name)).WithHint("choose another one").WithCause(err)
+	return core.Errorf(core.Exists, "the name %s is taken or reserved", shortQuote(name)).WithHint("choose another one").WithCause(err)
 }
 
-// MembersOf implements hub.Members.
-func (s *Store) MembersOf(ctx context.Context, organizationID string) ([]hub.Member, error) {
+// MembersOf implements core.Members.
+func (s *Store) MembersOf(ctx context.Context, organizationID string) ([]core.Member, error) {
 	return s.members(ctx, groupsOf("m.group_id")+" ORDER BY a.name, m.group_id", organizationID)
 }
 
-// MembershipsOf implements hub.Members.
-func (s *Store) MembershipsOf(ctx context.Context, accountID string) ([]hub.Member, error) {
+// MembershipsOf implements core.Members.
+func (s *Store) MembershipsOf(ctx context.Context, accountID string) ([]core.Member, error) {
 	return s.members(ctx, "m.account_id = ?0 ORDER BY o.name, m.group_id", accountID)
 }
 
 // idLength is the length of a UUID as text.
 const idLength = "36"
 
-func (s *Store) members(ctx context.Context, where, id string) ([]hub.Member, error) {
+func (s *Store) members(ctx context.Context, where, id string) ([]core.Member, error) {
 	var rows []struct {
 		GroupID, AccountID, Role, Source, Name, Organization string
 		CreatedAt                                            int64
@@ -82,19 +82,19 @@ func (s *Store) members(ctx context.Context, where, id string) ([]hub.Member, er
 		return nil, s.db.Fail(err)
 	}
 
-	out := make([]hub.Member, len(rows))
+	out := make([]core.Member, len(rows))
 	for i, r := range rows {
-		out[i] = hub.Member{GroupID: r.GroupID, AccountID: r.AccountID, Role: hub.MemberRole(r.Role), Source: r.Source,
+		out[i] = core.Member{GroupID: r.GroupID, AccountID: r.AccountID, Role: core.MemberRole(r.Role), Source: r.Source,
 			Since: instant(r.CreatedAt), Name: r.Name, Organization: r.Organization}
 	}
 
 	return out, nil
 }
 
-// SetMember implements hub.Members.
-func (s *Store) SetMember(ctx context.Context, m hub.Member, ev hub.Event, with ...hub.RecordChange) error {
+// SetMember implements core.Members.
+func (s *Store) SetMember(ctx context.Context, m core.Member, ev core.Event, with ...core.RecordChange) error {
 	return s.db.Tx(ctx, func(tx bun.Tx) error {
-		if m.Role != hub.Owner {
+		if m.Role != core.Owner {
 			if err := s.keepOwner(ctx, tx, m.GroupID, m.AccountID); err != nil {
 				return err
 			}
@@ -122,17 +122,17 @@ func (s *Store) keepOwner(ctx context.Context, tx bun.Tx, groupID, accountID str
 		return err // a team
 	}
 
-	err := tx.NewRaw("SELECT account_id FROM members WHERE group_id = ? AND role = ? LIMIT 2", groupID, string(hub.Owner)).Scan(ctx, &owners)
+	err := tx.NewRaw("SELECT account_id FROM members WHERE group_id = ? AND role = ? LIMIT 2", groupID, string(core.Owner)).Scan(ctx, &owners)
 	if err != nil || len(owners) != 1 || owners[0] != accountID {
 		return err
 	}
 
-	return hub.Errorf(hub.Conflict, "the organization %s would have no owner", names[0]).
+	return core.Errorf(core.Conflict, "the organization %s would have no owner", names[0]).
 		WithHint("make someone else an owner first, or delete the organization")
 }
 
-// RemoveMember implements hub.Members.
-func (s *Store) RemoveMember(ctx context.Context, groupID, accountID string, ev hub.Event) error {
+// RemoveMember implements core.Members.
+func (s *Store) RemoveMember(ctx context.Context, groupID, accountID string, ev core.Event) error {
 	return s.db.Tx(ctx, func(tx bun.Tx) error {
 		if err := s.keepOwner(ctx, tx, groupID, accountID); err != nil {
 			return err
@@ -152,8 +152,8 @@ func (s *Store) RemoveMember(ctx context.Context, groupID, accountID string, ev 
 	})
 }
 
-// RemoveTeam implements hub.Members.
-func (s *Store) RemoveTeam(ctx context.Context, teamID string, ev hub.Event, with ...hub.RecordChange) error {
+// RemoveTeam implements core.Members.
+func (s *Store) RemoveTeam(ctx context.Context, teamID string, ev core.Event, with ...core.RecordChange) error {
 	return s.db.Tx(ctx, func(tx bun.Tx) error {
 		if err := s.changeRecords(ctx, tx, with); err != nil {
 			return err
@@ -167,9 +167,9 @@ func (s *Store) RemoveTeam(ctx context.Context, teamID string, ev hub.Event, wit
 	})
 }
 
-// SharesOf implements hub.Ownership.
-func (s *Store) SharesOf(ctx context.Context, target string) ([]hub.Share, error) {
-	var out []hub.Share
+// SharesOf implements core.Ownership.
+func (s *Store) SharesOf(ctx context.Context, target string) ([]core.Share, error) {
+	var out []core.Share
 
 	err := s.db.Read.NewRaw(`SELECT h.target, h.holder_id, h.role, a.name || substr(h.holder_id, `+idLength+` + 1) AS holder FROM shares h
 		JOIN accounts a ON a.id = substr(h.holder_id, 1, `+idLength+`) LEFT JOIN servers s ON s.id = h.target
@@ -178,8 +178,8 @@ func (s *Store) SharesOf(ctx context.Context, target string) ([]hub.Share, error
 	return out, s.db.Fail(err)
 }
 
-// SetShare implements hub.Ownership.
-func (s *Store) SetShare(ctx context.Context, h hub.Share, ev hub.Event) error {
+// SetShare implements core.Ownership.
+func (s *Store) SetShare(ctx context.Context, h core.Share, ev core.Event) error {
 	return s.db.Tx(ctx, func(tx bun.Tx) error {
 		b := engine.NewBatch(tx)
 		if h.Role == "" {

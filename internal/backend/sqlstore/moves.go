@@ -11,7 +11,7 @@ import (
 	"github.com/uptrace/bun"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore/engine"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 type redirectRow struct {
@@ -22,14 +22,14 @@ type redirectRow struct {
 	ServerID string `bun:"server_id"`
 }
 
-// MoveServer implements hub.Ownership.
-func (s *Store) MoveServer(ctx context.Context, from, to hub.Name, ev hub.Event, with ...hub.RecordChange) error {
+// MoveServer implements core.Ownership.
+func (s *Store) MoveServer(ctx context.Context, from, to core.Name, ev core.Event, with ...core.RecordChange) error {
 	err := s.db.Tx(ctx, func(tx bun.Tx) error {
 		srv := new(serverRow)
 
 		err := tx.NewRaw("SELECT * FROM servers WHERE name = ?"+s.db.RowLock, string(from)).Scan(ctx, srv)
 		if errors.Is(err, sql.ErrNoRows) {
-			return hub.Errorf(hub.Conflict, "%s was renamed in the meantime", from)
+			return core.Errorf(core.Conflict, "%s was renamed in the meantime", from)
 		}
 
 		if err := errors.Join(err, s.changeRecords(ctx, tx, with)); err != nil {
@@ -53,7 +53,7 @@ func (s *Store) MoveServer(ctx context.Context, from, to hub.Name, ev hub.Event,
 }
 
 // rename adds the statements that rename a locked server. Manifests keep the old name, because lockfiles have their digests.
-func (s *Store) rename(ctx context.Context, tx bun.Tx, b *engine.Batch, srv *serverRow, to hub.Name) error {
+func (s *Store) rename(ctx context.Context, tx bun.Tx, b *engine.Batch, srv *serverRow, to core.Name) error {
 	var others []string
 	if err := tx.NewRaw("SELECT server_id FROM redirects WHERE claim = ? AND server_id <> ?", to.Claim(), srv.ID).Scan(ctx, &others); err != nil {
 		return err
@@ -68,7 +68,7 @@ func (s *Store) rename(ctx context.Context, tx bun.Tx, b *engine.Batch, srv *ser
 		return err
 	}
 
-	from, now := hub.Name(srv.Name), s.stamp(srv.UpdatedAt)
+	from, now := core.Name(srv.Name), s.stamp(srv.UpdatedAt)
 
 	for _, v := range versions {
 		var members map[string]json.RawMessage
@@ -76,8 +76,8 @@ func (s *Store) rename(ctx context.Context, tx bun.Tx, b *engine.Batch, srv *ser
 			return err
 		}
 
-		members["name"] = hub.JSON(string(to))
-		b.Addf("UPDATE versions SET name = ?, server_json = ?, updated_at = ? WHERE id = ?", string(to), []byte(hub.JSON(members)), now, v.ID)
+		members["name"] = core.JSON(string(to))
+		b.Addf("UPDATE versions SET name = ?, server_json = ?, updated_at = ? WHERE id = ?", string(to), []byte(core.JSON(members)), now, v.ID)
 	}
 
 	b.Addf("UPDATE servers SET name = ?, claim = ?, scope = ?, updated_at = ? WHERE id = ?", string(to), to.Claim(), to.Scope(), now, srv.ID)
@@ -86,7 +86,7 @@ func (s *Store) rename(ctx context.Context, tx bun.Tx, b *engine.Batch, srv *ser
 	return nil
 }
 
-// MovedFrom implements hub.Oversight.
+// MovedFrom implements core.Oversight.
 func (s *Store) MovedFrom(ctx context.Context, scope string) ([]string, error) {
 	var ids []string
 
@@ -95,8 +95,8 @@ func (s *Store) MovedFrom(ctx context.Context, scope string) ([]string, error) {
 	return ids, s.db.Fail(err)
 }
 
-// MoveNamespace implements hub.Ownership.
-func (s *Store) MoveNamespace(ctx context.Context, scope, fromID, toID string, ev hub.Event, with ...hub.RecordChange) error {
+// MoveNamespace implements core.Ownership.
+func (s *Store) MoveNamespace(ctx context.Context, scope, fromID, toID string, ev core.Event, with ...core.RecordChange) error {
 	return s.db.Tx(ctx, func(tx bun.Tx) error {
 		res, err := tx.NewRaw("UPDATE namespaces SET account_id = ?, claimed_by = ?, created_at = ?, released_at = 0 WHERE scope = ? AND account_id = ?",
 			toID, ev.Actor, s.stamp(0), scope, fromID).Exec(ctx)
@@ -105,7 +105,7 @@ func (s *Store) MoveNamespace(ctx context.Context, scope, fromID, toID string, e
 		}
 
 		if n, err := res.RowsAffected(); err != nil || n == 0 {
-			return hub.Errorf(hub.Conflict, "the namespace %s has another owner now", shortQuote(scope)).WithCause(err)
+			return core.Errorf(core.Conflict, "the namespace %s has another owner now", shortQuote(scope)).WithCause(err)
 		}
 
 		if err := s.changeRecords(ctx, tx, with); err != nil {
@@ -125,8 +125,8 @@ func dropAccess(b *engine.Batch, scope string) {
 	b.Addf("DELETE FROM records WHERE owner IN (SELECT id FROM servers WHERE lower(scope) = ?)", scope)
 }
 
-// RenameAccount implements hub.Ownership.
-func (s *Store) RenameAccount(ctx context.Context, id, name string, reservedUntil time.Time, ev hub.Event) error {
+// RenameAccount implements core.Ownership.
+func (s *Store) RenameAccount(ctx context.Context, id, name string, reservedUntil time.Time, ev core.Event) error {
 	err := s.db.Tx(ctx, func(tx bun.Tx) error {
 		var (
 			old     string
@@ -141,25 +141,25 @@ func (s *Store) RenameAccount(ctx context.Context, id, name string, reservedUnti
 		}
 
 		b, now := engine.NewBatch(tx), s.stamp(0)
-		b.Addf("DELETE FROM namespaces WHERE scope = ? AND account_id = ?", name, hub.ReservedFor+id)
+		b.Addf("DELETE FROM namespaces WHERE scope = ? AND account_id = ?", name, core.ReservedFor+id)
 		b.Addf("UPDATE namespaces SET scope = ? WHERE scope = ?", name, old)
-		b.Insert(&namespaceRow{Scope: old, AccountID: hub.ReservedFor + id, ClaimedBy: id, CreatedAt: now, ReleasedAt: micros(reservedUntil)})
+		b.Insert(&namespaceRow{Scope: old, AccountID: core.ReservedFor + id, ClaimedBy: id, CreatedAt: now, ReleasedAt: micros(reservedUntil)})
 		b.Addf("UPDATE accounts SET name = ? WHERE id = ?", name, id)
 		b.Addf("UPDATE shares SET target = ? WHERE target = ?", name, old)
 
 		events := []eventRow{newEvent(ev, "", "", "", now)}
 
 		for i := range servers {
-			from := hub.Name(servers[i].Name)
-			to := hub.Name(name + "/" + from.Base())
+			from := core.Name(servers[i].Name)
+			to := core.Name(name + "/" + from.Base())
 
 			if err := s.rename(ctx, tx, b, &servers[i], to); err != nil {
 				return err
 			}
 
 			moved := ev
-			moved.Action, moved.Subject, moved.Name = hub.ActionServerRenamed, servers[i].ID, to.String()
-			moved.Before, moved.After = hub.JSON(map[string]string{"name": from.String()}), hub.JSON(map[string]string{"name": to.String()})
+			moved.Action, moved.Subject, moved.Name = core.ActionServerRenamed, servers[i].ID, to.String()
+			moved.Before, moved.After = core.JSON(map[string]string{"name": from.String()}), core.JSON(map[string]string{"name": to.String()})
 			events = append(events, newEvent(moved, "", "", "", now))
 		}
 
@@ -171,13 +171,13 @@ func (s *Store) RenameAccount(ctx context.Context, id, name string, reservedUnti
 	return explainTaken(name, err)
 }
 
-// DeleteAccount implements hub.Ownership.
-func (s *Store) DeleteAccount(ctx context.Context, id string, reservedUntil time.Time, ev hub.Event) error {
+// DeleteAccount implements core.Ownership.
+func (s *Store) DeleteAccount(ctx context.Context, id string, reservedUntil time.Time, ev core.Event) error {
 	return s.db.Tx(ctx, func(tx bun.Tx) error {
 		var owned, scopes []string
 
 		err := errors.Join(
-			tx.NewRaw("SELECT group_id FROM members WHERE account_id = ? AND role = ? ORDER BY group_id", id, string(hub.Owner)).Scan(ctx, &owned),
+			tx.NewRaw("SELECT group_id FROM members WHERE account_id = ? AND role = ? ORDER BY group_id", id, string(core.Owner)).Scan(ctx, &owned),
 			tx.NewRaw("SELECT scope FROM namespaces WHERE account_id = ?", id).Scan(ctx, &scopes))
 		if err != nil {
 			return err
@@ -195,7 +195,7 @@ func (s *Store) DeleteAccount(ctx context.Context, id string, reservedUntil time
 		}
 
 		b.Addf(`UPDATE namespaces SET account_id = ?1, released_at = CASE WHEN EXISTS (SELECT 1 FROM servers s WHERE lower(s.scope) = namespaces.scope)
-			THEN 0 ELSE ?2 END WHERE account_id = ?0`, id, hub.ReservedFor+id, micros(reservedUntil))
+			THEN 0 ELSE ?2 END WHERE account_id = ?0`, id, core.ReservedFor+id, micros(reservedUntil))
 		b.Addf("DELETE FROM members WHERE account_id = ?0 OR "+groupsOf("group_id"), id)
 		b.Addf("DELETE FROM shares WHERE "+groupsOf("holder_id"), id)
 		b.Addf("DELETE FROM records WHERE owner = ?", id)

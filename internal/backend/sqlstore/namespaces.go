@@ -8,7 +8,7 @@ import (
 	"github.com/uptrace/bun"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore/engine"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 type namespaceRow struct {
@@ -21,23 +21,23 @@ type namespaceRow struct {
 	ReleasedAt int64  `bun:"released_at"`
 }
 
-// Namespace implements hub.Namespaces.
-func (s *Store) Namespace(ctx context.Context, scope string) (*hub.Namespace, error) {
+// Namespace implements core.Namespaces.
+func (s *Store) Namespace(ctx context.Context, scope string) (*core.Namespace, error) {
 	row := new(namespaceRow)
 
 	err := s.db.One(ctx, row, "SELECT * FROM namespaces WHERE scope = ?", scope)
 	if errors.Is(err, sql.ErrNoRows) {
-		return nil, hub.Errorf(hub.NotFound, "the namespace %s has no owner", shortQuote(scope))
+		return nil, core.Errorf(core.NotFound, "the namespace %s has no owner", shortQuote(scope))
 	}
 
 	if err != nil {
 		return nil, err
 	}
 
-	return &hub.Namespace{Scope: row.Scope, AccountID: row.AccountID, ClaimedBy: row.ClaimedBy, CreatedAt: instant(row.CreatedAt)}, nil
+	return &core.Namespace{Scope: row.Scope, AccountID: row.AccountID, ClaimedBy: row.ClaimedBy, CreatedAt: instant(row.CreatedAt)}, nil
 }
 
-// NamespacesOf implements hub.Namespaces.
+// NamespacesOf implements core.Namespaces.
 func (s *Store) NamespacesOf(ctx context.Context, accountID string) ([]string, error) {
 	var out []string
 
@@ -46,8 +46,8 @@ func (s *Store) NamespacesOf(ctx context.Context, accountID string) ([]string, e
 	return out, s.db.Fail(err)
 }
 
-// ClaimNamespace implements hub.Namespaces.
-func (s *Store) ClaimNamespace(ctx context.Context, n hub.Namespace, ev hub.Event) error {
+// ClaimNamespace implements core.Namespaces.
+func (s *Store) ClaimNamespace(ctx context.Context, n core.Namespace, ev core.Event) error {
 	return s.db.Tx(ctx, func(tx bun.Tx) error {
 		now := s.stamp(0)
 
@@ -58,11 +58,11 @@ func (s *Store) ClaimNamespace(ctx context.Context, n hub.Namespace, ev hub.Even
 
 		b := engine.NewBatch(tx)
 		b.Insert(row)
-		s.appendEvents(ctx, b, newEvent(ev, hub.ActionNamespaceClaimed, n.Scope, n.Scope, now))
+		s.appendEvents(ctx, b, newEvent(ev, core.ActionNamespaceClaimed, n.Scope, n.Scope, now))
 
 		err := b.Exec(ctx)
 		if s.db.Duplicate(err) {
-			return hub.Errorf(hub.Exists, "the namespace %s is taken", shortQuote(n.Scope)).WithCause(err)
+			return core.Errorf(core.Exists, "the namespace %s is taken", shortQuote(n.Scope)).WithCause(err)
 		}
 
 		return err

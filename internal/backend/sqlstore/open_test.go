@@ -13,22 +13,22 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func TestOpenRefuses(t *testing.T) {
-	for url, want := range map[string]hub.Kind{
-		"":                            hub.Invalid,
-		"mysql://me:secret@host/db":   hub.Invalid,
-		"sqlite:":                     hub.Invalid,
-		"sqlite::memory:":             hub.Invalid,
-		"postgres://me:secret@[bad/x": hub.Invalid,
-		"postgres://me:secret@127.0.0.1:1/db?connect_timeout=2": hub.Unavailable,
-		"sqlite:" + filepath.Join(t.TempDir(), "none", "x.db"):  hub.Unavailable,
+	for url, want := range map[string]core.Kind{
+		"":                            core.Invalid,
+		"mysql://me:secret@host/db":   core.Invalid,
+		"sqlite:":                     core.Invalid,
+		"sqlite::memory:":             core.Invalid,
+		"postgres://me:secret@[bad/x": core.Invalid,
+		"postgres://me:secret@127.0.0.1:1/db?connect_timeout=2": core.Unavailable,
+		"sqlite:" + filepath.Join(t.TempDir(), "none", "x.db"):  core.Unavailable,
 	} {
 		_, err := sqlstore.Open(context.Background(), url, quiet)
-		if hub.KindOf(err) != want {
-			t.Errorf("%s: %v (%s), want %s", url, err, hub.KindOf(err), want)
+		if core.KindOf(err) != want {
+			t.Errorf("%s: %v (%s), want %s", url, err, core.KindOf(err), want)
 		}
 
 		if err != nil && strings.Contains(err.Error(), "secret") {
@@ -61,8 +61,8 @@ func TestOpenRefusesANewerSchema(t *testing.T) {
 		_, err = sqlstore.Open(context.Background(), url, quiet)
 
 		want := fmt.Sprintf("the database has schema version %d; this mcphub supports up to %d", known+2, known)
-		if hub.KindOf(err) != hub.Conflict || err.Error() != want {
-			t.Fatalf("got %v (%s)", err, hub.KindOf(err))
+		if core.KindOf(err) != core.Conflict || err.Error() != want {
+			t.Fatalf("got %v (%s)", err, core.KindOf(err))
 		}
 	}
 	t.Run("sqlite", func(t *testing.T) {
@@ -156,7 +156,7 @@ func TestPingFailsWhenClosed(t *testing.T) {
 	s := openSQLite(t)
 	s.Close()
 
-	if err := s.Ping(context.Background()); hub.KindOf(err) != hub.Unavailable {
+	if err := s.Ping(context.Background()); core.KindOf(err) != core.Unavailable {
 		t.Errorf("got %v", err)
 	}
 }
@@ -211,11 +211,11 @@ func TestBackup(t *testing.T) {
 		t.Errorf("%v %v", info, err)
 	}
 
-	if err := s.Backup(context.Background(), path); hub.KindOf(err) != hub.Exists {
+	if err := s.Backup(context.Background(), path); core.KindOf(err) != core.Exists {
 		t.Errorf("a second backup of the same name: %v", err)
 	}
 
-	if err := s.Backup(context.Background(), filepath.Join(path, "x", "y")); hub.KindOf(err) != hub.Unavailable {
+	if err := s.Backup(context.Background(), filepath.Join(path, "x", "y")); core.KindOf(err) != core.Unavailable {
 		t.Errorf("a backup to nowhere: %v", err)
 	}
 

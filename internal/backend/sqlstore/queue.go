@@ -4,11 +4,11 @@ import (
 	"context"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
-// Queue implements hub.Oversight.
-func (s *Store) Queue(ctx context.Context, limit int) ([]hub.QueuedJob, error) {
+// Queue implements core.Oversight.
+func (s *Store) Queue(ctx context.Context, limit int) ([]core.QueuedJob, error) {
 	var rows []struct {
 		jobRow
 		Name, Version string
@@ -20,15 +20,15 @@ func (s *Store) Queue(ctx context.Context, limit int) ([]hub.QueuedJob, error) {
 		return nil, s.db.Fail(err)
 	}
 
-	jobs := make([]hub.QueuedJob, len(rows))
+	jobs := make([]core.QueuedJob, len(rows))
 	for i := range rows {
-		jobs[i] = hub.QueuedJob{Job: *rows[i].hub(), Name: hub.Name(rows[i].Name), Version: rows[i].Version}
+		jobs[i] = core.QueuedJob{Job: *rows[i].hub(), Name: core.Name(rows[i].Name), Version: rows[i].Version}
 	}
 
 	return jobs, nil
 }
 
-// RetryParked implements hub.Oversight.
+// RetryParked implements core.Oversight.
 func (s *Store) RetryParked(ctx context.Context, runAt time.Time) (int64, error) {
 	res, err := s.db.Write.NewRaw("UPDATE jobs SET parked = FALSE, attempts = 0, run_at = ? WHERE parked", micros(runAt)).Exec(ctx)
 	if err != nil {

@@ -6,16 +6,16 @@ import (
 	"github.com/uptrace/bun"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore/engine"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // ratingOf reads the column security, which is 0 in older backups. It is negative for an unscanned server with severe findings.
-func ratingOf(column int) hub.Rating {
-	return hub.Rating{Known: column > 0, Points: max(-column, column-1)}
+func ratingOf(column int) core.Rating {
+	return core.Rating{Known: column > 0, Points: max(-column, column-1)}
 }
 
-// SetSecurity implements hub.Ratings.
-func (s *Store) SetSecurity(ctx context.Context, serverID, versionID string, r hub.Rating, ev hub.Event) error {
+// SetSecurity implements core.Ratings.
+func (s *Store) SetSecurity(ctx context.Context, serverID, versionID string, r core.Rating, ev core.Event) error {
 	column := -r.Points
 	if r.Known {
 		column = r.Points + 1
@@ -29,7 +29,7 @@ func (s *Store) SetSecurity(ctx context.Context, serverID, versionID string, r h
 
 		b := engine.NewBatch(tx)
 		b.Addf("UPDATE servers SET security = ? WHERE id = ?", column, serverID)
-		s.appendEvents(ctx, b, newEvent(ev, hub.ActionServerRated, serverID, hub.Name(srv.Name).String(), s.stamp(0)))
+		s.appendEvents(ctx, b, newEvent(ev, core.ActionServerRated, serverID, core.Name(srv.Name).String(), s.stamp(0)))
 
 		return b.Exec(ctx)
 	})

@@ -8,7 +8,7 @@ import (
 	"github.com/uptrace/bun"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore/engine"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 type recordRow struct {
@@ -23,20 +23,20 @@ type recordRow struct {
 	ExpiresAt int64  `bun:"expires_at"`
 }
 
-func (r *recordRow) hub() *hub.Record {
-	return &hub.Record{Kind: r.Kind, Key: r.Key, Owner: r.Owner, Data: []byte(r.Data), Revision: r.Revision,
+func (r *recordRow) hub() *core.Record {
+	return &core.Record{Kind: r.Kind, Key: r.Key, Owner: r.Owner, Data: []byte(r.Data), Revision: r.Revision,
 		CreatedAt: instant(r.CreatedAt), ExpiresAt: instant(r.ExpiresAt)}
 }
 
 const unexpired = "(expires_at = 0 OR expires_at > ?)"
 
-// Record implements hub.Records.
-func (s *Store) Record(ctx context.Context, kind, key string) (*hub.Record, error) {
+// Record implements core.Records.
+func (s *Store) Record(ctx context.Context, kind, key string) (*core.Record, error) {
 	row := new(recordRow)
 
 	err := s.db.One(ctx, row, "SELECT * FROM records WHERE kind = ? AND key = ? AND "+unexpired, kind, key, s.stamp(0))
 	if errors.Is(err, sql.ErrNoRows) {
-		return nil, hub.Errorf(hub.NotFound, "%s not found", kind) // keys can be secrets
+		return nil, core.Errorf(core.NotFound, "%s not found", kind) // keys can be secrets
 	}
 
 	if err != nil {
@@ -46,10 +46,10 @@ func (s *Store) Record(ctx context.Context, kind, key string) (*hub.Record, erro
 	return row.hub(), nil
 }
 
-// Records implements hub.Records.
-func (s *Store) Records(ctx context.Context, q hub.RecordQuery) ([]*hub.Record, error) {
+// Records implements core.Records.
+func (s *Store) Records(ctx context.Context, q core.RecordQuery) ([]*core.Record, error) {
 	if q.Limit < 1 {
-		return nil, hub.Errorf(hub.Invalid, "a page of records needs a limit")
+		return nil, core.Errorf(core.Invalid, "a page of records needs a limit")
 	}
 
 	if !engine.Storable(q.Owner, q.After) {
@@ -73,7 +73,7 @@ func (s *Store) Records(ctx context.Context, q hub.RecordQuery) ([]*hub.Record, 
 		return nil, s.db.Fail(err)
 	}
 
-	out := make([]*hub.Record, len(rows))
+	out := make([]*core.Record, len(rows))
 	for i := range rows {
 		out[i] = rows[i].hub()
 	}
@@ -81,8 +81,8 @@ func (s *Store) Records(ctx context.Context, q hub.RecordQuery) ([]*hub.Record, 
 	return out, nil
 }
 
-// WriteRecords implements hub.Records.
-func (s *Store) WriteRecords(ctx context.Context, ev hub.Event, changes ...hub.RecordChange) error {
+// WriteRecords implements core.Records.
+func (s *Store) WriteRecords(ctx context.Context, ev core.Event, changes ...core.RecordChange) error {
 	return s.db.Tx(ctx, func(tx bun.Tx) error {
 		if err := s.changeRecords(ctx, tx, changes); err != nil {
 			return err
@@ -93,7 +93,7 @@ func (s *Store) WriteRecords(ctx context.Context, ev hub.Event, changes ...hub.R
 }
 
 // finish appends an event, if it has an action, and runs the statements.
-func (s *Store) finish(ctx context.Context, b *engine.Batch, ev hub.Event) error {
+func (s *Store) finish(ctx context.Context, b *engine.Batch, ev core.Event) error {
 	if ev.Action != "" {
 		s.appendEvents(ctx, b, newEvent(ev, "", "", "", s.stamp(0)))
 	}
@@ -101,10 +101,10 @@ func (s *Store) finish(ctx context.Context, b *engine.Batch, ev hub.Event) error
 	return b.Exec(ctx)
 }
 
-func (s *Store) changeRecords(ctx context.Context, tx bun.Tx, changes []hub.RecordChange) error {
+func (s *Store) changeRecords(ctx context.Context, tx bun.Tx, changes []core.RecordChange) error {
 	for _, c := range changes {
 		if !engine.Storable(c.Key, c.Owner) {
-			return hub.Errorf(hub.Invalid, "the key of the %s is not text", c.Kind)
+			return core.Errorf(core.Invalid, "the key of the %s is not text", c.Kind)
 		}
 
 		res, err := recordQuery(tx, c, s.stamp(0)).Exec(ctx)
@@ -116,16 +116,16 @@ func (s *Store) changeRecords(ctx context.Context, tx bun.Tx, changes []hub.Reco
 		case err != nil:
 			return err
 		case n == 0 && c.Revision == 0:
-			return hub.Errorf(hub.Exists, "this %s already exists", c.Kind)
+			return core.Errorf(core.Exists, "this %s already exists", c.Kind)
 		case n == 0:
-			return hub.Errorf(hub.Conflict, "the %s was changed in the meantime", c.Kind).WithHint("try again")
+			return core.Errorf(core.Conflict, "the %s was changed in the meantime", c.Kind).WithHint("try again")
 		}
 	}
 
 	return nil
 }
 
-func recordQuery(tx bun.Tx, c hub.RecordChange, now int64) *bun.RawQuery {
+func recordQuery(tx bun.Tx, c core.RecordChange, now int64) *bun.RawQuery {
 	switch {
 	case c.Delete:
 		return tx.NewRaw("DELETE FROM records WHERE kind = ? AND key = ? AND revision = ?", c.Kind, c.Key, c.Revision)
@@ -140,7 +140,7 @@ func recordQuery(tx bun.Tx, c hub.RecordChange, now int64) *bun.RawQuery {
 		c.Kind, c.Key, c.Owner, string(c.Data), now, micros(c.ExpiresAt))
 }
 
-// PurgeExpired implements hub.Records.
+// PurgeExpired implements core.Records.
 func (s *Store) PurgeExpired(ctx context.Context) error {
 	return s.db.Tx(ctx, func(tx bun.Tx) error {
 		b := engine.NewBatch(tx)

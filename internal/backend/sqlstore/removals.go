@@ -8,7 +8,7 @@ import (
 	"github.com/uptrace/bun"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore/engine"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // decisions are the decisions of this hub about a mirrored server. They are read from the event log: events about a
@@ -26,12 +26,12 @@ type decision struct {
 }
 
 // strictness orders states by how much they restrict.
-func strictness(s hub.State) int {
-	return slices.Index([]hub.State{hub.Published, hub.Deprecated, hub.Yanked, hub.Unpublished, hub.Quarantined}, s)
+func strictness(s core.State) int {
+	return slices.Index([]core.State{core.Published, core.Deprecated, core.Yanked, core.Unpublished, core.Quarantined}, s)
 }
 
 // withdrawn reports whether a version was available before and is not any more.
-func withdrawn(s hub.State) bool { return s.Visible() && !s.Resolvable() }
+func withdrawn(s core.State) bool { return s.Visible() && !s.Resolvable() }
 
 // decisionsOn reads the decisions about a server.
 func (s *Store) decisionsOn(ctx context.Context, db bun.IDB, serverID string) (decisions, error) {
@@ -45,7 +45,7 @@ func (s *Store) decisionsOn(ctx context.Context, db bun.IDB, serverID string) (d
 		return d, err
 	}
 
-	states := map[string]hub.State{}
+	states := map[string]core.State{}
 
 	for _, e := range events {
 		var after versionEvent
@@ -73,7 +73,7 @@ func (s *Store) decisionsOn(ctx context.Context, db bun.IDB, serverID string) (d
 	return d, nil
 }
 
-func anyOffered(states map[string]hub.State) bool {
+func anyOffered(states map[string]core.State) bool {
 	for _, state := range states {
 		if state.Resolvable() {
 			return true
@@ -85,7 +85,7 @@ func anyOffered(states map[string]hub.State) bool {
 
 // overriding returns the decision that overrides the state of a version at its source, or nil. offered: the server has
 // an installable version. id is "" for a new version.
-func (d decisions) overriding(id string, said hub.State, offered bool) *decision {
+func (d decisions) overriding(id string, said core.State, offered bool) *decision {
 	if last, ok := d.byVersion[id]; ok && strictness(last.State) > strictness(said) {
 		return &last
 	}
@@ -95,25 +95,25 @@ func (d decisions) overriding(id string, said hub.State, offered bool) *decision
 	}
 
 	all := *d.removed
-	if all.State == hub.Unpublished { // a decision about a single version
-		all.State = hub.Yanked
+	if all.State == core.Unpublished { // a decision about a single version
+		all.State = core.Yanked
 	}
 
 	return &all
 }
 
-// Removals implements hub.Removals.
-func (s *Store) Removals(ctx context.Context) ([]hub.Removal, error) {
+// Removals implements core.Removals.
+func (s *Store) Removals(ctx context.Context) ([]core.Removal, error) {
 	var servers []serverRow
 
 	err := s.db.Read.NewRaw(`SELECT * FROM servers WHERE id IN (SELECT v.server_id FROM events e JOIN versions v ON v.id = e.subject
 		WHERE v.mirrored AND e.action IN (?)) ORDER BY name`,
-		bun.List([]string{hub.ActionOf(hub.Yanked), hub.ActionOf(hub.Quarantined), hub.ActionOf(hub.Unpublished)})).Scan(ctx, &servers)
+		bun.List([]string{core.ActionOf(core.Yanked), core.ActionOf(core.Quarantined), core.ActionOf(core.Unpublished)})).Scan(ctx, &servers)
 	if err != nil {
 		return nil, s.db.Fail(err)
 	}
 
-	var out []hub.Removal
+	var out []core.Removal
 
 	for _, srv := range servers {
 		r, err := s.removal(ctx, &srv)
@@ -129,8 +129,8 @@ func (s *Store) Removals(ctx context.Context) ([]hub.Removal, error) {
 	return out, nil
 }
 
-func (s *Store) removal(ctx context.Context, srv *serverRow) (hub.Removal, error) {
-	r := hub.Removal{ServerID: srv.ID, Name: hub.Name(srv.Name)}
+func (s *Store) removal(ctx context.Context, srv *serverRow) (core.Removal, error) {
+	r := core.Removal{ServerID: srv.ID, Name: core.Name(srv.Name)}
 
 	d, err := s.decisionsOn(ctx, s.db.Read, srv.ID)
 	if err != nil {
@@ -150,7 +150,7 @@ func (s *Store) removal(ctx context.Context, srv *serverRow) (hub.Removal, error
 		made, decided := d.byVersion[v.ID]
 
 		decided = decided && withdrawn(made.State)
-		switch offered := hub.State(v.State).Resolvable(); {
+		switch offered := core.State(v.State).Resolvable(); {
 		case offered && (decided || r.Whole):
 			r.Back = append(r.Back, v.Version)
 		case !offered && decided:
@@ -171,8 +171,8 @@ func (s *Store) removal(ctx context.Context, srv *serverRow) (hub.Removal, error
 	return r, nil
 }
 
-// Allow implements hub.Removals.
-func (s *Store) Allow(ctx context.Context, serverID string, ev hub.Event) (allowed []string, err error) {
+// Allow implements core.Removals.
+func (s *Store) Allow(ctx context.Context, serverID string, ev core.Event) (allowed []string, err error) {
 	err = s.db.Tx(ctx, func(tx bun.Tx) error {
 		srv, err := s.lockServer(ctx, tx, serverID)
 		if err != nil {
@@ -180,7 +180,7 @@ func (s *Store) Allow(ctx context.Context, serverID string, ev hub.Event) (allow
 		}
 
 		if srv == nil {
-			return hub.Errorf(hub.NotFound, "no server with the ID %s", shortQuote(serverID))
+			return core.Errorf(core.NotFound, "no server with the ID %s", shortQuote(serverID))
 		}
 
 		d, err := s.decisionsOn(ctx, tx, serverID)
@@ -220,13 +220,13 @@ func (s *Store) Allow(ctx context.Context, serverID string, ev hub.Event) (allow
 
 // offerAgain publishes a version of a mirrored server in any state. As in an import, the state at its source counts,
 // and the next import applies it. For a version that an import already restored, only the decision changes.
-func (s *Store) offerAgain(ctx context.Context, tx bun.Tx, srv *serverRow, v *versionRow, ev hub.Event) (eventRow, error) {
+func (s *Store) offerAgain(ctx context.Context, tx bun.Tx, srv *serverRow, v *versionRow, ev core.Event) (eventRow, error) {
 	c := &change{tx: tx, b: engine.NewBatch(tx), now: s.stamp(max(srv.UpdatedAt, v.UpdatedAt)), srv: srv}
-	before := versionEvent{VersionID: v.ID, Version: v.Version, State: hub.State(v.State), Message: v.Message, Replacement: v.Replacement}
+	before := versionEvent{VersionID: v.ID, Version: v.Version, State: core.State(v.State), Message: v.Message, Replacement: v.Replacement}
 
 	after := before
 	if withdrawn(before.State) {
-		after = versionEvent{VersionID: v.ID, Version: v.Version, State: hub.Published}
+		after = versionEvent{VersionID: v.ID, Version: v.Version, State: core.Published}
 		v.State, v.Message, v.Replacement, v.StatusChangedAt = string(after.State), "", "", c.now
 	}
 
@@ -238,5 +238,5 @@ func (s *Store) offerAgain(ctx context.Context, tx bun.Tx, srv *serverRow, v *ve
 
 	ev.Before, ev.After, ev.Subject = before.json(), after.json(), v.ID
 
-	return newEvent(ev, hub.ActionOf(after.State), v.ID, hub.Name(srv.Name).String()+" "+v.Version, c.now), c.b.Exec(ctx)
+	return newEvent(ev, core.ActionOf(after.State), v.ID, core.Name(srv.Name).String()+" "+v.Version, c.now), c.b.Exec(ctx)
 }

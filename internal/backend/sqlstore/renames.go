@@ -6,13 +6,13 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore/engine"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
-// formerOwner is true if the namespace n is a former name of the account a. The ID starts after hub.ReservedFor.
-const formerOwner = `a.id = substr(n.account_id, 10) AND n.account_id = '` + hub.ReservedFor + `' || a.id`
+// formerOwner is true if the namespace n is a former name of the account a. The ID starts after core.ReservedFor.
+const formerOwner = `a.id = substr(n.account_id, 10) AND n.account_id = '` + core.ReservedFor + `' || a.id`
 
-// CurrentNames implements hub.Renames.
+// CurrentNames implements core.Renames.
 func (s *Store) CurrentNames(ctx context.Context, names ...string) ([]string, error) {
 	out := slices.Clone(names)
 
@@ -21,7 +21,7 @@ func (s *Store) CurrentNames(ctx context.Context, names ...string) ([]string, er
 
 		for _, name := range part {
 			if scope, _, isServer := strings.Cut(name, "/"); isServer && engine.Storable(name) {
-				keys = append(keys, hub.Name(name).Claim(), strings.ToLower(scope))
+				keys = append(keys, core.Name(name).Claim(), strings.ToLower(scope))
 			} else if engine.Storable(name) {
 				keys = append(keys, strings.ToLower(name))
 			}
@@ -35,7 +35,7 @@ func (s *Store) CurrentNames(ctx context.Context, names ...string) ([]string, er
 		for i, name := range part {
 			scope, base, isServer := strings.Cut(name, "/")
 
-			switch server, namespace := today[hub.Name(name).Claim()], today[strings.ToLower(scope)]; {
+			switch server, namespace := today[core.Name(name).Claim()], today[strings.ToLower(scope)]; {
 			case server != "":
 				part[i] = server
 			case namespace != "" && isServer:
@@ -78,14 +78,14 @@ func (s *Store) renamed(ctx context.Context, keys []string) (map[string]string, 
 	return today, s.db.Fail(rows.Err())
 }
 
-// FormerNames implements hub.Renames.
+// FormerNames implements core.Renames.
 func (s *Store) FormerNames(ctx context.Context, name string) ([]string, error) {
 	var scopes, claims []string
 
 	scope, base, isServer := strings.Cut(name, "/")
 
 	err := s.db.Read.NewRaw(`SELECT n.scope FROM accounts a JOIN namespaces n ON n.account_id = ? || a.id WHERE a.name = ? ORDER BY 1`,
-		hub.ReservedFor, strings.ToLower(scope)).Scan(ctx, &scopes)
+		core.ReservedFor, strings.ToLower(scope)).Scan(ctx, &scopes)
 	if err != nil || !isServer {
 		return scopes, s.db.Fail(err)
 	}
@@ -93,7 +93,7 @@ func (s *Store) FormerNames(ctx context.Context, name string) ([]string, error) 
 	err = s.db.Read.NewRaw("SELECT claim FROM redirects WHERE server_id IN (SELECT id FROM servers WHERE name = ?)", name).Scan(ctx, &claims)
 
 	for _, former := range scopes {
-		claims = append(claims, hub.Name(former+"/"+base).Claim())
+		claims = append(claims, core.Name(former+"/"+base).Claim())
 	}
 
 	slices.Sort(claims)

@@ -5,10 +5,10 @@ import (
 
 	"github.com/uptrace/bun"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
-// facts are the columns of hub.LatestFacts, which versions have and servers copy.
+// facts are the columns of core.LatestFacts, which versions have and servers copy.
 type facts struct {
 	PackageTypes list   `bun:"package_types"`
 	Transports   list   `bun:"transports"`
@@ -18,12 +18,12 @@ type facts struct {
 	Prompts      int    `bun:"prompts"`
 }
 
-func factsOf(f hub.LatestFacts) facts {
+func factsOf(f core.LatestFacts) facts {
 	return facts{f.PackageTypes, f.Transports, f.Runtime, f.Tools, f.Resources, f.Prompts}
 }
 
-func (f facts) hub() hub.LatestFacts {
-	return hub.LatestFacts{PackageTypes: f.PackageTypes, Transports: f.Transports, Runtime: f.Runtime,
+func (f facts) hub() core.LatestFacts {
+	return core.LatestFacts{PackageTypes: f.PackageTypes, Transports: f.Transports, Runtime: f.Runtime,
 		Tools: f.Tools, Resources: f.Resources, Prompts: f.Prompts}
 }
 
@@ -57,7 +57,7 @@ type serverRow struct {
 	Security      int    `bun:"security"`
 }
 
-func newServerRow(s *hub.Server, now int64) *serverRow {
+func newServerRow(s *core.Server, now int64) *serverRow {
 	r := &serverRow{ID: s.ID, Name: string(s.Name), Claim: s.Name.Claim(), HoldsClaim: true, Scope: s.Name.Scope(),
 		Origin: s.Origin, Restriction: string(s.Restriction), Installs: s.Installs, DistTags: s.DistTags, CreatedAt: micros(s.CreatedAt), UpdatedAt: now}
 	if r.CreatedAt == 0 {
@@ -72,18 +72,18 @@ func newServerRow(s *hub.Server, now int64) *serverRow {
 // displayColumns are the facts that owners can change and new latest versions replace. display sets them.
 var displayColumns = []string{"title", "description", "license", "homepage", "repository", "keywords", "categories", "icon", "score"}
 
-func (r *serverRow) display(s *hub.Server) {
+func (r *serverRow) display(s *core.Server) {
 	r.Title, r.Description, r.License, r.Homepage, r.Repository = s.Title, s.Description, s.License, s.Homepage, s.Repository
 	r.Keywords, r.Categories, r.Icon, r.Score = s.Keywords, s.Categories, s.Icon, s.Score
 }
 
-func (r *serverRow) hub() *hub.Server {
+func (r *serverRow) hub() *core.Server {
 	latest := r.Latest.hub()
-	latest.VersionID, latest.Version, latest.State = r.LatestID, r.LatestVersion, hub.State(r.LatestState)
+	latest.VersionID, latest.Version, latest.State = r.LatestID, r.LatestVersion, core.State(r.LatestState)
 
-	return &hub.Server{ID: r.ID, Name: hub.Name(r.Name), Title: r.Title, Description: r.Description, License: r.License,
+	return &core.Server{ID: r.ID, Name: core.Name(r.Name), Title: r.Title, Description: r.Description, License: r.License,
 		Homepage: r.Homepage, Repository: r.Repository, Keywords: r.Keywords, Categories: r.Categories, Icon: r.Icon,
-		Origin: r.Origin, Restriction: hub.Visibility(r.Restriction), Latest: latest, Installs: r.Installs, Score: r.Score, Security: ratingOf(r.Security), DistTags: r.DistTags,
+		Origin: r.Origin, Restriction: core.Visibility(r.Restriction), Latest: latest, Installs: r.Installs, Score: r.Score, Security: ratingOf(r.Security), DistTags: r.DistTags,
 		CreatedAt: instant(r.CreatedAt), UpdatedAt: instant(r.UpdatedAt)}
 }
 
@@ -135,18 +135,18 @@ type textRow struct {
 }
 
 // isVisible returns the value of the column shown for a state.
-func isVisible(s hub.State) int {
+func isVisible(s core.State) int {
 	switch {
 	case !s.Visible():
 		return 0
-	case s.Status() == hub.StatusDeleted:
+	case s.Status() == core.StatusDeleted:
 		return 1
 	}
 
 	return 2
 }
 
-func newVersionRow(v *hub.Version) (*versionRow, error) {
+func newVersionRow(v *core.Version) (*versionRow, error) {
 	r := &versionRow{ID: v.ID, ServerID: v.ServerID, Name: string(v.Name), Version: v.Version, State: string(v.State),
 		Shown: isVisible(v.State), Mirrored: v.Mirrored, CreatedAt: micros(v.CreatedAt), PublishedAt: micros(v.PublishedAt),
 		UpdatedAt: micros(v.UpdatedAt), StatusChangedAt: micros(v.StatusChangedAt), PublishedBy: v.PublishedBy,
@@ -160,7 +160,7 @@ func newVersionRow(v *hub.Version) (*versionRow, error) {
 	if len(v.Capabilities) > 0 {
 		b, err := json.Marshal(v.Capabilities)
 		if err != nil {
-			return nil, hub.Errorf(hub.Invalid, "the capabilities of %s %s cannot be encoded as JSON", v.Name, v.Version).WithCause(err)
+			return nil, core.Errorf(core.Invalid, "the capabilities of %s %s cannot be encoded as JSON", v.Name, v.Version).WithCause(err)
 		}
 
 		r.Capabilities = b
@@ -182,9 +182,9 @@ func (r *versionRow) texts() *textRow {
 	return &textRow{VersionID: r.ID, FullText: r.FullText, Manifest: r.Manifest, Capabilities: r.Capabilities, Readme: r.Readme}
 }
 
-func (r *versionRow) hub() (*hub.Version, error) {
-	v := &hub.Version{ID: r.ID, ServerID: r.ServerID, Name: hub.Name(r.Name), Version: r.Version, State: hub.State(r.State),
-		Message: r.Message, Replacement: r.Replacement, Format: hub.Format(r.Format), Manifest: r.Manifest,
+func (r *versionRow) hub() (*core.Version, error) {
+	v := &core.Version{ID: r.ID, ServerID: r.ServerID, Name: core.Name(r.Name), Version: r.Version, State: core.State(r.State),
+		Message: r.Message, Replacement: r.Replacement, Format: core.Format(r.Format), Manifest: r.Manifest,
 		ManifestDigest: r.ManifestDigest, ServerJSON: r.ServerJSON, FullText: r.FullText, Readme: string(r.Readme),
 		Facts: r.Facts.hub(), Latest: r.Latest, Mirrored: r.Mirrored, PublishedBy: r.PublishedBy, Publisher: r.Publisher,
 		CreatedAt: instant(r.CreatedAt), PublishedAt: instant(r.PublishedAt), UpdatedAt: instant(r.UpdatedAt),
@@ -192,7 +192,7 @@ func (r *versionRow) hub() (*hub.Version, error) {
 
 	v.Facts.Version = r.Version
 	if r.BundleDigest != "" {
-		v.Bundle = &hub.Bundle{Digest: r.BundleDigest, Integrity: r.BundleIntegrity, Size: r.BundleSize, Files: r.BundleFiles}
+		v.Bundle = &core.Bundle{Digest: r.BundleDigest, Integrity: r.BundleIntegrity, Size: r.BundleSize, Files: r.BundleFiles}
 	}
 
 	if len(r.Capabilities) > 0 {
@@ -204,13 +204,13 @@ func (r *versionRow) hub() (*hub.Version, error) {
 	return v, nil
 }
 
-func (r *versionRow) key() hub.VersionKey {
-	return hub.VersionKey{ID: r.ID, Version: r.Version, State: hub.State(r.State), PublishedAt: instant(r.PublishedAt), Mirrored: r.Mirrored}
+func (r *versionRow) key() core.VersionKey {
+	return core.VersionKey{ID: r.ID, Version: r.Version, State: core.State(r.State), PublishedAt: instant(r.PublishedAt), Mirrored: r.Mirrored}
 }
 
 // render updates the _meta of the official API after a change.
 func (r *versionRow) render(origin string) error {
-	r.Shown = isVisible(hub.State(r.State))
+	r.Shown = isVisible(core.State(r.State))
 	if r.Shown == 0 {
 		r.MetaJSON = []byte{}
 		return nil
@@ -224,7 +224,7 @@ func (r *versionRow) render(origin string) error {
 		return err
 	}
 
-	r.MetaJSON = hub.RenderMeta(v, origin)
+	r.MetaJSON = core.RenderMeta(v, origin)
 
 	return nil
 }

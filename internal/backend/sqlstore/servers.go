@@ -11,11 +11,11 @@ import (
 	"github.com/uptrace/bun"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore/engine"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
-// Server implements hub.Servers.
-func (s *Store) Server(ctx context.Context, ref string) (*hub.Server, error) {
+// Server implements core.Servers.
+func (s *Store) Server(ctx context.Context, ref string) (*core.Server, error) {
 	row := new(serverRow)
 	find := func(where string, by string) error {
 		return s.db.One(ctx, row, "SELECT * FROM servers WHERE "+where, by)
@@ -25,27 +25,27 @@ func (s *Store) Server(ctx context.Context, ref string) (*hub.Server, error) {
 	if _, bad := uuid.Parse(ref); bad == nil {
 		err = find("id = ?", ref)
 	} else if err = find("name = ?", ref); errors.Is(err, sql.ErrNoRows) { // most callers use the stored spelling
-		err = find("claim = ? AND holds_claim", hub.Name(ref).Claim())
+		err = find("claim = ? AND holds_claim", core.Name(ref).Claim())
 		if errors.Is(err, sql.ErrNoRows) {
-			err = find("id = (SELECT server_id FROM redirects WHERE claim = ?)", hub.Name(ref).Claim())
+			err = find("id = (SELECT server_id FROM redirects WHERE claim = ?)", core.Name(ref).Claim())
 		}
 	}
 
 	switch {
-	case err == nil && row.seenBy(hub.ViewerOf(ctx)):
+	case err == nil && row.seenBy(core.ViewerOf(ctx)):
 		return row.hub(), nil
 	case err != nil && !errors.Is(err, sql.ErrNoRows):
 		return nil, err
 	}
 
-	return nil, hub.Errorf(hub.NotFound, "server %s not found", shortQuote(ref)).
+	return nil, core.Errorf(core.NotFound, "server %s not found", shortQuote(ref)).
 		WithHint("search for it; names are @scope/name or a reverse domain, such as io.github.acme/db")
 }
 
-// List implements hub.Servers.
-func (s *Store) List(ctx context.Context, q hub.ServerQuery) ([]*hub.Server, error) {
+// List implements core.Servers.
+func (s *Store) List(ctx context.Context, q core.ServerQuery) ([]*core.Server, error) {
 	if q.Limit < 1 || q.Limit > 101 {
-		return nil, hub.Errorf(hub.Invalid, "invalid limit %d: use 1 to 101 servers", q.Limit)
+		return nil, core.Errorf(core.Invalid, "invalid limit %d: use 1 to 101 servers", q.Limit)
 	}
 
 	if !engine.Storable(q.Scope, q.PackageType, q.Transport, q.Runtime, q.License, q.Category, q.Keyword) {
@@ -54,7 +54,7 @@ func (s *Store) List(ctx context.Context, q hub.ServerQuery) ([]*hub.Server, err
 
 	rows := make([]serverRow, 0, q.Limit)
 
-	sel := s.db.Read.NewSelect().Model(&rows).Where("s.latest_id <> ''").Where("s.latest_state <> ?", string(hub.Unpublished)).Limit(int64(q.Limit))
+	sel := s.db.Read.NewSelect().Model(&rows).Where("s.latest_id <> ''").Where("s.latest_state <> ?", string(core.Unpublished)).Limit(int64(q.Limit))
 	if err := order(sel, q); err != nil {
 		return nil, err
 	}
@@ -69,8 +69,8 @@ func (s *Store) List(ctx context.Context, q hub.ServerQuery) ([]*hub.Server, err
 	return serversOf(rows), nil
 }
 
-func serversOf(rows []serverRow) []*hub.Server {
-	out := make([]*hub.Server, len(rows))
+func serversOf(rows []serverRow) []*core.Server {
+	out := make([]*core.Server, len(rows))
 	for i := range rows {
 		out[i] = rows[i].hub()
 	}
@@ -78,8 +78,8 @@ func serversOf(rows []serverRow) []*hub.Server {
 	return out
 }
 
-// ServersByID implements hub.Servers.
-func (s *Store) ServersByID(ctx context.Context, ids []string) ([]*hub.Server, error) {
+// ServersByID implements core.Servers.
+func (s *Store) ServersByID(ctx context.Context, ids []string) ([]*core.Server, error) {
 	if err := atMost100(ids); err != nil || len(ids) == 0 {
 		return nil, err
 	}
@@ -89,18 +89,18 @@ func (s *Store) ServersByID(ctx context.Context, ids []string) ([]*hub.Server, e
 	return s.servers(ctx, "SELECT * FROM servers WHERE id IN "+in, args)
 }
 
-// InRepositories implements hub.Matches.
-func (s *Store) InRepositories(ctx context.Context, keys []string) ([]*hub.Server, error) {
+// InRepositories implements core.Matches.
+func (s *Store) InRepositories(ctx context.Context, keys []string) ([]*core.Server, error) {
 	if err := atMost100(keys); err != nil || len(keys) == 0 {
 		return nil, err
 	}
 
 	in, args := anyOf(keys)
 
-	return s.servers(ctx, "SELECT * FROM servers WHERE repository <> '' AND lower(repository) IN "+in+" ORDER BY name LIMIT ?", append(args, hub.MaxInRepositories))
+	return s.servers(ctx, "SELECT * FROM servers WHERE repository <> '' AND lower(repository) IN "+in+" ORDER BY name LIMIT ?", append(args, core.MaxInRepositories))
 }
 
-func (s *Store) servers(ctx context.Context, query string, args []any) ([]*hub.Server, error) {
+func (s *Store) servers(ctx context.Context, query string, args []any) ([]*core.Server, error) {
 	found, err := s.db.Query(ctx, query, args...)
 	if err != nil {
 		return nil, err
@@ -112,13 +112,13 @@ func (s *Store) servers(ctx context.Context, query string, args []any) ([]*hub.S
 		return nil, s.db.Fail(err)
 	}
 
-	viewer := hub.ViewerOf(ctx)
+	viewer := core.ViewerOf(ctx)
 
 	return serversOf(slices.DeleteFunc(rows, func(r serverRow) bool { return !r.seenBy(viewer) })), nil
 }
 
-// Standings implements hub.Matches.
-func (s *Store) Standings(ctx context.Context, ids []string) (map[string]hub.Standing, error) {
+// Standings implements core.Matches.
+func (s *Store) Standings(ctx context.Context, ids []string) (map[string]core.Standing, error) {
 	if err := atMost100(ids); err != nil || len(ids) == 0 {
 		return nil, err
 	}
@@ -131,19 +131,19 @@ func (s *Store) Standings(ctx context.Context, ids []string) (map[string]hub.Sta
 	}
 	defer rows.Close()
 
-	out := make(map[string]hub.Standing, len(ids))
+	out := make(map[string]core.Standing, len(ids))
 
 	for rows.Next() {
 		var (
 			id, state string
-			st        hub.Standing
+			st        core.Standing
 			security  int
 		)
 		if err := rows.Scan(&id, &st.Score, &st.Installs, &state, &security); err != nil {
 			return nil, s.db.Fail(err)
 		}
 
-		st.Deprecated, st.Security = state == string(hub.Deprecated), ratingOf(security)
+		st.Deprecated, st.Security = state == string(core.Deprecated), ratingOf(security)
 		out[id] = st
 	}
 
@@ -168,14 +168,14 @@ func anyOf[T ~string](ids []T) (string, []any) {
 
 func atMost100[T ~string](ids []T) error {
 	if len(ids) > 100 {
-		return hub.Errorf(hub.Invalid, "%d records; at most 100 are allowed", len(ids))
+		return core.Errorf(core.Invalid, "%d records; at most 100 are allowed", len(ids))
 	}
 
 	return nil
 }
 
 // order sorts the list and continues after q.After. Each order has a matching index.
-func order(sel *bun.SelectQuery, q hub.ServerQuery) error {
+func order(sel *bun.SelectQuery, q core.ServerQuery) error {
 	var (
 		column string
 		after  int64
@@ -185,7 +185,7 @@ func order(sel *bun.SelectQuery, q hub.ServerQuery) error {
 	}
 
 	switch q.Sort {
-	case hub.SortName, "":
+	case core.SortName, "":
 		if q.After != nil {
 			sel.Where("s.name > ?", q.After.Name)
 		}
@@ -193,7 +193,7 @@ func order(sel *bun.SelectQuery, q hub.ServerQuery) error {
 		sel.OrderExpr("s.name")
 
 		return nil
-	case hub.SortUpdated:
+	case core.SortUpdated:
 		column = "s.updated_at"
 
 		if q.After != nil {
@@ -203,12 +203,12 @@ func order(sel *bun.SelectQuery, q hub.ServerQuery) error {
 		if !q.AsOf.IsZero() {
 			sel.Where("s.updated_at <= ?", micros(q.AsOf))
 		}
-	case hub.SortInstalls:
+	case core.SortInstalls:
 		column = "s.installs"
-	case hub.SortScore:
+	case core.SortScore:
 		column = "s.score"
 	default:
-		return hub.Errorf(hub.Invalid, "unknown sort order %q", q.Sort).WithHint("sort by name, updated, installs or score")
+		return core.Errorf(core.Invalid, "unknown sort order %q", q.Sort).WithHint("sort by name, updated, installs or score")
 	}
 
 	if q.After != nil {
@@ -221,7 +221,7 @@ func order(sel *bun.SelectQuery, q hub.ServerQuery) error {
 	return nil
 }
 
-func (s *Store) filter(sel *bun.SelectQuery, q hub.ServerQuery) {
+func (s *Store) filter(sel *bun.SelectQuery, q core.ServerQuery) {
 	equal := func(column, value string) {
 		if value != "" {
 			sel.Where("? = ?", bun.Safe(column), value)
@@ -250,8 +250,8 @@ func (s *Store) filter(sel *bun.SelectQuery, q hub.ServerQuery) {
 	}
 }
 
-// Save implements hub.Servers.
-func (s *Store) Save(ctx context.Context, srv *hub.Server, ev hub.Event) error {
+// Save implements core.Servers.
+func (s *Store) Save(ctx context.Context, srv *core.Server, ev core.Event) error {
 	var updated int64
 
 	err := s.db.Tx(ctx, func(tx bun.Tx) error {
@@ -266,13 +266,13 @@ func (s *Store) Save(ctx context.Context, srv *hub.Server, ev hub.Event) error {
 			row := newServerRow(srv, s.stamp(0))
 			updated = row.UpdatedAt
 			b.Insert(row)
-			s.appendEvents(ctx, b, newEvent(ev, hub.ActionServerCreated, srv.ID, srv.Name.String(), updated))
+			s.appendEvents(ctx, b, newEvent(ev, core.ActionServerCreated, srv.ID, srv.Name.String(), updated))
 		} else {
 			updated = s.stamp(old.UpdatedAt)
 			old.display(srv)
 			old.UpdatedAt = updated
 			b.Add(tx.NewUpdate().Model(old).Column(displayColumns...).Column("updated_at").WherePK())
-			s.appendEvents(ctx, b, newEvent(ev, hub.ActionServerUpdated, srv.ID, srv.Name.String(), updated))
+			s.appendEvents(ctx, b, newEvent(ev, core.ActionServerUpdated, srv.ID, srv.Name.String(), updated))
 		}
 
 		if err = b.Exec(ctx); s.db.Duplicate(err) {
@@ -300,13 +300,13 @@ func (s *Store) lockServer(ctx context.Context, tx bun.Tx, id string) (*serverRo
 	return row, err
 }
 
-func nameTaken(name hub.Name, cause error) error {
-	return hub.Errorf(hub.Exists, "the name %s is taken", name).
+func nameTaken(name core.Name, cause error) error {
+	return core.Errorf(core.Exists, "the name %s is taken", name).
 		WithHint("names must differ in more than case, '-', '_' or '.'; choose another one").WithCause(cause)
 }
 
-// SetTags implements hub.Servers.
-func (s *Store) SetTags(ctx context.Context, serverID string, set map[string]string, ev hub.Event) error {
+// SetTags implements core.Servers.
+func (s *Store) SetTags(ctx context.Context, serverID string, set map[string]string, ev core.Event) error {
 	return s.db.Tx(ctx, func(tx bun.Tx) error {
 		srv, err := s.lockServer(ctx, tx, serverID)
 		if err != nil {
@@ -314,7 +314,7 @@ func (s *Store) SetTags(ctx context.Context, serverID string, set map[string]str
 		}
 
 		if srv == nil {
-			return hub.Errorf(hub.NotFound, "no server with the ID %s", shortQuote(serverID))
+			return core.Errorf(core.NotFound, "no server with the ID %s", shortQuote(serverID))
 		}
 
 		var want []string
@@ -336,7 +336,7 @@ func (s *Store) SetTags(ctx context.Context, serverID string, set map[string]str
 
 			for _, v := range want {
 				if !slices.Contains(have, v) {
-					return versionNotFound(hub.Name(srv.Name), v)
+					return versionNotFound(core.Name(srv.Name), v)
 				}
 			}
 		}
@@ -344,18 +344,18 @@ func (s *Store) SetTags(ctx context.Context, serverID string, set map[string]str
 		now := s.stamp(srv.UpdatedAt)
 		b := engine.NewBatch(tx)
 		b.Addf("UPDATE servers SET dist_tags = ?, updated_at = ? WHERE id = ?", tags(set), now, serverID)
-		s.appendEvents(ctx, b, newEvent(ev, hub.ActionServerUpdated, serverID, hub.Name(srv.Name).String(), now))
+		s.appendEvents(ctx, b, newEvent(ev, core.ActionServerUpdated, serverID, core.Name(srv.Name).String(), now))
 
 		return b.Exec(ctx)
 	})
 }
 
-// CountServers implements hub.Servers.
+// CountServers implements core.Servers.
 func (s *Store) CountServers(ctx context.Context) (servers, versions int64, err error) {
 	cond, args := seen(ctx, "name", "name")
 
 	rows, err := s.db.Query(ctx, "SELECT (SELECT count(*) FROM servers WHERE latest_id <> '' AND latest_state <> ? AND "+cond+
-		"), (SELECT count(*) FROM versions WHERE shown >= 1 AND "+cond+")", slices.Concat([]any{string(hub.Unpublished)}, args, args)...)
+		"), (SELECT count(*) FROM versions WHERE shown >= 1 AND "+cond+")", slices.Concat([]any{string(core.Unpublished)}, args, args)...)
 	if err != nil {
 		return 0, 0, err
 	}

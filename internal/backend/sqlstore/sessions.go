@@ -6,16 +6,16 @@ import (
 	"errors"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
-// Session implements hub.Sessions.
-func (s *Store) Session(ctx context.Context, id string, now time.Time) (*hub.Token, error) {
+// Session implements core.Sessions.
+func (s *Store) Session(ctx context.Context, id string, now time.Time) (*core.Token, error) {
 	row := new(tokenRow)
 
 	err := s.db.One(ctx, row, "SELECT * FROM tokens WHERE family = ? AND family <> '' AND "+unexpired+" ORDER BY created_at DESC LIMIT 1", id, micros(now))
 	if errors.Is(err, sql.ErrNoRows) {
-		return nil, hub.Errorf(hub.NotFound, "the session has ended")
+		return nil, core.Errorf(core.NotFound, "the session has ended")
 	}
 
 	if err != nil {
@@ -25,13 +25,13 @@ func (s *Store) Session(ctx context.Context, id string, now time.Time) (*hub.Tok
 	return row.hub(), nil
 }
 
-// SessionsOf implements hub.Sessions.
-func (s *Store) SessionsOf(ctx context.Context, accountID string, now time.Time) ([]*hub.Token, error) {
-	return s.tokensOf(ctx, accountID, hub.TokenRefresh, now)
+// SessionsOf implements core.Sessions.
+func (s *Store) SessionsOf(ctx context.Context, accountID string, now time.Time) ([]*core.Token, error) {
+	return s.tokensOf(ctx, accountID, core.TokenRefresh, now)
 }
 
-// UpdateSession implements hub.Sessions.
-func (s *Store) UpdateSession(ctx context.Context, id string, l hub.Login) error {
-	_, err := s.db.Write.NewRaw("UPDATE tokens SET details = ? WHERE family = ? AND family <> ''", detailsOf(hub.TokenDetails{Login: l}), id).Exec(ctx)
+// UpdateSession implements core.Sessions.
+func (s *Store) UpdateSession(ctx context.Context, id string, l core.Login) error {
+	_, err := s.db.Write.NewRaw("UPDATE tokens SET details = ? WHERE family = ? AND family <> ''", detailsOf(core.TokenDetails{Login: l}), id).Exec(ctx)
 	return s.db.Fail(err)
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/uptrace/bun"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 type settingRow struct {
@@ -36,19 +36,19 @@ type replayRow struct {
 	CreatedAt int64  `bun:"created_at"`
 }
 
-// Setting implements hub.Settings.
+// Setting implements core.Settings.
 func (s *Store) Setting(ctx context.Context, key string) ([]byte, error) {
 	row := new(settingRow)
 
 	err := s.db.One(ctx, row, "SELECT * FROM settings WHERE key = ?", key)
 	if errors.Is(err, sql.ErrNoRows) {
-		return nil, hub.Errorf(hub.NotFound, "the setting %s is not set", shortQuote(key))
+		return nil, core.Errorf(core.NotFound, "the setting %s is not set", shortQuote(key))
 	}
 
 	return row.Value, err
 }
 
-// SetSettingOnce implements hub.Settings.
+// SetSettingOnce implements core.Settings.
 func (s *Store) SetSettingOnce(ctx context.Context, key string, value []byte) ([]byte, error) {
 	row := &settingRow{Key: key, Value: bytesOf(value)}
 	if _, err := s.db.Write.NewInsert().Model(row).On("CONFLICT (key) DO NOTHING").Exec(ctx); err != nil {
@@ -58,7 +58,7 @@ func (s *Store) SetSettingOnce(ctx context.Context, key string, value []byte) ([
 	return s.Setting(ctx, key)
 }
 
-// SetSetting implements hub.Settings.
+// SetSetting implements core.Settings.
 func (s *Store) SetSetting(ctx context.Context, key string, value []byte) error {
 	row := &settingRow{Key: key, Value: bytesOf(value)}
 	_, err := s.db.Write.NewInsert().Model(row).On("CONFLICT (key) DO UPDATE").Set("value = excluded.value").Exec(ctx)
@@ -66,7 +66,7 @@ func (s *Store) SetSetting(ctx context.Context, key string, value []byte) error 
 	return s.db.Fail(err)
 }
 
-// SwapSetting implements hub.Settings.
+// SwapSetting implements core.Settings.
 func (s *Store) SwapSetting(ctx context.Context, key string, old, value []byte) (bool, error) {
 	res, err := s.db.Write.NewUpdate().Model((*settingRow)(nil)).Set("value = ?", bytesOf(value)).Where("key = ? AND value = ?", key, bytesOf(old)).Exec(ctx)
 	if err != nil {
@@ -78,14 +78,14 @@ func (s *Store) SwapSetting(ctx context.Context, key string, old, value []byte) 
 	return n == 1, s.db.Fail(err)
 }
 
-// BeginReplay implements hub.Replays.
-func (s *Store) BeginReplay(ctx context.Context, r hub.Replay, staleBefore time.Time) (*hub.Replay, error) {
+// BeginReplay implements core.Replays.
+func (s *Store) BeginReplay(ctx context.Context, r core.Replay, staleBefore time.Time) (*core.Replay, error) {
 	row := &replayRow{Key: r.Key, Digest: r.Digest, Body: []byte{}, CreatedAt: micros(r.CreatedAt)}
 	if row.CreatedAt == 0 {
 		row.CreatedAt = s.stamp(0)
 	}
 
-	var stored *hub.Replay
+	var stored *core.Replay
 
 	err := s.db.Tx(ctx, func(tx bun.Tx) error {
 		res, err := tx.NewInsert().Model(row).On("CONFLICT (key) DO UPDATE").
@@ -104,7 +104,7 @@ func (s *Store) BeginReplay(ctx context.Context, r hub.Replay, staleBefore time.
 			return err
 		}
 
-		stored = &hub.Replay{Key: old.Key, Digest: old.Digest, Done: old.Done, Status: old.Status, Body: old.Body, CreatedAt: instant(old.CreatedAt)}
+		stored = &core.Replay{Key: old.Key, Digest: old.Digest, Done: old.Done, Status: old.Status, Body: old.Body, CreatedAt: instant(old.CreatedAt)}
 
 		return nil
 	})
@@ -112,13 +112,13 @@ func (s *Store) BeginReplay(ctx context.Context, r hub.Replay, staleBefore time.
 	return stored, err
 }
 
-// FinishReplay implements hub.Replays.
-func (s *Store) FinishReplay(ctx context.Context, r hub.Replay) error {
+// FinishReplay implements core.Replays.
+func (s *Store) FinishReplay(ctx context.Context, r core.Replay) error {
 	_, err := s.db.Write.NewRaw("UPDATE replays SET done = TRUE, status = ?, body = ? WHERE key = ?", r.Status, bytesOf(r.Body), r.Key).Exec(ctx)
 	return s.db.Fail(err)
 }
 
-// DropReplay implements hub.Replays.
+// DropReplay implements core.Replays.
 func (s *Store) DropReplay(ctx context.Context, key string, olderThan time.Time) error {
 	_, err := s.db.Write.NewRaw("DELETE FROM replays WHERE key = ? OR created_at < ?", key, micros(olderThan)).Exec(ctx)
 	return s.db.Fail(err)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore/engine"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Options are optional settings of a Store.
@@ -28,25 +28,25 @@ type Store struct {
 }
 
 var (
-	_ hub.Servers      = (*Store)(nil)
-	_ hub.Versions     = (*Store)(nil)
-	_ hub.Catalog      = (*Store)(nil)
-	_ hub.Removals     = (*Store)(nil)
-	_ hub.Bundles      = (*Store)(nil)
-	_ hub.Capabilities = (*Store)(nil)
-	_ hub.Accounts     = (*Store)(nil)
-	_ hub.Namespaces   = (*Store)(nil)
-	_ hub.Tokens       = (*Store)(nil)
-	_ hub.Members      = (*Store)(nil)
-	_ hub.Ownership    = (*Store)(nil)
-	_ hub.Oversight    = (*Store)(nil)
-	_ hub.Sessions     = (*Store)(nil)
-	_ hub.Records      = (*Store)(nil)
-	_ hub.Settings     = (*Store)(nil)
-	_ hub.Events       = (*Store)(nil)
-	_ hub.Jobs         = (*Store)(nil)
-	_ hub.Replays      = (*Store)(nil)
-	_ hub.Pinger       = (*Store)(nil)
+	_ core.Servers      = (*Store)(nil)
+	_ core.Versions     = (*Store)(nil)
+	_ core.Catalog      = (*Store)(nil)
+	_ core.Removals     = (*Store)(nil)
+	_ core.Bundles      = (*Store)(nil)
+	_ core.Capabilities = (*Store)(nil)
+	_ core.Accounts     = (*Store)(nil)
+	_ core.Namespaces   = (*Store)(nil)
+	_ core.Tokens       = (*Store)(nil)
+	_ core.Members      = (*Store)(nil)
+	_ core.Ownership    = (*Store)(nil)
+	_ core.Oversight    = (*Store)(nil)
+	_ core.Sessions     = (*Store)(nil)
+	_ core.Records      = (*Store)(nil)
+	_ core.Settings     = (*Store)(nil)
+	_ core.Events       = (*Store)(nil)
+	_ core.Jobs         = (*Store)(nil)
+	_ core.Replays      = (*Store)(nil)
+	_ core.Pinger       = (*Store)(nil)
 )
 
 //go:embed migrations/*.sql

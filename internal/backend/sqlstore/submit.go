@@ -8,13 +8,13 @@ import (
 	"github.com/uptrace/bun"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore/engine"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
-// Submit implements hub.Versions.
-func (s *Store) Submit(ctx context.Context, sub hub.Submission) error {
-	if sub.Version.State != hub.Submitted {
-		return hub.Errorf(hub.Invalid, "a submission starts in state %s, not %s", hub.Submitted, sub.Version.State)
+// Submit implements core.Versions.
+func (s *Store) Submit(ctx context.Context, sub core.Submission) error {
+	if sub.Version.State != core.Submitted {
+		return core.Errorf(core.Invalid, "a submission starts in state %s, not %s", core.Submitted, sub.Version.State)
 	}
 
 	now := s.stamp(0)
@@ -31,9 +31,9 @@ func (s *Store) Submit(ctx context.Context, sub hub.Submission) error {
 
 	srv := newServerRow(sub.Server, now)
 
-	ev := newEvent(sub.Event, hub.ActionVersionSubmitted, srv.ID, sub.Server.Name.String()+" "+v.Version, now)
+	ev := newEvent(sub.Event, core.ActionVersionSubmitted, srv.ID, sub.Server.Name.String()+" "+v.Version, now)
 	if ev.After == "" {
-		ev.After = string(versionEvent{VersionID: v.ID, Version: v.Version, State: hub.Submitted}.json())
+		ev.After = string(versionEvent{VersionID: v.ID, Version: v.Version, State: core.Submitted}.json())
 	}
 
 	job := newJobRow(sub.Job, now)
@@ -47,7 +47,7 @@ func (s *Store) Submit(ctx context.Context, sub hub.Submission) error {
 			*v = submitted // the second try starts from the same data
 
 			err := s.submitThrough(ctx, sub, v, ev, replaces, fresh)
-			if fresh && hub.KindOf(err) == hub.Exists {
+			if fresh && core.KindOf(err) == core.Exists {
 				fresh, *v = false, submitted
 				err = s.submitThrough(ctx, sub, v, ev, replaces, false)
 			}
@@ -57,13 +57,13 @@ func (s *Store) Submit(ctx context.Context, sub hub.Submission) error {
 	}
 
 	err = store("")
-	if hub.KindOf(err) == hub.Exists {
+	if core.KindOf(err) == core.Exists {
 		replaces, why := s.explainRefusal(ctx, srv, v, err)
 		if replaces == "" {
 			return why
 		}
 
-		if err = store(replaces); hub.KindOf(err) == hub.Exists {
+		if err = store(replaces); core.KindOf(err) == core.Exists {
 			_, err = s.explainRefusal(ctx, srv, v, err) // a concurrent submission was faster
 		}
 	}
@@ -82,8 +82,8 @@ func (s *Store) Submit(ctx context.Context, sub hub.Submission) error {
 
 // submitThrough stores the version in its state after all steps. It locks the row of an existing server, since the
 // version may become the latest.
-func (s *Store) submitThrough(ctx context.Context, sub hub.Submission, v *versionRow, ev eventRow, replaces string, fresh bool) error {
-	t := hub.Transition{VersionID: v.ID, From: hub.Submitted, Steps: sub.Steps, Server: sub.Server, Event: sub.Event}
+func (s *Store) submitThrough(ctx context.Context, sub core.Submission, v *versionRow, ev eventRow, replaces string, fresh bool) error {
+	t := core.Transition{VersionID: v.ID, From: core.Submitted, Steps: sub.Steps, Server: sub.Server, Event: sub.Event}
 	if err := checkSteps(t, v); err != nil {
 		return err
 	}
@@ -118,14 +118,14 @@ func (s *Store) submitThrough(ctx context.Context, sub hub.Submission, v *versio
 }
 
 // addSubmission adds the statements of submitThrough. It does not read if the server is new.
-func (s *Store) addSubmission(ctx context.Context, c *change, sub hub.Submission, t hub.Transition, v *versionRow, ev eventRow, isNew bool) error {
+func (s *Store) addSubmission(ctx context.Context, c *change, sub core.Submission, t core.Transition, v *versionRow, ev eventRow, isNew bool) error {
 	if isNew {
 		c.srv = newServerRow(sub.Server, c.now)
 	}
 
 	events := append([]eventRow{ev}, c.walk(v, t)...)
-	if hub.State(v.State).Visible() {
-		if err := c.apply(ctx, v, hub.Submitted, true, true); err != nil {
+	if core.State(v.State).Visible() {
+		if err := c.apply(ctx, v, core.Submitted, true, true); err != nil {
 			return err
 		}
 
@@ -150,7 +150,7 @@ func removeRejected(ctx context.Context, tx bun.Tx, id string) error {
 		return nil
 	}
 
-	_, err := tx.NewRaw("DELETE FROM versions WHERE id = ? AND state = ?", id, hub.Rejected).Exec(ctx)
+	_, err := tx.NewRaw("DELETE FROM versions WHERE id = ? AND state = ?", id, core.Rejected).Exec(ctx)
 
 	return err
 }
@@ -180,13 +180,13 @@ func (s *Store) explainRefusal(ctx context.Context, srv *serverRow, v *versionRo
 
 	err = s.db.Write.NewRaw("SELECT id, state FROM versions WHERE server_id = ? AND version = ?", srv.ID, v.Version).Scan(ctx, &old)
 	switch {
-	case err == nil && hub.State(old.State) == hub.Rejected:
+	case err == nil && core.State(old.State) == core.Rejected:
 		return old.ID, cause
-	case err == nil && hub.State(old.State).Pending():
-		return "", hub.Errorf(hub.Exists, "%s %s is already %s", hub.Name(srv.Name), v.Version, old.State).
+	case err == nil && core.State(old.State).Pending():
+		return "", core.Errorf(core.Exists, "%s %s is already %s", core.Name(srv.Name), v.Version, old.State).
 			WithHint("its number is free again if it is rejected; to publish other files now, choose a higher one").WithCause(cause)
 	case err == nil:
-		return "", hub.Errorf(hub.Exists, "%s %s is already %s", hub.Name(srv.Name), v.Version, old.State).
+		return "", core.Errorf(core.Exists, "%s %s is already %s", core.Name(srv.Name), v.Version, old.State).
 			WithHint("version numbers cannot be reused; choose a higher one").WithCause(cause)
 	case !errors.Is(err, sql.ErrNoRows):
 		return "", s.db.Fail(err)
@@ -201,7 +201,7 @@ func (s *Store) explainRefusal(ctx context.Context, srv *serverRow, v *versionRo
 	}
 
 	if others > 0 {
-		return "", nameTaken(hub.Name(srv.Name), cause)
+		return "", nameTaken(core.Name(srv.Name), cause)
 	}
 
 	return "", cause

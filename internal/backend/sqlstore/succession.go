@@ -6,7 +6,7 @@ import (
 	"github.com/uptrace/bun"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore/engine"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Conditions for the share h, whose server is s and whose namespace is sn.
@@ -22,9 +22,9 @@ const (
 		OR EXISTS (SELECT 1 FROM members gm WHERE gm.group_id = sn.account_id AND gm.account_id = g.id AND gm.role = 'owner'))))))`
 )
 
-// OutsideShares implements hub.Succession.
-func (s *Store) OutsideShares(ctx context.Context, ownerID string) ([]hub.OutsideShare, error) {
-	var out []hub.OutsideShare
+// OutsideShares implements core.Succession.
+func (s *Store) OutsideShares(ctx context.Context, ownerID string) ([]core.OutsideShare, error) {
+	var out []core.OutsideShare
 
 	err := s.db.Read.NewRaw(`SELECT coalesce(s.name, h.target) AS target, a.name AS holder, h.role, NOT `+inForce+` AS lapsed,
 		CASE WHEN h.given_by = 'system' THEN h.given_by ELSE coalesce(giver.name, '') END AS given_by
@@ -35,8 +35,8 @@ func (s *Store) OutsideShares(ctx context.Context, ownerID string) ([]hub.Outsid
 	return out, s.db.Fail(err)
 }
 
-// VacateName implements hub.Succession.
-func (s *Store) VacateName(ctx context.Context, id, name string, ev hub.Event) error {
+// VacateName implements core.Succession.
+func (s *Store) VacateName(ctx context.Context, id, name string, ev core.Event) error {
 	return explainTaken(name, s.db.Tx(ctx, func(tx bun.Tx) error {
 		b := engine.NewBatch(tx)
 		b.Insert(&namespaceRow{Scope: name, AccountID: id, ClaimedBy: ev.Actor, CreatedAt: s.stamp(0)})
@@ -46,8 +46,8 @@ func (s *Store) VacateName(ctx context.Context, id, name string, ev hub.Event) e
 	}))
 }
 
-// SuspendAccount implements hub.Succession.
-func (s *Store) SuspendAccount(ctx context.Context, id string, ev hub.Event) error {
+// SuspendAccount implements core.Succession.
+func (s *Store) SuspendAccount(ctx context.Context, id string, ev core.Event) error {
 	return s.db.Tx(ctx, func(tx bun.Tx) error {
 		b := engine.NewBatch(tx)
 		b.Addf("UPDATE accounts SET disabled = TRUE WHERE id = ?", id)

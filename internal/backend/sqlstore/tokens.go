@@ -10,7 +10,7 @@ import (
 	"github.com/uptrace/bun"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore/engine"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 type tokenRow struct {
@@ -31,20 +31,20 @@ type tokenRow struct {
 	Details   string `bun:"details"`
 }
 
-func detailsOf(d hub.TokenDetails) string {
-	if text := string(hub.JSON(d)); text != "{}" {
+func detailsOf(d core.TokenDetails) string {
+	if text := string(core.JSON(d)); text != "{}" {
 		return text
 	}
 
 	return ""
 }
 
-func (r *tokenRow) hub() *hub.Token {
-	t := &hub.Token{ID: r.ID, AccountID: r.AccountID, Kind: hub.TokenKind(r.Kind), Name: r.Name, Hash: r.Hash,
+func (r *tokenRow) hub() *core.Token {
+	t := &core.Token{ID: r.ID, AccountID: r.AccountID, Kind: core.TokenKind(r.Kind), Name: r.Name, Hash: r.Hash,
 		Prefix: r.Prefix, Family: r.Family, CreatedAt: instant(r.CreatedAt), ExpiresAt: instant(r.ExpiresAt),
 		LastUsed: instant(r.LastUsed), Used: r.Used}
 	for _, sc := range r.Scopes {
-		t.Scopes = append(t.Scopes, hub.Scope(sc))
+		t.Scopes = append(t.Scopes, core.Scope(sc))
 	}
 
 	if r.Details != "" && json.Unmarshal([]byte(r.Details), &t.TokenDetails) != nil {
@@ -57,8 +57,8 @@ func (r *tokenRow) hub() *hub.Token {
 // touchEvery is the minimum time between two updates of a token's last use.
 const touchEvery = time.Minute
 
-// CreateToken implements hub.Tokens.
-func (s *Store) CreateToken(ctx context.Context, t *hub.Token, ev hub.Event) error {
+// CreateToken implements core.Tokens.
+func (s *Store) CreateToken(ctx context.Context, t *core.Token, ev core.Event) error {
 	now := s.stamp(0)
 
 	row := &tokenRow{ID: t.ID, AccountID: t.AccountID, Kind: string(t.Kind), Name: t.Name, Hash: t.Hash, Prefix: t.Prefix,
@@ -84,17 +84,17 @@ func (s *Store) CreateToken(ctx context.Context, t *hub.Token, ev hub.Event) err
 	})
 }
 
-// TokenByHash implements hub.Tokens.
-func (s *Store) TokenByHash(ctx context.Context, hash string, now time.Time) (*hub.Token, error) {
+// TokenByHash implements core.Tokens.
+func (s *Store) TokenByHash(ctx context.Context, hash string, now time.Time) (*core.Token, error) {
 	return s.validToken(ctx, "SELECT * FROM tokens WHERE hash = ? AND NOT used AND "+unexpired, hash, now)
 }
 
-// TokenByID implements hub.Tokens.
-func (s *Store) TokenByID(ctx context.Context, id string, now time.Time) (*hub.Token, error) {
+// TokenByID implements core.Tokens.
+func (s *Store) TokenByID(ctx context.Context, id string, now time.Time) (*core.Token, error) {
 	return s.validToken(ctx, "SELECT * FROM tokens WHERE id = ? AND NOT used AND "+unexpired, id, now)
 }
 
-func (s *Store) validToken(ctx context.Context, query, key string, now time.Time) (*hub.Token, error) {
+func (s *Store) validToken(ctx context.Context, query, key string, now time.Time) (*core.Token, error) {
 	row := new(tokenRow)
 
 	err := s.db.One(ctx, row, query, key, micros(now))
@@ -118,16 +118,16 @@ func (s *Store) validToken(ctx context.Context, query, key string, now time.Time
 	return t, nil
 }
 
-func tokenNotFound() error { return hub.Errorf(hub.NotFound, "invalid token") }
+func tokenNotFound() error { return core.Errorf(core.NotFound, "invalid token") }
 
-// Spend implements hub.Tokens.
-func (s *Store) Spend(ctx context.Context, hash string, now time.Time) (*hub.Token, error) {
+// Spend implements core.Tokens.
+func (s *Store) Spend(ctx context.Context, hash string, now time.Time) (*core.Token, error) {
 	row := new(tokenRow)
 	stolen := false
 
 	err := s.db.Tx(ctx, func(tx bun.Tx) error {
 		err := tx.NewRaw("SELECT * FROM tokens WHERE hash = ?"+s.db.RowLock, hash).Scan(ctx, row)
-		if errors.Is(err, sql.ErrNoRows) || err == nil && (row.Kind == string(hub.TokenAPIKey) || row.Kind == string(hub.TokenGuest)) {
+		if errors.Is(err, sql.ErrNoRows) || err == nil && (row.Kind == string(core.TokenAPIKey) || row.Kind == string(core.TokenGuest)) {
 			return tokenNotFound()
 		}
 
@@ -158,19 +158,19 @@ func (s *Store) Spend(ctx context.Context, hash string, now time.Time) (*hub.Tok
 	}
 
 	if stolen {
-		return nil, hub.Errorf(hub.Conflict, "the token was used before; all tokens of its login are revoked").
+		return nil, core.Errorf(core.Conflict, "the token was used before; all tokens of its login are revoked").
 			WithHint("log in again; if you did not use it, change your password")
 	}
 
 	return row.hub(), nil
 }
 
-// TokensOf implements hub.Tokens.
-func (s *Store) TokensOf(ctx context.Context, accountID string, now time.Time) ([]*hub.Token, error) {
-	return s.tokensOf(ctx, accountID, hub.TokenAPIKey, now)
+// TokensOf implements core.Tokens.
+func (s *Store) TokensOf(ctx context.Context, accountID string, now time.Time) ([]*core.Token, error) {
+	return s.tokensOf(ctx, accountID, core.TokenAPIKey, now)
 }
 
-func (s *Store) tokensOf(ctx context.Context, accountID string, kind hub.TokenKind, now time.Time) ([]*hub.Token, error) {
+func (s *Store) tokensOf(ctx context.Context, accountID string, kind core.TokenKind, now time.Time) ([]*core.Token, error) {
 	var rows []tokenRow
 
 	err := s.db.Read.NewSelect().Model(&rows).Where("account_id = ? AND kind = ? AND NOT used", accountID, kind).
@@ -179,7 +179,7 @@ func (s *Store) tokensOf(ctx context.Context, accountID string, kind hub.TokenKi
 		return nil, s.db.Fail(err)
 	}
 
-	out := make([]*hub.Token, len(rows))
+	out := make([]*core.Token, len(rows))
 	for i := range rows {
 		out[i] = rows[i].hub()
 	}
@@ -187,14 +187,14 @@ func (s *Store) tokensOf(ctx context.Context, accountID string, kind hub.TokenKi
 	return out, nil
 }
 
-// RevokeToken implements hub.Tokens.
-func (s *Store) RevokeToken(ctx context.Context, accountID, id string, ev hub.Event) error {
+// RevokeToken implements core.Tokens.
+func (s *Store) RevokeToken(ctx context.Context, accountID, id string, ev core.Event) error {
 	return s.db.Tx(ctx, func(tx bun.Tx) error {
 		row := new(tokenRow)
 
 		err := tx.NewRaw("SELECT * FROM tokens WHERE id = ? AND (? = '' OR account_id = ?)"+s.db.RowLock, id, accountID, accountID).Scan(ctx, row)
 		if errors.Is(err, sql.ErrNoRows) {
-			return hub.Errorf(hub.NotFound, "no token with the ID %s", shortQuote(id))
+			return core.Errorf(core.NotFound, "no token with the ID %s", shortQuote(id))
 		}
 
 		if err != nil {
@@ -204,17 +204,17 @@ func (s *Store) RevokeToken(ctx context.Context, accountID, id string, ev hub.Ev
 		b := engine.NewBatch(tx)
 		b.Addf("DELETE FROM tokens WHERE id = ?", id)
 
-		if row.Kind == string(hub.TokenRefresh) && row.Family != "" {
+		if row.Kind == string(core.TokenRefresh) && row.Family != "" {
 			b.Addf("DELETE FROM tokens WHERE family = ?", row.Family)
 		}
 
-		s.appendEvents(ctx, b, newEvent(ev, hub.ActionTokenRevoked, row.AccountID, row.Name, s.stamp(0)))
+		s.appendEvents(ctx, b, newEvent(ev, core.ActionTokenRevoked, row.AccountID, row.Name, s.stamp(0)))
 
 		return b.Exec(ctx)
 	})
 }
 
-// TouchToken implements hub.Tokens.
+// TouchToken implements core.Tokens.
 func (s *Store) TouchToken(ctx context.Context, id string, at time.Time) error {
 	before := micros(at.Add(-touchEvery))
 

@@ -7,12 +7,12 @@ import (
 	"github.com/uptrace/bun"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore/engine"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
-// Transition implements hub.Versions.
-func (s *Store) Transition(ctx context.Context, t hub.Transition) (*hub.Version, error) {
-	out, err := s.TransitionAll(ctx, []hub.Transition{t})
+// Transition implements core.Versions.
+func (s *Store) Transition(ctx context.Context, t core.Transition) (*core.Version, error) {
+	out, err := s.TransitionAll(ctx, []core.Transition{t})
 	if err != nil {
 		return nil, err
 	}
@@ -20,8 +20,8 @@ func (s *Store) Transition(ctx context.Context, t hub.Transition) (*hub.Version,
 	return out[0], nil
 }
 
-// TransitionAll implements hub.Versions.
-func (s *Store) TransitionAll(ctx context.Context, ts []hub.Transition) ([]*hub.Version, error) {
+// TransitionAll implements core.Versions.
+func (s *Store) TransitionAll(ctx context.Context, ts []core.Transition) ([]*core.Version, error) {
 	rows := make([]*versionRow, len(ts))
 
 	err := s.db.Tx(ctx, func(tx bun.Tx) error {
@@ -68,7 +68,7 @@ func (s *Store) TransitionAll(ctx context.Context, ts []hub.Transition) ([]*hub.
 		return nil, err
 	}
 
-	out := make([]*hub.Version, len(rows))
+	out := make([]*core.Version, len(rows))
 	for i, row := range rows {
 		if out[i], err = row.hub(); err != nil {
 			return nil, err
@@ -80,7 +80,7 @@ func (s *Store) TransitionAll(ctx context.Context, ts []hub.Transition) ([]*hub.
 
 // lockServersOf locks the servers of several transitions in a fixed order to prevent deadlocks. A single transition
 // locks its server itself.
-func (s *Store) lockServersOf(ctx context.Context, tx bun.Tx, ts []hub.Transition) error {
+func (s *Store) lockServersOf(ctx context.Context, tx bun.Tx, ts []core.Transition) error {
 	if len(ts) < 2 || s.db.RowLock == "" {
 		return nil
 	}
@@ -98,9 +98,9 @@ func (s *Store) lockServersOf(ctx context.Context, tx bun.Tx, ts []hub.Transitio
 }
 
 // transition adds the statements of one transition to b and returns the version and the events.
-func (s *Store) transition(ctx context.Context, tx bun.Tx, b *engine.Batch, t hub.Transition) (*versionRow, []eventRow, error) {
+func (s *Store) transition(ctx context.Context, tx bun.Tx, b *engine.Batch, t core.Transition) (*versionRow, []eventRow, error) {
 	if len(t.Steps) == 0 {
-		return nil, nil, hub.Errorf(hub.Invalid, "a transition needs a step")
+		return nil, nil, core.Errorf(core.Invalid, "a transition needs a step")
 	}
 
 	srv, v, err := s.lockVersion(ctx, tx, t.VersionID)
@@ -109,7 +109,7 @@ func (s *Store) transition(ctx context.Context, tx bun.Tx, b *engine.Batch, t hu
 	}
 
 	if v == nil {
-		return nil, nil, hub.Errorf(hub.NotFound, "no version with the ID %s", shortQuote(t.VersionID))
+		return nil, nil, core.Errorf(core.NotFound, "no version with the ID %s", shortQuote(t.VersionID))
 	}
 
 	if err := checkSteps(t, v); err != nil {
@@ -142,17 +142,17 @@ func (s *Store) transition(ctx context.Context, tx bun.Tx, b *engine.Batch, t hu
 
 // checkSteps fails with Conflict if the version is not in the initial state of the transition, or the transition is not
 // allowed.
-func checkSteps(t hub.Transition, v *versionRow) error {
-	name := hub.Name(v.Name).String() + " " + v.Version
+func checkSteps(t core.Transition, v *versionRow) error {
+	name := core.Name(v.Name).String() + " " + v.Version
 	if v.State != string(t.From) {
-		return hub.Errorf(hub.Conflict, "%s is %s, not %s", name, v.State, t.From).
+		return core.Errorf(core.Conflict, "%s is %s, not %s", name, v.State, t.From).
 			WithHint("it changed in the meantime; reload and try again")
 	}
 
 	at := t.From
 	for _, step := range t.Steps {
 		if !at.CanBecome(step.To) {
-			return hub.Errorf(hub.Conflict, "%s is %s and cannot become %s", name, at, step.To)
+			return core.Errorf(core.Conflict, "%s is %s and cannot become %s", name, at, step.To)
 		}
 
 		at = step.To
@@ -162,7 +162,7 @@ func checkSteps(t hub.Transition, v *versionRow) error {
 }
 
 // walk applies the steps to v and returns an event for each.
-func (c *change) walk(v *versionRow, t hub.Transition) []eventRow {
+func (c *change) walk(v *versionRow, t core.Transition) []eventRow {
 	var events []eventRow
 
 	at := versionEvent{VersionID: v.ID, Version: v.Version, State: t.From, Message: v.Message, Replacement: v.Replacement}
@@ -172,13 +172,13 @@ func (c *change) walk(v *versionRow, t hub.Transition) []eventRow {
 			next.Message, next.Replacement = t.Message, t.Replacement
 		}
 
-		if step.To == hub.Published && v.PublishedAt == 0 {
+		if step.To == core.Published && v.PublishedAt == 0 {
 			v.PublishedAt = c.now
 		}
 
 		ev := t.Event
-		ev.Action, ev.Reason, ev.Before, ev.After = hub.ActionOf(step.To), step.Reason, at.json(), next.json()
-		events = append(events, newEvent(ev, "", v.ServerID, hub.Name(v.Name).String()+" "+v.Version, c.now))
+		ev.Action, ev.Reason, ev.Before, ev.After = core.ActionOf(step.To), step.Reason, at.json(), next.json()
+		events = append(events, newEvent(ev, "", v.ServerID, core.Name(v.Name).String()+" "+v.Version, c.now))
 		at = next
 	}
 
@@ -191,9 +191,9 @@ func (c *change) walk(v *versionRow, t hub.Transition) []eventRow {
 	return events
 }
 
-func keepsMessage(to hub.State) bool {
+func keepsMessage(to core.State) bool {
 	switch to {
-	case hub.Deprecated, hub.Yanked, hub.Quarantined, hub.Rejected, hub.Unpublished:
+	case core.Deprecated, core.Yanked, core.Quarantined, core.Rejected, core.Unpublished:
 		return true
 	}
 
@@ -201,8 +201,8 @@ func keepsMessage(to hub.State) bool {
 }
 
 // store writes v after its steps. Invisible changes do not update the server.
-func (c *change) store(ctx context.Context, v *versionRow, t hub.Transition) error {
-	if !hub.State(v.State).Visible() {
+func (c *change) store(ctx context.Context, v *versionRow, t core.Transition) error {
+	if !core.State(v.State).Visible() {
 		v.UpdatedAt = c.now
 		c.b.Add(c.tx.NewUpdate().Model(v).Column(stateColumns...).WherePK())
 

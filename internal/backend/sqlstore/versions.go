@@ -10,7 +10,7 @@ import (
 
 	"github.com/uptrace/bun"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const (
@@ -20,8 +20,8 @@ const (
 	withBytes = "SELECT v.*, t.full_text, t.manifest FROM versions v JOIN version_texts t ON t.version_id = v.id WHERE "
 )
 
-// Version implements hub.Versions.
-func (s *Store) Version(ctx context.Context, serverID, version string, all bool) (*hub.Version, error) {
+// Version implements core.Versions.
+func (s *Store) Version(ctx context.Context, serverID, version string, all bool) (*core.Version, error) {
 	if version == "latest" {
 		return s.version(ctx, version, "v.server_id = ? AND v.latest", serverID)
 	}
@@ -32,7 +32,7 @@ func (s *Store) Version(ctx context.Context, serverID, version string, all bool)
 	}
 
 	v, err := s.version(ctx, version, where, serverID, version)
-	if hub.KindOf(err) != hub.NotFound {
+	if core.KindOf(err) != core.NotFound {
 		return v, err
 	}
 
@@ -51,16 +51,16 @@ func (s *Store) Version(ctx context.Context, serverID, version string, all bool)
 	return nil, err
 }
 
-// VersionByID implements hub.Versions.
-func (s *Store) VersionByID(ctx context.Context, id string) (*hub.Version, error) {
+// VersionByID implements core.Versions.
+func (s *Store) VersionByID(ctx context.Context, id string) (*core.Version, error) {
 	return s.version(ctx, id, "v.id = ?", id)
 }
 
-func (s *Store) version(ctx context.Context, asked, where string, args ...any) (*hub.Version, error) {
+func (s *Store) version(ctx context.Context, asked, where string, args ...any) (*core.Version, error) {
 	row := new(versionRow)
 	switch err := s.db.One(ctx, row, withTexts+where, args...); {
 	case errors.Is(err, sql.ErrNoRows):
-		return nil, hub.Errorf(hub.NotFound, "version %s not found", shortQuote(asked)).
+		return nil, core.Errorf(core.NotFound, "version %s not found", shortQuote(asked)).
 			WithHint("list the server's versions to see which are available")
 	case err != nil:
 		return nil, err
@@ -69,8 +69,8 @@ func (s *Store) version(ctx context.Context, asked, where string, args ...any) (
 	return row.hub()
 }
 
-// VersionsByID implements hub.Matches.
-func (s *Store) VersionsByID(ctx context.Context, ids []string) (map[string]*hub.Version, error) {
+// VersionsByID implements core.Matches.
+func (s *Store) VersionsByID(ctx context.Context, ids []string) (map[string]*core.Version, error) {
 	if err := atMost100(ids); err != nil || len(ids) == 0 {
 		return nil, err
 	}
@@ -80,7 +80,7 @@ func (s *Store) VersionsByID(ctx context.Context, ids []string) (map[string]*hub
 		return nil, s.db.Fail(err)
 	}
 
-	out := make(map[string]*hub.Version, len(rows))
+	out := make(map[string]*core.Version, len(rows))
 	for i := range rows {
 		v, err := rows[i].hub()
 		if err != nil {
@@ -93,7 +93,7 @@ func (s *Store) VersionsByID(ctx context.Context, ids []string) (map[string]*hub
 	return out, nil
 }
 
-// Owners implements hub.Matches.
+// Owners implements core.Matches.
 func (s *Store) Owners(ctx context.Context, versionIDs []string) (map[string]string, error) {
 	if err := atMost100(versionIDs); err != nil || len(versionIDs) == 0 {
 		return nil, err
@@ -112,8 +112,8 @@ func (s *Store) Owners(ctx context.Context, versionIDs []string) (map[string]str
 	return out, nil
 }
 
-// Texts implements hub.Matches.
-func (s *Store) Texts(ctx context.Context, ids []string, readme int) (map[string]hub.VersionTexts, error) {
+// Texts implements core.Matches.
+func (s *Store) Texts(ctx context.Context, ids []string, readme int) (map[string]core.VersionTexts, error) {
 	if err := atMost100(ids); err != nil || len(ids) == 0 {
 		return nil, err
 	}
@@ -126,7 +126,7 @@ func (s *Store) Texts(ctx context.Context, ids []string, readme int) (map[string
 	}
 	defer rows.Close()
 
-	out := make(map[string]hub.VersionTexts, len(ids))
+	out := make(map[string]core.VersionTexts, len(ids))
 
 	for rows.Next() {
 		var (
@@ -137,7 +137,7 @@ func (s *Store) Texts(ctx context.Context, ids []string, readme int) (map[string
 			return nil, s.db.Fail(err)
 		}
 
-		t := hub.VersionTexts{Readme: strings.ToValidUTF8(string(begin), "")}
+		t := core.VersionTexts{Readme: strings.ToValidUTF8(string(begin), "")}
 		if len(capabilities) > 0 {
 			if err := json.Unmarshal(capabilities, &t.Capabilities); err != nil {
 				return nil, err
@@ -150,15 +150,15 @@ func (s *Store) Texts(ctx context.Context, ids []string, readme int) (map[string
 	return out, s.db.Fail(rows.Err())
 }
 
-// Versions implements hub.Versions.
-func (s *Store) Versions(ctx context.Context, serverID string) ([]*hub.Version, error) {
+// Versions implements core.Versions.
+func (s *Store) Versions(ctx context.Context, serverID string) ([]*core.Version, error) {
 	rows, err := s.db.Query(ctx, withBytes+"v.server_id = ? AND v.shown >= 1 ORDER BY v.published_at DESC, v.id DESC", serverID)
 	if err != nil {
 		return nil, err
 	}
 	defer rows.Close()
 
-	var out []*hub.Version
+	var out []*core.Version
 
 	for rows.Next() {
 		row := new(versionRow)
@@ -177,15 +177,15 @@ func (s *Store) Versions(ctx context.Context, serverID string) ([]*hub.Version, 
 	return out, s.db.Fail(rows.Err())
 }
 
-// Bundles implements hub.Bundles.
-func (s *Store) Bundles(ctx context.Context, limit int) ([]hub.BundleUse, error) {
+// Bundles implements core.Bundles.
+func (s *Store) Bundles(ctx context.Context, limit int) ([]core.BundleUse, error) {
 	var rows []struct {
 		Name, Version, BundleDigest string
 		BundleSize                  int64
 	}
 
 	query := s.db.Read.NewSelect().Table("versions").Column("name", "version", "bundle_digest", "bundle_size").
-		Where("bundle_digest <> ''").Where("state <> ?", string(hub.Rejected)).Order("created_at DESC", "id DESC")
+		Where("bundle_digest <> ''").Where("state <> ?", string(core.Rejected)).Order("created_at DESC", "id DESC")
 	if limit > 0 {
 		query.Limit(int64(limit))
 	}
@@ -194,16 +194,16 @@ func (s *Store) Bundles(ctx context.Context, limit int) ([]hub.BundleUse, error)
 		return nil, s.db.Fail(err)
 	}
 
-	out := make([]hub.BundleUse, len(rows))
+	out := make([]core.BundleUse, len(rows))
 	for i, r := range rows {
-		out[i] = hub.BundleUse{Name: hub.Name(r.Name), Version: r.Version, Digest: r.BundleDigest, Size: r.BundleSize}
+		out[i] = core.BundleUse{Name: core.Name(r.Name), Version: r.Version, Digest: r.BundleDigest, Size: r.BundleSize}
 	}
 
 	return out, nil
 }
 
-// CountVersions implements hub.Statistics.
-func (s *Store) CountVersions(ctx context.Context, name hub.Name) (int64, error) {
+// CountVersions implements core.Statistics.
+func (s *Store) CountVersions(ctx context.Context, name core.Name) (int64, error) {
 	return s.db.Number(ctx, "SELECT count(*) FROM versions WHERE name = ? AND shown >= 1", string(name))
 }
 
@@ -226,8 +226,8 @@ func (s *Store) lockVersion(ctx context.Context, tx bun.Tx, id string) (*serverR
 	return srv, v, err
 }
 
-func versionNotFound(name hub.Name, version string) error {
-	return hub.Errorf(hub.NotFound, "%s has no version %s", name, shortQuote(version)).
+func versionNotFound(name core.Name, version string) error {
+	return core.Errorf(core.NotFound, "%s has no version %s", name, shortQuote(version)).
 		WithHint("list the server's versions to see which are available")
 }
 

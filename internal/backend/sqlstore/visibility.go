@@ -8,13 +8,13 @@ import (
 	"github.com/uptrace/bun"
 
 	"github.com/mcphub/mcphub/internal/backend/sqlstore/engine"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // seen returns a condition that leaves out the servers that the viewer of a request cannot see. It compares a column with the
 // servers' own, which is id or name. Few servers are restricted, so the other conditions of a query still choose its index.
 func seen(ctx context.Context, column, own string) (string, []any) {
-	v := hub.ViewerOf(ctx)
+	v := core.ViewerOf(ctx)
 	if v.All {
 		return "TRUE", nil
 	}
@@ -47,18 +47,18 @@ func whereSeen(ctx context.Context, sel *bun.SelectQuery, column, own string) {
 	sel.Where(cond, args...)
 }
 
-func (r *serverRow) seenBy(v hub.Viewer) bool {
-	return v.Sees(hub.Name(r.Name), hub.Visibility(r.Restriction))
+func (r *serverRow) seenBy(v core.Viewer) bool {
+	return v.Sees(core.Name(r.Name), core.Visibility(r.Restriction))
 }
 
-// AnyRestricted implements hub.Matches.
+// AnyRestricted implements core.Matches.
 func (s *Store) AnyRestricted(ctx context.Context) (bool, error) {
 	n, err := s.db.Number(ctx, "SELECT 1 FROM servers WHERE restriction <> '' LIMIT 1")
 	return n == 1, err
 }
 
-// SetVisibility implements hub.Ownership.
-func (s *Store) SetVisibility(ctx context.Context, serverID string, v hub.Visibility, ev hub.Event) error {
+// SetVisibility implements core.Ownership.
+func (s *Store) SetVisibility(ctx context.Context, serverID string, v core.Visibility, ev core.Event) error {
 	return s.db.Tx(ctx, func(tx bun.Tx) error {
 		srv, err := s.lockServer(ctx, tx, serverID)
 		if err != nil {
@@ -66,7 +66,7 @@ func (s *Store) SetVisibility(ctx context.Context, serverID string, v hub.Visibi
 		}
 
 		if srv == nil {
-			return hub.Errorf(hub.NotFound, "no server with the ID %s", shortQuote(serverID))
+			return core.Errorf(core.NotFound, "no server with the ID %s", shortQuote(serverID))
 		}
 
 		b, now := engine.NewBatch(tx), s.stamp(srv.UpdatedAt)
@@ -78,4 +78,4 @@ func (s *Store) SetVisibility(ctx context.Context, serverID string, v hub.Visibi
 }
 
 // lowerScope returns the namespace of a name as the table of namespaces has it.
-func lowerScope(name hub.Name) string { return strings.ToLower(name.Scope()) }
+func lowerScope(name core.Name) string { return strings.ToLower(name.Scope()) }

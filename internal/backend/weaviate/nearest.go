@@ -8,26 +8,26 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // maxObjects is how many objects the engine returns at most (its QUERY_MAXIMUM_RESULTS).
 const maxObjects = 10_000
 
-// Nearest implements hub.Vectors. Several objects may belong to one server, so it requests more until it has enough
+// Nearest implements core.Vectors. Several objects may belong to one server, so it requests more until it has enough
 // servers.
-func (x *Vectors) Nearest(ctx context.Context, q hub.VectorQuery) ([]hub.Hit, error) {
-	if q.Limit < 1 || q.Limit > hub.MaxSearch {
-		return nil, hub.Errorf(hub.Invalid, "a search returns 1 to %d results, not %d", hub.MaxSearch, q.Limit)
+func (x *Vectors) Nearest(ctx context.Context, q core.VectorQuery) ([]core.Hit, error) {
+	if q.Limit < 1 || q.Limit > core.MaxSearch {
+		return nil, core.Errorf(core.Invalid, "a search returns 1 to %d results, not %d", core.MaxSearch, q.Limit)
 	}
 
 	for f := range q.Filter {
-		if !slices.Contains(hub.IndexedFacets, f) {
-			return nil, hub.Errorf(hub.Invalid, "unknown facet %q", f)
+		if !slices.Contains(core.IndexedFacets, f) {
+			return nil, core.Errorf(core.Invalid, "unknown facet %q", f)
 		}
 	}
 
-	var hits []hub.Hit
+	var hits []core.Hit
 
 	err := x.withCollection(ctx, func(at collection) error {
 		dims, err := x.dims(ctx, at)
@@ -37,7 +37,7 @@ func (x *Vectors) Nearest(ctx context.Context, q hub.VectorQuery) ([]hub.Hit, er
 		}
 
 		if len(q.Vector) != dims {
-			return hub.Errorf(hub.Invalid, "the vector has %d dimensions, the index has %d", len(q.Vector), dims)
+			return core.Errorf(core.Invalid, "the vector has %d dimensions, the index has %d", len(q.Vector), dims)
 		}
 
 		hits, err = x.nearest(ctx, at.name, q)
@@ -51,10 +51,10 @@ func (x *Vectors) Nearest(ctx context.Context, q hub.VectorQuery) ([]hub.Hit, er
 	return hits, nil
 }
 
-func (x *Vectors) nearest(ctx context.Context, class string, q hub.VectorQuery) ([]hub.Hit, error) {
+func (x *Vectors) nearest(ctx context.Context, class string, q core.VectorQuery) ([]core.Hit, error) {
 	vector, err := json.Marshal(q.Vector)
 	if err != nil { // not a number
-		return nil, hub.Errorf(hub.Invalid, "the vector contains invalid numbers")
+		return nil, core.Errorf(core.Invalid, "the vector contains invalid numbers")
 	}
 
 	for n := min(maxObjects, 4*q.Limit+16); ; n = min(maxObjects, 4*n) {
@@ -72,18 +72,18 @@ func (x *Vectors) nearest(ctx context.Context, class string, q hub.VectorQuery) 
 }
 
 // best returns each server with its nearest object.
-func best(list []found) []hub.Hit {
-	var out []hub.Hit
+func best(list []found) []core.Hit {
+	var out []core.Hit
 
 	seen := map[string]bool{}
 	for _, o := range list { // nearest first
 		if !seen[o.Server] {
 			seen[o.Server] = true
-			out = append(out, hub.Hit{ID: o.Server, Score: 1 - o.Additional.Distance})
+			out = append(out, core.Hit{ID: o.Server, Score: 1 - o.Additional.Distance})
 		}
 	}
 
-	slices.SortFunc(out, func(a, b hub.Hit) int { return cmp.Or(cmp.Compare(b.Score, a.Score), strings.Compare(a.ID, b.ID)) })
+	slices.SortFunc(out, func(a, b core.Hit) int { return cmp.Or(cmp.Compare(b.Score, a.Score), strings.Compare(a.ID, b.ID)) })
 
 	return out
 }

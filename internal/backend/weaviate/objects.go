@@ -14,7 +14,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // object is JSON.
@@ -50,7 +50,7 @@ func classOf(name string) object {
 }
 
 // label returns the stored form of a facet value: a hash if it is long, or if the engine would change it.
-func label(facet hub.Facet, value string) string {
+func label(facet core.Facet, value string) string {
 	l := string(facet) + "=" + value
 	if len(l) <= maxLabel && utf8.ValidString(l) && strings.TrimSpace(l) == l && !strings.Contains(l, "\x00") {
 		return l
@@ -62,7 +62,7 @@ func label(facet hub.Facet, value string) string {
 }
 
 // write writes the objects of servers, and replaces those of the same parts.
-func (x *Vectors) write(ctx context.Context, class string, docs []hub.VectorDoc, stamp int64) error {
+func (x *Vectors) write(ctx context.Context, class string, docs []core.VectorDoc, stamp int64) error {
 	var list []object
 
 	floats := 0
@@ -167,7 +167,7 @@ func where(path, operator, kind string, value any) string {
 // filterOf returns the GraphQL filter of a query. It is never empty: with a filter that matches few objects, the engine
 // compares all of them (flatSearchCutoff) and misses none, while its graph can miss objects next to many identical
 // vectors.
-func filterOf(labels hub.Labels, dims int) string {
+func filterOf(labels core.Labels, dims int) string {
 	all := []string{where("dims", "Equal", "valueInt", dims)}
 
 	for facet, values := range labels {

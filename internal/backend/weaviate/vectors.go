@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/cluster"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // schema changes whenever objects are made differently. Hubs with different schemas use different collections.
@@ -22,7 +22,7 @@ const (
 	putBatch = 100 // servers replaced at once; with all their parts fewer than the engine removes in one call
 )
 
-// Vectors is a hub.Vectors.
+// Vectors is a core.Vectors.
 type Vectors struct {
 	c     *cluster.Client
 	alias string
@@ -38,7 +38,7 @@ type collection struct {
 	dims int // length of its vectors; 0 if unknown
 }
 
-var _ hub.Vectors = (*Vectors)(nil)
+var _ core.Vectors = (*Vectors)(nil)
 
 const urlForm = "weaviate://[USER:KEY@]HOST:PORT/NAME, or weaviates:// for TLS"
 
@@ -52,7 +52,7 @@ func Open(address string) (*Vectors, error) {
 	}
 
 	if len(t.Query) > 0 || strings.Contains(t.Name, "-") {
-		return nil, hub.Errorf(hub.Invalid, "invalid vectors URL: it has a setting, or a name with a hyphen").WithHint("use %s", urlForm)
+		return nil, core.Errorf(core.Invalid, "invalid vectors URL: it has a setting, or a name with a hyphen").WithHint("use %s", urlForm)
 	}
 
 	x := &Vectors{alias: strings.ToUpper(t.Name[:1]) + t.Name[1:] + "_v" + schema}
@@ -96,11 +96,11 @@ func (x *Vectors) checkVersion(ctx context.Context) error {
 
 	var major, minor int
 	if _, err := fmt.Sscanf(meta.Version, "%d.%d", &major, &minor); err != nil {
-		return hub.Errorf(hub.Unavailable, "the server at --vectors is not Weaviate").WithHint("use %s", urlForm)
+		return core.Errorf(core.Unavailable, "the server at --vectors is not Weaviate").WithHint("use %s", urlForm)
 	}
 
 	if major < 1 || major == 1 && minor < 32 {
-		return hub.Errorf(hub.Unavailable, "unsupported vector engine: Weaviate %s", meta.Version).WithHint("use Weaviate 1.32 or later")
+		return core.Errorf(core.Unavailable, "unsupported vector engine: Weaviate %s", meta.Version).WithHint("use Weaviate 1.32 or later")
 	}
 
 	x.mu.Lock()
@@ -183,8 +183,8 @@ func (x *Vectors) dims(ctx context.Context, at collection) (int, error) {
 	return list[0].Dims, nil
 }
 
-// Put implements hub.Vectors.
-func (x *Vectors) Put(ctx context.Context, docs []hub.VectorDoc) error {
+// Put implements core.Vectors.
+func (x *Vectors) Put(ctx context.Context, docs []core.VectorDoc) error {
 	at, err := x.collection(ctx, true)
 	if err != nil {
 		return failed("changed", err)
@@ -203,10 +203,10 @@ func (x *Vectors) Put(ctx context.Context, docs []hub.VectorDoc) error {
 }
 
 // put replaces servers in a collection. dims is the length of its vectors, or 0 if the first one determines it.
-func (x *Vectors) put(ctx context.Context, class string, dims int, docs []hub.VectorDoc) error {
+func (x *Vectors) put(ctx context.Context, class string, dims int, docs []core.VectorDoc) error {
 	for _, d := range docs {
 		if len(d.Parts) > maxParts {
-			return hub.Errorf(hub.Invalid, "a server has %d vectors; at most %d are allowed", len(d.Parts), maxParts)
+			return core.Errorf(core.Invalid, "a server has %d vectors; at most %d are allowed", len(d.Parts), maxParts)
 		}
 
 		for _, p := range d.Parts {
@@ -215,7 +215,7 @@ func (x *Vectors) put(ctx context.Context, class string, dims int, docs []hub.Ve
 			}
 
 			if len(p) != dims || len(p) == 0 {
-				return hub.Errorf(hub.Invalid, "a vector has %d dimensions, the index has %d", len(p), dims).WithHint("rebuild the index: mcphub admin reindex")
+				return core.Errorf(core.Invalid, "a vector has %d dimensions, the index has %d", len(p), dims).WithHint("rebuild the index: mcphub admin reindex")
 			}
 		}
 	}
@@ -244,7 +244,7 @@ func (x *Vectors) put(ctx context.Context, class string, dims int, docs []hub.Ve
 	return nil
 }
 
-// Delete implements hub.Vectors.
+// Delete implements core.Vectors.
 func (x *Vectors) Delete(ctx context.Context, ids []string) error {
 	if len(ids) == 0 {
 		return nil
@@ -264,7 +264,7 @@ func (x *Vectors) Delete(ctx context.Context, ids []string) error {
 	return nil
 }
 
-// Count implements hub.Vectors.
+// Count implements core.Vectors.
 func (x *Vectors) Count(ctx context.Context) (int64, error) {
 	var n int64
 
@@ -313,8 +313,8 @@ func (x *Vectors) withCollection(ctx context.Context, fn func(collection) error)
 	return fn(now)
 }
 
-// Rebuild implements hub.Vectors. It also removes the remains of an interrupted Rebuild, so only one may run at a time.
-func (x *Vectors) Rebuild(ctx context.Context, fill func(put func(context.Context, []hub.VectorDoc) error) error) error {
+// Rebuild implements core.Vectors. It also removes the remains of an interrupted Rebuild, so only one may run at a time.
+func (x *Vectors) Rebuild(ctx context.Context, fill func(put func(context.Context, []core.VectorDoc) error) error) error {
 	if _, err := x.collection(ctx, true); err != nil {
 		return failed("rebuilt", err)
 	}
@@ -326,7 +326,7 @@ func (x *Vectors) Rebuild(ctx context.Context, fill func(put func(context.Contex
 
 	dims := 0
 
-	err := fill(func(ctx context.Context, docs []hub.VectorDoc) error {
+	err := fill(func(ctx context.Context, docs []core.VectorDoc) error {
 		if err := x.put(ctx, fresh, dims, docs); err != nil {
 			return failed("rebuilt", err)
 		}

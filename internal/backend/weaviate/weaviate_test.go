@@ -16,7 +16,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/backend/weaviate"
 	"github.com/mcphub/mcphub/internal/conform"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // open creates a collection for this test, and removes it at the end.
@@ -85,7 +85,7 @@ func remove(t *testing.T, base, alias string) {
 }
 
 func TestVectors(t *testing.T) {
-	conform.Vectors(t, func(t *testing.T) hub.Vectors { return open(t) })
+	conform.Vectors(t, func(t *testing.T) core.Vectors { return open(t) })
 }
 
 func vector(n int) []float32 {
@@ -99,31 +99,31 @@ func vector(n int) []float32 {
 func TestManyParts(t *testing.T) {
 	x, ctx := open(t), t.Context()
 
-	many := hub.VectorDoc{ID: "many"}
+	many := core.VectorDoc{ID: "many"}
 	for i := range 100 {
 		many.Parts = append(many.Parts, vector(0))
 		many.Parts[i][7] = float32(i/2) / 10_000
 	}
 
-	docs := []hub.VectorDoc{many}
+	docs := []core.VectorDoc{many}
 	for i := range 9 {
-		docs = append(docs, hub.VectorDoc{ID: string(rune('a' + i)), Parts: [][]float32{vector(1 + i), vector(9)}})
+		docs = append(docs, core.VectorDoc{ID: string(rune('a' + i)), Parts: [][]float32{vector(1 + i), vector(9)}})
 	}
 
 	if err := x.Put(ctx, docs); err != nil {
 		t.Fatal(err)
 	}
 
-	hits, err := x.Nearest(ctx, hub.VectorQuery{Vector: vector(0), Limit: 10})
+	hits, err := x.Nearest(ctx, core.VectorQuery{Vector: vector(0), Limit: 10})
 	if err != nil || len(hits) != 10 || hits[0].ID != "many" {
 		t.Errorf("%v %v", hits, err)
 	}
 
-	if err := x.Put(ctx, []hub.VectorDoc{{ID: "many", Parts: [][]float32{vector(3)}}}); err != nil {
+	if err := x.Put(ctx, []core.VectorDoc{{ID: "many", Parts: [][]float32{vector(3)}}}); err != nil {
 		t.Fatal(err)
 	}
 
-	if hits, err := x.Nearest(ctx, hub.VectorQuery{Vector: vector(0), Limit: 1}); err != nil || hits[0].ID == "many" {
+	if hits, err := x.Nearest(ctx, core.VectorQuery{Vector: vector(0), Limit: 1}); err != nil || hits[0].ID == "many" {
 		t.Errorf("the parts that were replaced are found: %v %v", hits, err)
 	}
 
@@ -147,20 +147,20 @@ func TestShare(t *testing.T) {
 	finds := func(x *weaviate.Vectors, v []float32, want int) {
 		t.Helper()
 
-		if hits, err := x.Nearest(ctx, hub.VectorQuery{Vector: v, Limit: 9}); err != nil || len(hits) != want {
+		if hits, err := x.Nearest(ctx, core.VectorQuery{Vector: v, Limit: 9}); err != nil || len(hits) != want {
 			t.Errorf("%v %v, want %d", hits, err, want)
 		}
 	}
 
-	if err := one.Put(ctx, []hub.VectorDoc{{ID: "1", Parts: [][]float32{vector(1)}}}); err != nil {
+	if err := one.Put(ctx, []core.VectorDoc{{ID: "1", Parts: [][]float32{vector(1)}}}); err != nil {
 		t.Fatal(err)
 	}
 
 	finds(one, vector(1), 1)
 	finds(two, vector(1), 1)
 
-	err = two.Rebuild(ctx, func(put func(context.Context, []hub.VectorDoc) error) error {
-		return put(ctx, []hub.VectorDoc{{ID: "1", Parts: [][]float32{{1, 0}}}, {ID: "2", Parts: [][]float32{{0, 1}}}})
+	err = two.Rebuild(ctx, func(put func(context.Context, []core.VectorDoc) error) error {
+		return put(ctx, []core.VectorDoc{{ID: "1", Parts: [][]float32{{1, 0}}}, {ID: "2", Parts: [][]float32{{0, 1}}}})
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -172,7 +172,7 @@ func TestShare(t *testing.T) {
 		t.Error(n, err)
 	}
 
-	if err := one.Put(ctx, []hub.VectorDoc{{ID: "3", Parts: [][]float32{{1, 1}}}}); err != nil {
+	if err := one.Put(ctx, []core.VectorDoc{{ID: "3", Parts: [][]float32{{1, 1}}}}); err != nil {
 		t.Fatal(err)
 	}
 
@@ -184,9 +184,9 @@ func TestHostile(t *testing.T) {
 	x, ctx := open(t), t.Context()
 	labels := []string{`"`, `\`, "a\nb", "}){x", "\x00", "\xff", strings.Repeat("l", 100_000), strings.Repeat("l", 99_999) + "k", "🙂", "\u2028"}
 
-	var docs []hub.VectorDoc
+	var docs []core.VectorDoc
 	for i, l := range labels {
-		docs = append(docs, hub.VectorDoc{ID: string(rune('a' + i)), Parts: [][]float32{vector(i)}, Labels: hub.Labels{hub.FacetTool: {l}}})
+		docs = append(docs, core.VectorDoc{ID: string(rune('a' + i)), Parts: [][]float32{vector(i)}, Labels: core.Labels{core.FacetTool: {l}}})
 	}
 
 	if err := x.Put(ctx, docs); err != nil {
@@ -194,7 +194,7 @@ func TestHostile(t *testing.T) {
 	}
 
 	for i, l := range labels {
-		hits, err := x.Nearest(ctx, hub.VectorQuery{Vector: vector(0), Limit: 20, Filter: hub.Labels{hub.FacetTool: {l}}})
+		hits, err := x.Nearest(ctx, core.VectorQuery{Vector: vector(0), Limit: 20, Filter: core.Labels{core.FacetTool: {l}}})
 		if err != nil || len(hits) != 1 || hits[0].ID != string(rune('a'+i)) {
 			t.Errorf("%.20q: %v %v", l, hits, err)
 		}
@@ -217,7 +217,7 @@ func TestIntroduction(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		if _, err := x.Count(t.Context()); hub.KindOf(err) != hub.Unavailable || !strings.Contains(err.Error(), want) {
+		if _, err := x.Count(t.Context()); core.KindOf(err) != core.Unavailable || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", about, err, want)
 		}
 	}
@@ -229,8 +229,8 @@ func TestDown(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	var e *hub.Error
-	if _, err := x.Count(t.Context()); !errors.As(err, &e) || e.Kind != hub.Unavailable || !strings.Contains(e.Hint, "--vectors") {
+	var e *core.Error
+	if _, err := x.Count(t.Context()); !errors.As(err, &e) || e.Kind != core.Unavailable || !strings.Contains(e.Hint, "--vectors") {
 		t.Error(err)
 	}
 
@@ -242,7 +242,7 @@ func TestDown(t *testing.T) {
 	}
 
 	for _, bad := range []string{"weaviate:", "weaviate://h", "weaviate://h/a-b", "weaviate://h/x?a=b", "weaviate://h/1x"} {
-		if _, err := weaviate.Open(bad); hub.KindOf(err) != hub.Invalid {
+		if _, err := weaviate.Open(bad); core.KindOf(err) != core.Invalid {
 			t.Errorf("%s: %v", bad, err)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/permissions"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/install/grants"
 	"github.com/mcphub/mcphub/internal/launcher"
@@ -133,7 +133,7 @@ func (o *allowOptions) change(h install.Home, in *launcher.Installed) (changed b
 		}
 	})
 	if err == nil && missing != "" {
-		err = hub.Errorf(hub.NotFound, "%q is not in the permissions that you added", missing).WithHint("mcpm allow %s", name)
+		err = core.Errorf(core.NotFound, "%q is not in the permissions that you added", missing).WithHint("mcpm allow %s", name)
 	}
 
 	return true, err
@@ -217,7 +217,7 @@ func (o *allowOptions) show(h install.Home, in *launcher.Installed) error {
 	o.IO.Printf("%s\n", o.IO.Accent(strings.TrimSpace(s.Name+" "+in.Version())))
 
 	if away := permissions.Remote(in.Manifest); len(away) > 0 {
-		o.IO.Notef("It runs at %s, outside the sandbox.\n", report.Clean(hub.List(away)))
+		o.IO.Notef("It runs at %s, outside the sandbox.\n", report.Clean(core.List(away)))
 		return nil
 	}
 
@@ -251,7 +251,7 @@ func (o *allowOptions) tell(h install.Home, in *launcher.Installed) error {
 
 	switch {
 	case s.Sandbox && len(sandboxpolicy.Grants(s.Allowed).Waived()) > 0:
-		o.IO.Notef("%s runs in a sandbox, without %s if this machine cannot enforce it. Restart the server to apply the change.\n", in.Name, hub.List(sandboxpolicy.Grants(s.Allowed).Waived()))
+		o.IO.Notef("%s runs in a sandbox, without %s if this machine cannot enforce it. Restart the server to apply the change.\n", in.Name, core.List(sandboxpolicy.Grants(s.Allowed).Waived()))
 	case s.Sandbox && len(s.Allowed) > 0:
 		o.IO.Notef("%s runs in a sandbox with the permissions it declares and those you added. Restart it to apply changes.\n", in.Name)
 	case s.Sandbox:

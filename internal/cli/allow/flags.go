@@ -4,7 +4,7 @@ package allow
 
 import (
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/launcher/sandboxpolicy"
 	"github.com/spf13/cobra"
@@ -61,7 +61,7 @@ func (f *Flags) check(os string, c launcher.Confinement) error {
 	}
 
 	if f.Learn && os != "linux" {
-		return hub.Errorf(hub.Forbidden, "--learn requires Linux; this is %s", os).
+		return core.Errorf(core.Forbidden, "--learn requires Linux; this is %s", os).
 			WithHint("run it on a Linux machine; the permissions are the same on all systems")
 	}
 

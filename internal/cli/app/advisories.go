@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/advisory/local"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/trust"
 	"github.com/mcphub/mcphub/internal/wire"
@@ -58,7 +58,7 @@ func (a *App) UpdateRecalls(ctx context.Context, url string) error {
 		defer cancel()
 
 		r.Report = report.To(io.Discard) // packages may be showing their progress
-		if err = r.Update(ctx, AdvisoryPatience, local.Extract); err == nil || hub.KindOf(err) == hub.NotFound {
+		if err = r.Update(ctx, AdvisoryPatience, local.Extract); err == nil || core.KindOf(err) == core.NotFound {
 			return nil
 		}
 

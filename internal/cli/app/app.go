@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/installer"
 	"github.com/mcphub/mcphub/internal/launcher"
@@ -87,14 +87,14 @@ func (a *App) Begin() error {
 		}
 
 		if !isDir(dir) {
-			return hub.Errorf(hub.NotFound, "-C %s is not a directory", a.DirFlag)
+			return core.Errorf(core.NotFound, "-C %s is not a directory", a.DirFlag)
 		}
 
 		a.Dir = filepath.Clean(dir)
 	}
 
 	if a.Dir == "" {
-		return hub.Errorf(hub.NotFound, "the working directory no longer exists").WithHint("change to another directory, or use -C DIR")
+		return core.Errorf(core.NotFound, "the working directory no longer exists").WithHint("change to another directory, or use -C DIR")
 	}
 
 	return nil
@@ -186,7 +186,7 @@ func (a *App) Versions(lock *install.Lockfile) *versions.Source {
 
 // Trial returns what describes packages that no hub has, for a project. What its lockfile knows of them stays.
 func (a *App) Trial(p install.Project, lock *install.Lockfile) *trial.Trial {
-	return &trial.Trial{Launcher: a.Launcher(), Project: p, Version: Version, Report: a.IO, BeforeStart: a.beforeTrial, Known: func(name hub.Name) *manifest.Manifest {
+	return &trial.Trial{Launcher: a.Launcher(), Project: p, Version: Version, Report: a.IO, BeforeStart: a.beforeTrial, Known: func(name core.Name) *manifest.Manifest {
 		if lock == nil {
 			return nil
 		}
@@ -206,7 +206,7 @@ func (a *App) Trial(p install.Project, lock *install.Lockfile) *trial.Trial {
 }
 
 // Startable returns an installed server that is about to start.
-func Startable(ctx context.Context, a *App, name hub.Name, global bool) (*launcher.Installed, error) {
+func Startable(ctx context.Context, a *App, name core.Name, global bool) (*launcher.Installed, error) {
 	if err := a.Installer().Refill(ctx, name, global); err != nil {
 		return nil, err
 	}
@@ -250,7 +250,7 @@ func (a *App) Client() (*wire.Client, error) {
 }
 
 // ClientFor returns the client of the hub that has a server's scope.
-func (a *App) ClientFor(name hub.Name) (*wire.Client, error) {
+func (a *App) ClientFor(name core.Name) (*wire.Client, error) {
 	s, err := a.Settings()
 	if err != nil {
 		return nil, err
@@ -262,7 +262,7 @@ func (a *App) ClientFor(name hub.Name) (*wire.Client, error) {
 // ClientAt returns the client of a hub, always the same one. It fails with Unavailable if --offline is set.
 func (a *App) ClientAt(registry string) (*wire.Client, error) {
 	if a.Offline {
-		return nil, hub.Errorf(hub.Unavailable, "this command needs the hub at %s and cannot run with --offline", registry).
+		return nil, core.Errorf(core.Unavailable, "this command needs the hub at %s and cannot run with --offline", registry).
 			WithHint("run it again without --offline")
 	}
 

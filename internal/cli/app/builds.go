@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/build"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/spf13/pflag"
@@ -36,7 +36,7 @@ func (a *App) askToBuild(ctx context.Context, list []build.Package) (bool, error
 		defer a.IO.Pause()()
 
 		fmt.Fprintf(a.IO.Err, "  %s\n", a.IO.Wrap(fmt.Sprintf("%s must be built on this machine, which runs code of the %s. Builds run in a sandbox without network access.",
-			hub.List(names), map[bool]string{true: "package", false: "packages"}[len(list) == 1]), 2))
+			core.List(names), map[bool]string{true: "package", false: "packages"}[len(list) == 1]), 2))
 
 		answer, err := a.IO.Choose(ctx, "  Build? [y/N]", "ny")
 		yes = answer == 'y'

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/term"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 )
@@ -28,23 +28,23 @@ const (
 )
 
 // RecalledKind is the kind of errors about a server that a hub has recalled. All their details are shown.
-const RecalledKind hub.Kind = "recalled"
+const RecalledKind core.Kind = "recalled"
 
 // exitOf maps kinds of errors to exit codes.
-var exitOf = map[hub.Kind]int{
-	hub.Invalid:         exitUsage,
-	hub.Malformed:       exitUsage,
-	hub.NotFound:        exitNotFound,
-	hub.Exists:          exitConflict,
-	hub.Conflict:        exitConflict,
-	hub.Unauthenticated: exitDenied,
-	hub.Forbidden:       exitDenied,
-	hub.Gone:            exitNotFound,
-	hub.TooLarge:        exitUsage,
-	hub.RateLimited:     exitNetwork,
-	hub.Unavailable:     exitNetwork,
-	hub.Integrity:       exitIntegrity,
-	RecalledKind:        exitRefused,
+var exitOf = map[core.Kind]int{
+	core.Invalid:         exitUsage,
+	core.Malformed:       exitUsage,
+	core.NotFound:        exitNotFound,
+	core.Exists:          exitConflict,
+	core.Conflict:        exitConflict,
+	core.Unauthenticated: exitDenied,
+	core.Forbidden:       exitDenied,
+	core.Gone:            exitNotFound,
+	core.TooLarge:        exitUsage,
+	core.RateLimited:     exitNetwork,
+	core.Unavailable:     exitNetwork,
+	core.Integrity:       exitIntegrity,
+	RecalledKind:         exitRefused,
 }
 
 // ExitError ends the program with this exit code. If err is nil, nothing is printed.
@@ -75,7 +75,7 @@ func Silent(code int) error { return &ExitError{code: code} }
 var ErrDeclined error = &ExitError{code: exitRefused, err: errors.New("canceled")}
 
 // Usage returns an error about wrong arguments or flags.
-func Usage(format string, args ...any) *hub.Error { return hub.Errorf(hub.Invalid, format, args...) }
+func Usage(format string, args ...any) *core.Error { return core.Errorf(core.Invalid, format, args...) }
 
 // CodeOf returns the exit code for an error.
 func CodeOf(err error) int {
@@ -87,11 +87,11 @@ func CodeOf(err error) int {
 		return ee.code
 	case errors.Is(err, context.Canceled):
 		return ExitInterrupt
-	case hub.KindOf(err) == install.RefusedKind:
+	case core.KindOf(err) == install.RefusedKind:
 		return exitRefused
 	}
 
-	if code, ok := exitOf[hub.KindOf(err)]; ok {
+	if code, ok := exitOf[core.KindOf(err)]; ok {
 		return code
 	}
 
@@ -110,9 +110,9 @@ func Report(io *term.IO, err error, asJSON bool) {
 		return
 	}
 
-	e := &hub.Error{}
+	e := &core.Error{}
 	if !errors.As(err, &e) {
-		e = hub.Errorf("internal", "%v", err).WithHint("this is a bug in mcpm; run the command again with -v and report the output")
+		e = core.Errorf("internal", "%v", err).WithHint("this is a bug in mcpm; run the command again with -v and report the output")
 	}
 
 	hint := io.Advice(e.Hint)
@@ -146,11 +146,11 @@ func Report(io *term.IO, err error, asJSON bool) {
 }
 
 type errorJSON struct {
-	Kind    hub.Kind    `json:"kind"`
-	Message string      `json:"message"`
-	Hint    string      `json:"hint,omitempty"`
-	Exit    int         `json:"exit"`
-	Issues  []hub.Issue `json:"issues,omitempty"`
+	Kind    core.Kind    `json:"kind"`
+	Message string       `json:"message"`
+	Hint    string       `json:"hint,omitempty"`
+	Exit    int          `json:"exit"`
+	Issues  []core.Issue `json:"issues,omitempty"`
 }
 
 // maxReasons is how many details an error shows without -v. maxDerivation is the same for lines that build on each other:
@@ -160,7 +160,7 @@ const (
 	maxDerivation = 10
 )
 
-func reasons(e *hub.Error, all bool) []string {
+func reasons(e *core.Error, all bool) []string {
 	var lines []string
 
 	for _, i := range e.Issues {
@@ -177,7 +177,7 @@ func reasons(e *hub.Error, all bool) []string {
 	}
 
 	most := maxReasons
-	if e.Kind == hub.Conflict || e.Kind == hub.Unavailable {
+	if e.Kind == core.Conflict || e.Kind == core.Unavailable {
 		most = maxDerivation
 	}
 

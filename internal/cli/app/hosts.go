@@ -3,8 +3,8 @@ package app
 import (
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/manifest/workspace"
@@ -27,7 +27,7 @@ func FindHost(s string) (hosts.Host, error) {
 		ids = append(ids, h.ID)
 	}
 
-	e := hub.Errorf(hub.NotFound, "unknown AI application %q", s)
+	e := core.Errorf(core.NotFound, "unknown AI application %q", s)
 	if len(begun) > 0 {
 		return hosts.Host{}, e.WithHint("did you mean %s?", strings.Join(begun, " or "))
 	}
@@ -41,7 +41,7 @@ func FindHost(s string) (hosts.Host, error) {
 
 // WantOf returns the servers that AI applications should have: those in mcp.json that are installed. It also returns
 // those that are not installed.
-func WantOf(p install.Project) (install.Want, []hub.Name, error) {
+func WantOf(p install.Project) (install.Want, []core.Name, error) {
 	w := install.Want{Project: p}
 
 	m, _, err := install.ReadManifest(p)
@@ -54,9 +54,9 @@ func WantOf(p install.Project) (install.Want, []hub.Name, error) {
 		return w, nil, err
 	}
 
-	var missing []hub.Name
+	var missing []core.Name
 
-	named, err := hub.ParseSpecs(m.DevDependencies, m.Dependencies)
+	named, err := core.ParseSpecs(m.DevDependencies, m.Dependencies)
 	if err != nil {
 		return w, nil, err
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/cli/term"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/secret"
 	"github.com/mcphub/mcphub/internal/values"
 )
@@ -30,7 +30,7 @@ func TellPlaces(io *term.IO, done values.Stored) {
 	}
 
 	for _, why := range slices.Sorted(maps.Keys(by)) {
-		names := hub.List(by[why])
+		names := core.List(by[why])
 
 		it, its, is := "It is", "its", "is"
 		if len(by[why]) > 1 {

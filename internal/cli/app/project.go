@@ -4,16 +4,16 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest/edit"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 )
 
 // DependencyLines returns the line of each dependency in mcp.json.
-func DependencyLines(text []byte) map[hub.Name]int {
-	lines := map[hub.Name]int{}
+func DependencyLines(text []byte) map[core.Name]int {
+	lines := map[core.Name]int{}
 
 	doc, err := jsonc.Parse(install.ManifestFile, text, true)
 	if err != nil {
@@ -23,7 +23,7 @@ func DependencyLines(text []byte) map[hub.Name]int {
 	for _, group := range []string{edit.DevDependencies, edit.Dependencies} { // the later group wins
 		if deps := doc.Get(group); deps != nil {
 			for _, m := range deps.Members {
-				if n, err := hub.ParseLocalName(m.Name); err == nil {
+				if n, err := core.ParseLocalName(m.Name); err == nil {
 					lines[n] = m.Line
 				}
 			}
@@ -34,7 +34,7 @@ func DependencyLines(text []byte) map[hub.Name]int {
 }
 
 // CompareNames orders names for slices.SortFunc.
-func CompareNames(a, b hub.Name) int { return strings.Compare(string(a), string(b)) }
+func CompareNames(a, b core.Name) int { return strings.Compare(string(a), string(b)) }
 
 // HostNames returns the names of AI applications as a list: "Claude Desktop, Cursor and VS Code".
 func HostNames(ids []string) string {
@@ -46,8 +46,8 @@ func HostNames(ids []string) string {
 		}
 	}
 
-	return hub.List(names)
+	return core.List(names)
 }
 
 // SortNames orders names.
-func SortNames(names []hub.Name) { slices.SortFunc(names, CompareNames) }
+func SortNames(names []core.Name) { slices.SortFunc(names, CompareNames) }

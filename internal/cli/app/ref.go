@@ -3,15 +3,15 @@ package app
 import (
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/resolve"
 )
 
 // Ref is an argument NAME or NAME@RANGE.
 type Ref struct {
-	Name  hub.Name // its name in the project, which can be an alias
-	Of    hub.Name // the server behind a new alias, otherwise empty
+	Name  core.Name // its name in the project, which can be an alias
+	Of    core.Name // the server behind a new alias, otherwise empty
 	Rng   resolve.Range
 	Local string // the range, where it is one for a member of the workspace: "workspace:^"
 	Given bool   // a range was given
@@ -21,38 +21,38 @@ type Ref struct {
 const MaxRef = 600
 
 // ParseRef parses NAME[@RANGE] of a server on a hub. The "@" of a scope does not start a range.
-func ParseRef(s string) (Ref, error) { return parseRef(s, hub.ParseMirrorName) }
+func ParseRef(s string) (Ref, error) { return parseRef(s, core.ParseMirrorName) }
 
 // ParseLocal parses NAME[@RANGE] of a server in a project, where NAME can be an alias.
-func ParseLocal(s string) (Ref, error) { return parseRef(s, hub.ParseLocalName) }
+func ParseLocal(s string) (Ref, error) { return parseRef(s, core.ParseLocalName) }
 
 // ParseAsked parses what to install: NAME[@RANGE], ALIAS[@RANGE] of an existing alias, ALIAS@mcpm:NAME[@RANGE] for a new
 // one, or a package such as npm:NAME[@RANGE], which gets a short alias.
 func ParseAsked(s string) (Ref, error) {
-	if name, rng, ok := strings.Cut(s, "@"+hub.LocalPrefix); ok && len(s) <= MaxRef { // a member of the workspace
-		n, err := hub.ParseMirrorName(name)
+	if name, rng, ok := strings.Cut(s, "@"+core.LocalPrefix); ok && len(s) <= MaxRef { // a member of the workspace
+		n, err := core.ParseMirrorName(name)
 		if err != nil {
 			return Ref{}, err
 		}
 
-		if _, err := hub.ParseSpec(name, hub.LocalPrefix+rng); err != nil {
+		if _, err := core.ParseSpec(name, core.LocalPrefix+rng); err != nil {
 			return Ref{}, err
 		}
 
-		return Ref{Name: n, Local: hub.LocalPrefix + rng, Given: true}, nil
+		return Ref{Name: n, Local: core.LocalPrefix + rng, Given: true}, nil
 	}
 
-	alias, value := hub.Nickname(s), s
-	if !hub.Name(s).Unlisted() || strings.Contains(s, "@"+hub.AliasPrefix) {
+	alias, value := core.Nickname(s), s
+	if !core.Name(s).Unlisted() || strings.Contains(s, "@"+core.AliasPrefix) {
 		var ok bool
-		if alias, value, ok = strings.Cut(s, "@"+hub.AliasPrefix); !ok || len(s) > MaxRef {
+		if alias, value, ok = strings.Cut(s, "@"+core.AliasPrefix); !ok || len(s) > MaxRef {
 			return ParseLocal(s)
 		}
 
-		value = hub.AliasPrefix + value
+		value = core.AliasPrefix + value
 	}
 
-	spec, err := hub.ParseSpec(alias, value)
+	spec, err := core.ParseSpec(alias, value)
 	if err != nil {
 		return Ref{}, err
 	}
@@ -62,7 +62,7 @@ func ParseAsked(s string) (Ref, error) {
 	return Ref{Name: spec.ID(), Of: spec.Name, Rng: r, Given: true}, err
 }
 
-func parseRef(s string, parse func(string) (hub.Name, error)) (Ref, error) {
+func parseRef(s string, parse func(string) (core.Name, error)) (Ref, error) {
 	if len(s) > MaxRef {
 		return Ref{}, Usage("the argument %.40q... has %d characters; the limit is %d", s, len(s), MaxRef)
 	}
@@ -78,7 +78,7 @@ func parseRef(s string, parse func(string) (hub.Name, error)) (Ref, error) {
 
 	n, err := parse(name)
 	if err != nil {
-		if !strings.Contains(name, "/") && name != "" && !strings.HasPrefix(name, ".") || hub.Name(name).Unlisted() {
+		if !strings.Contains(name, "/") && name != "" && !strings.HasPrefix(name, ".") || core.Name(name).Unlisted() {
 			return Ref{}, NoScope(s)
 		}
 
@@ -95,7 +95,7 @@ func parseRef(s string, parse func(string) (hub.Name, error)) (Ref, error) {
 
 // NoScope returns the error about an argument that is neither a server name nor an alias.
 func NoScope(s string) error {
-	if hub.Name(s).Unlisted() {
+	if core.Name(s).Unlisted() {
 		return Usage("%s is a package, not a server on the hub", report.Clean(s)).About(s).
 			WithHint("to see what it is and needs: mcpm install --dry-run %s", report.Quote(s))
 	}
@@ -112,7 +112,7 @@ func NoScope(s string) error {
 func ParseRefs(args []string, parse func(string) (Ref, error)) ([]Ref, error) {
 	var out []Ref
 
-	seen := map[hub.Name]string{}
+	seen := map[core.Name]string{}
 
 	for _, s := range args {
 		r, err := parse(s)
@@ -132,7 +132,7 @@ func ParseRefs(args []string, parse func(string) (Ref, error)) ([]Ref, error) {
 }
 
 // ParseVersionRef parses NAME@VERSION, for commands that need one exact version.
-func ParseVersionRef(s, example string) (hub.Name, string, error) {
+func ParseVersionRef(s, example string) (core.Name, string, error) {
 	r, err := ParseRef(s)
 	if err != nil {
 		return "", "", err

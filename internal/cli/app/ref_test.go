@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func TestParseRef(t *testing.T) {
@@ -48,7 +48,7 @@ func FuzzParseRef(f *testing.F) {
 	f.Fuzz(func(t *testing.T, s string) {
 		r, err := app.ParseRef(s)
 		if err != nil {
-			if hub.KindOf(err) != hub.Invalid {
+			if core.KindOf(err) != core.Invalid {
 				t.Errorf("%q: %v", s, err)
 			}
 

@@ -3,7 +3,7 @@ package app
 import (
 	"strconv"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // toolFrame is how many bytes a model gets for a tool besides its name, description, and schema.
@@ -11,11 +11,11 @@ const toolFrame = 30
 
 // Tokens estimates how many tokens the definitions of tools take in each conversation: one for four bytes. It is 0 if only
 // their names are known.
-func Tokens(all []hub.Capability) int {
+func Tokens(all []core.Capability) int {
 	bytes, known := 0, false
 
 	for _, c := range all {
-		if c.Type == hub.Tool {
+		if c.Type == core.Tool {
 			bytes += len(c.Name) + len(c.Description) + len(c.Schema) + toolFrame
 			known = known || c.Description != "" || len(c.Schema) > 0
 		}

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 func TestTokens(t *testing.T) {
@@ -14,12 +14,12 @@ func TestTokens(t *testing.T) {
 		}
 	}
 
-	named := []hub.Capability{{Type: hub.Tool, Name: "a"}, {Type: hub.Prompt, Name: "b", Description: "x"}}
+	named := []core.Capability{{Type: core.Tool, Name: "a"}, {Type: core.Prompt, Name: "b", Description: "x"}}
 	if got := Tokens(named); got != 0 {
 		t.Errorf("names alone: %d", got)
 	}
 
-	if got := Tokens([]hub.Capability{{Type: hub.Tool, Name: "ab", Description: strings.Repeat("x", 368)}}); got != 100 {
+	if got := Tokens([]core.Capability{{Type: core.Tool, Name: "ab", Description: strings.Repeat("x", 368)}}); got != 100 {
 		t.Errorf("%d, want 100", got)
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/spf13/cobra"
 )
@@ -20,8 +20,8 @@ func Join(sep, s string) string {
 }
 
 // StateWord returns the word for a state, or "" for published.
-func StateWord(s hub.State) string {
-	if s == hub.Published {
+func StateWord(s core.State) string {
+	if s == core.Published {
 		return ""
 	}
 

@@ -9,7 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/advisory"
 	"github.com/mcphub/mcphub/internal/advisory/local"
 	"github.com/mcphub/mcphub/internal/cli/installcmd"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/resolve"
 )
@@ -87,7 +87,7 @@ func (o *options) relocks(ctx context.Context, out *outcome, want installcmd.Wan
 	ctx, cancel := context.WithTimeout(ctx, adviceTime)
 	defer cancel()
 
-	pm, tried := o.Packages(), map[hub.Name]bool{}
+	pm, tried := o.Packages(), map[core.Name]bool{}
 	pm.Avoid, pm.Builds = want.AvoidPackage, nil
 
 	for _, f := range out.findings {

@@ -14,7 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/installcmd"
 	"github.com/mcphub/mcphub/internal/cli/recall"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/spf13/cobra"
 )
@@ -30,8 +30,8 @@ type options struct {
 	omit    string
 	omitted int // servers that --omit leaves out
 
-	ranges   map[hub.Name]hub.Spec // in mcp.json
-	unlocked []string              // servers in mcp.json that the lockfile lacks
+	ranges   map[core.Name]core.Spec // in mcp.json
+	unlocked []string                // servers in mcp.json that the lockfile lacks
 }
 
 // New makes mcpm audit.
@@ -75,10 +75,10 @@ func (o *options) threshold() (int, error) {
 	case o.fixer.Force && !o.fix:
 		return 0, app.Usage("--force requires --fix").WithHint("mcpm audit --fix --force")
 	case o.level == "none":
-		return hub.Critical.Rank() + 1, nil
+		return core.Critical.Rank() + 1, nil
 	}
 
-	risk, err := hub.ParseRisk(o.level)
+	risk, err := core.ParseRisk(o.level)
 
 	return risk.Rank(), err
 }
@@ -118,7 +118,7 @@ func (o *options) run(ctx context.Context) error {
 		return err
 	}
 
-	if stale != nil && hub.KindOf(stale) != hub.NotFound && hub.KindOf(stale) != hub.Integrity {
+	if stale != nil && core.KindOf(stale) != core.NotFound && core.KindOf(stale) != core.Integrity {
 		out.Gaps = append(out.Gaps, "used the advisories on this machine: "+stale.Error())
 	}
 
@@ -128,10 +128,10 @@ func (o *options) run(ctx context.Context) error {
 	switch {
 	case slices.ContainsFunc(out.findings, func(f local.Finding) bool { return f.Risk().Rank() >= threshold }):
 		return app.Silent(app.ExitNo)
-	case hub.KindOf(stale) == hub.Integrity:
+	case core.KindOf(stale) == core.Integrity:
 		return app.Silent(app.CodeOf(stale))
 	case out.Nothing || o.strict && len(out.Gaps) > 0:
-		return app.Silent(app.CodeOf(hub.Errorf(hub.Unavailable, "incomplete")))
+		return app.Silent(app.CodeOf(core.Errorf(core.Unavailable, "incomplete")))
 	}
 
 	return nil
@@ -157,15 +157,15 @@ func (o *options) read() (install.Project, *install.Lockfile, error) {
 	}
 
 	if m := scope.All[0].Manifest; len(lock.Servers) == 0 && scope.Alone() && len(m.Dependencies)+len(m.DevDependencies) > 0 {
-		return scope.Owner, nil, hub.Errorf(hub.NotFound, "no servers are locked in %s", scope.Owner.Lock()).WithHint("mcpm install%s", scope.Owner.Flag())
+		return scope.Owner, nil, core.Errorf(core.NotFound, "no servers are locked in %s", scope.Owner.Lock()).WithHint("mcpm install%s", scope.Owner.Flag())
 	}
 
 	if len(lock.Servers) == 0 && scope.All[0].Text == nil && !scope.Owner.Global {
-		return scope.Owner, nil, hub.Errorf(hub.Unavailable, "nothing was checked: there is no mcp.json in %s or its parent directories", scope.Owner.Dir).
+		return scope.Owner, nil, core.Errorf(core.Unavailable, "nothing was checked: there is no mcp.json in %s or its parent directories", scope.Owner.Dir).
 			WithHint("run it in a project, or check the servers installed for all projects: mcpm audit -g")
 	}
 
-	o.ranges, o.unlocked = map[hub.Name]hub.Spec{}, nil
+	o.ranges, o.unlocked = map[core.Name]core.Spec{}, nil
 
 	for _, part := range scope.Selected {
 		specs, _, _ := part.Specs() // mcpm install explains invalid ones
@@ -180,7 +180,7 @@ func (o *options) read() (install.Project, *install.Lockfile, error) {
 	}
 
 	all := len(lock.Servers)
-	maps.DeleteFunc(lock.Servers, func(_ hub.Name, e *install.Locked) bool { return e.Dev && o.omit == "dev" })
+	maps.DeleteFunc(lock.Servers, func(_ core.Name, e *install.Locked) bool { return e.Dev && o.omit == "dev" })
 	o.omitted = all - len(lock.Servers)
 
 	return scope.Owner, lock, nil
@@ -198,15 +198,15 @@ func (o *options) update(ctx context.Context, hubs []local.Kept) (stale error) {
 			err = r.Update(ctx, app.AdvisoryPatience, local.Whole)
 		}
 
-		if state := kept.State(); hub.KindOf(err) == hub.NotFound && state.HasList() {
-			err = hub.Errorf(hub.Unavailable, "%s no longer offers its advisories", kept.URL)
+		if state := kept.State(); core.KindOf(err) == core.NotFound && state.HasList() {
+			err = core.Errorf(core.Unavailable, "%s no longer offers its advisories", kept.URL)
 		}
 
-		if hub.KindOf(err) == hub.Integrity && kept.Doubt(o.Now()) == "" { // otherwise it is one of the gaps
+		if core.KindOf(err) == core.Integrity && kept.Doubt(o.Now()) == "" { // otherwise it is one of the gaps
 			o.IO.Warnf("%v", err)
 		}
 
-		if err != nil && (stale == nil || hub.KindOf(stale) == hub.NotFound || hub.KindOf(err) == hub.Integrity) {
+		if err != nil && (stale == nil || core.KindOf(stale) == core.NotFound || core.KindOf(err) == core.Integrity) {
 			stale = err
 		}
 	}
@@ -220,9 +220,9 @@ func (o *options) haveData(hubs []local.Kept, stale error) error {
 	case len(hubs) == 0 || slices.ContainsFunc(hubs, func(k local.Kept) bool { state := k.State(); return state.HasList() }):
 		return nil
 	case o.Offline:
-		return hub.Errorf(hub.Unavailable, "this machine has no advisories from %s yet", hubs[0].URL).WithHint("run mcpm audit once without --offline")
-	case hub.KindOf(stale) == hub.NotFound:
-		return hub.Errorf(hub.Unavailable, "nothing was checked: the hub at %s has no advisories", hubs[0].URL).WithHint("ask its operator to update mcphub")
+		return core.Errorf(core.Unavailable, "this machine has no advisories from %s yet", hubs[0].URL).WithHint("run mcpm audit once without --offline")
+	case core.KindOf(stale) == core.NotFound:
+		return core.Errorf(core.Unavailable, "nothing was checked: the hub at %s has no advisories", hubs[0].URL).WithHint("ask its operator to update mcphub")
 	}
 
 	return stale

@@ -9,7 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/advisory"
 	"github.com/mcphub/mcphub/internal/advisory/local"
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 )
 
@@ -45,7 +45,7 @@ func (o *options) check(auditor *local.Auditor, project install.Project, lock *i
 		case !e.Of(id).Unlisted():
 			ofHubs++
 
-			if slices.ContainsFunc(e.Artifacts, func(a install.Artifact) bool { return a.Type == hub.RemotePackage }) && r.Packages == 0 && !r.Opaque {
+			if slices.ContainsFunc(e.Artifacts, func(a install.Artifact) bool { return a.Type == core.RemotePackage }) && r.Packages == 0 && !r.Opaque {
 				remote = append(remote, id.String())
 			}
 		case r.Packages == 0 && !r.Opaque:
@@ -65,7 +65,7 @@ func (o *options) check(auditor *local.Auditor, project install.Project, lock *i
 	}
 
 	for _, ecosystem := range slices.Sorted(maps.Keys(unchecked)) {
-		out.gap("%s not checked: there is no advisory database for %s from the hub; %s", hub.Plural(unchecked[ecosystem], "package"), ecosystem, remedy)
+		out.gap("%s not checked: there is no advisory database for %s from the hub; %s", core.Plural(unchecked[ecosystem], "package"), ecosystem, remedy)
 	}
 
 	out.gapAbout(unlisted, "no advisories are known from the hub of %s")
@@ -111,6 +111,6 @@ func (out *outcome) gap(format string, args ...any) {
 
 func (out *outcome) gapAbout(names []string, format string) {
 	if slices.Sort(names); len(names) > 0 {
-		out.gap(format, hub.List(slices.Compact(names)))
+		out.gap(format, core.List(slices.Compact(names)))
 	}
 }

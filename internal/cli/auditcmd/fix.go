@@ -8,7 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/advisory"
 	"github.com/mcphub/mcphub/internal/advisory/local"
 	"github.com/mcphub/mcphub/internal/cli/installcmd"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 )
 
@@ -19,7 +19,7 @@ func wanted(auditor *local.Auditor, before *outcome, lock *install.Lockfile, hub
 		j.hubs = append(j.hubs, kept.URL)
 	}
 
-	want := installcmd.Wanted{AvoidServer: j.avoidServer, AvoidPackage: j.avoidPackage, Servers: map[hub.Name]bool{}}
+	want := installcmd.Wanted{AvoidServer: j.avoidServer, AvoidPackage: j.avoidPackage, Servers: map[core.Name]bool{}}
 
 	for i := range before.findings {
 		f := &before.findings[i]
@@ -85,7 +85,7 @@ func (j *judge) avoidPackage(kind, name, version string) bool {
 
 // avoidServer says whether a version is affected. If the locked one is recalled, a version that is only vulnerable will do as a last
 // resort.
-func (j *judge) avoidServer(name hub.Name, version string, lastResort bool) bool {
+func (j *judge) avoidServer(name core.Name, version string, lastResort bool) bool {
 	if kind, identifier := name.Package(); kind != "" {
 		return local.EcosystemOf(kind) != "" && j.avoidPackage(kind, identifier, version)
 	}

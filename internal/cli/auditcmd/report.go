@@ -10,7 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/installcmd"
 	"github.com/mcphub/mcphub/internal/cli/recall"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 )
@@ -20,16 +20,16 @@ type outcome struct {
 	project  install.Project
 	findings []local.Finding // by server
 
-	Project         string           `json:"project"`
-	Global          bool             `json:"global"`
-	Vulnerabilities []vulnerability  `json:"vulnerabilities"`
-	Severities      map[hub.Risk]int `json:"severities"`
-	Servers         int              `json:"servers"`
-	Packages        int              `json:"packages"` // that were checked
-	AsOf            time.Time        `json:"asOf,omitzero"`
-	Gaps            []string         `json:"gaps"` // why something may be missing
-	Nothing         bool             `json:"nothingChecked"`
-	Opaque          []string         `json:"opaque,omitempty"` // servers with images or archives
+	Project         string            `json:"project"`
+	Global          bool              `json:"global"`
+	Vulnerabilities []vulnerability   `json:"vulnerabilities"`
+	Severities      map[core.Risk]int `json:"severities"`
+	Servers         int               `json:"servers"`
+	Packages        int               `json:"packages"` // that were checked
+	AsOf            time.Time         `json:"asOf,omitzero"`
+	Gaps            []string          `json:"gaps"` // why something may be missing
+	Nothing         bool              `json:"nothingChecked"`
+	Opaque          []string          `json:"opaque,omitempty"` // servers with images or archives
 
 	Changes []installcmd.Fixed `json:"changes,omitempty"`
 	Fixed   int                `json:"fixed,omitempty"`
@@ -43,7 +43,7 @@ type vulnerability struct {
 	Path        []string       `json:"path"`
 	ID          string         `json:"id,omitempty"`
 	Aliases     []string       `json:"aliases,omitempty"`
-	Severity    hub.Risk       `json:"severity"`
+	Severity    core.Risk      `json:"severity"`
 	Title       string         `json:"title"`
 	Malicious   bool           `json:"malicious,omitempty"`
 	Quarantined bool           `json:"quarantined,omitempty"`
@@ -76,7 +76,7 @@ func (o *options) show(out *outcome) {
 // complete fills in the fields that only JSON has.
 func (out *outcome) complete() *outcome {
 	out.Project, out.Global, out.Vulnerabilities = out.project.Dir, out.project.Global, []vulnerability{}
-	out.Severities = map[hub.Risk]int{hub.Low: 0, hub.Medium: 0, hub.High: 0, hub.Critical: 0}
+	out.Severities = map[core.Risk]int{core.Low: 0, core.Medium: 0, core.High: 0, core.Critical: 0}
 
 	for i := range out.findings {
 		f := &out.findings[i]
@@ -133,9 +133,9 @@ func (o *options) label(f *local.Finding) string {
 	switch {
 	case f.Recalls():
 		return o.IO.Red("recalled  ")
-	case f.Risk().Rank() >= hub.High.Rank():
+	case f.Risk().Rank() >= core.High.Rank():
 		return o.IO.Red(word)
-	case f.Risk() == hub.Medium:
+	case f.Risk() == core.Medium:
 		return o.IO.Yellow(word)
 	}
 
@@ -144,9 +144,9 @@ func (o *options) label(f *local.Finding) string {
 
 // sum prints the totals. Only a complete audit says that there are no known vulnerabilities.
 func (o *options) sum(out *outcome) {
-	checked := hub.Plural(out.Servers, "server")
+	checked := core.Plural(out.Servers, "server")
 	if out.Packages > 0 {
-		checked += " and " + hub.Plural(out.Packages, "package")
+		checked += " and " + core.Plural(out.Packages, "package")
 	}
 
 	if out.Fixed > 0 {
@@ -157,13 +157,13 @@ func (o *options) sum(out *outcome) {
 	case len(out.findings) > 0:
 		o.IO.Printf("%s in %s.\n", recall.Count(out.findings), checked)
 	case out.Servers == 0 && o.omitted > 0:
-		o.IO.Printf("Nothing was checked: --omit %s leaves out all of %s.\n", o.omit, hub.Plural(o.omitted, "server"))
+		o.IO.Printf("Nothing was checked: --omit %s leaves out all of %s.\n", o.omit, core.Plural(o.omitted, "server"))
 	case out.Servers == 0:
 		o.IO.Printf("No servers are installed, so there is nothing to check.\n")
 	case out.Nothing:
 		o.IO.Printf("Not checked: no package of %s could be compared with advisories.\n", checked)
 	case len(out.Gaps) > 0:
-		o.IO.Printf("The audit is incomplete (%s). It found nothing in the rest of %s.\n", hub.Plural(len(out.Gaps), "gap"), checked)
+		o.IO.Printf("The audit is incomplete (%s). It found nothing in the rest of %s.\n", core.Plural(len(out.Gaps), "gap"), checked)
 	default:
 		o.IO.Printf("No known vulnerabilities in %s.\n", checked)
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/recall"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/values"
@@ -106,7 +106,7 @@ func (o *authOptions) run(ctx context.Context, name string) error {
 	}
 
 	if !l.Server.Remote() || l.Server.Command != "" {
-		return hub.Errorf(hub.Invalid, "%s is not a remote server and needs no sign-in", in.Name).WithHint("mcpm config %s", in.Name)
+		return core.Errorf(core.Invalid, "%s is not a remote server and needs no sign-in", in.Name).WithHint("mcpm config %s", in.Name)
 	}
 
 	s, err := o.signIn(ctx, l.Server, was)
@@ -126,7 +126,7 @@ func (o *authOptions) run(ctx context.Context, name string) error {
 	return o.told(in.Name, "signedIn", fmt.Sprintf("Signed in to %s. The token is stored in %s.", in.Name, values.PlaceName(stored.Kept[kept].Place)))
 }
 
-func (o *authOptions) told(name hub.Name, state, text string) error {
+func (o *authOptions) told(name core.Name, state, text string) error {
 	if o.JSON {
 		app.PrintJSON(o.IO, map[string]string{"name": name.String(), "state": state})
 		return nil
@@ -150,7 +150,7 @@ func (o *authOptions) signIn(ctx context.Context, s *gateway.Server, was *sessio
 	if resp.StatusCode != http.StatusUnauthorized {
 		_ = resp.Body.Close()
 		if resp.StatusCode >= 500 {
-			return nil, hub.Errorf(hub.Unavailable, "%s responded with status %d and did not request a sign-in", req.URL.Host, resp.StatusCode)
+			return nil, core.Errorf(core.Unavailable, "%s responded with status %d and did not request a sign-in", req.URL.Host, resp.StatusCode)
 		}
 
 		return nil, nil
@@ -181,7 +181,7 @@ func (o *authOptions) signIn(ctx context.Context, s *gateway.Server, was *sessio
 	}
 
 	if out.Access == "" {
-		return nil, hub.Errorf(hub.Unavailable, "%s did not return a token", req.URL.Host)
+		return nil, core.Errorf(core.Unavailable, "%s did not return a token", req.URL.Host)
 	}
 
 	return out, nil
@@ -215,7 +215,7 @@ func (o *authOptions) knock(ctx context.Context, s *gateway.Server) (req *http.R
 		}
 
 		if req.URL.Scheme != "https" && !private(req.URL.Hostname()) {
-			return nil, nil, hub.Errorf(hub.Forbidden, "%s uses http, which would expose the token", req.URL.Host)
+			return nil, nil, core.Errorf(core.Forbidden, "%s uses http, which would expose the token", req.URL.Host)
 		}
 
 		for name, value := range s.Headers {
@@ -231,7 +231,7 @@ func (o *authOptions) knock(ctx context.Context, s *gateway.Server) (req *http.R
 		}
 
 		if resp, err = client.Do(req); err != nil {
-			return nil, nil, hub.Errorf(hub.Unavailable, "%s cannot be reached: %v", req.URL.Host, err)
+			return nil, nil, core.Errorf(core.Unavailable, "%s cannot be reached: %v", req.URL.Host, err)
 		}
 
 		if resp.StatusCode >= 400 {
@@ -262,7 +262,7 @@ func (o *authOptions) config(at *url.URL, back *callback, out, was *session) *au
 		},
 		NewTokenSource: func(_ context.Context, cfg *oauth2.Config, token *oauth2.Token) (oauth2.TokenSource, error) {
 			if !strings.EqualFold(token.Type(), "bearer") {
-				return nil, hub.Errorf(hub.Unavailable, "unsupported token type %q", token.Type())
+				return nil, core.Errorf(core.Unavailable, "unsupported token type %q", token.Type())
 			}
 
 			out.ClientID, out.ClientSecret, out.Style = cfg.ClientID, cfg.ClientSecret, cfg.Endpoint.AuthStyle
@@ -297,7 +297,7 @@ func (o *authOptions) registered() (*oauthex.ClientCredentials, error) {
 	}
 
 	if text = strings.TrimSpace(text); text == "" {
-		return nil, hub.Errorf(hub.Invalid, "stdin contains no secret")
+		return nil, core.Errorf(core.Invalid, "stdin contains no secret")
 	}
 
 	return &oauthex.ClientCredentials{ClientID: o.clientID, ClientSecretAuth: &oauthex.ClientSecretAuth{ClientSecret: text}}, nil
@@ -308,7 +308,7 @@ func (o *authOptions) registered() (*oauthex.ClientCredentials, error) {
 func (o *authOptions) visit(ctx context.Context, address string, back *callback, out *session) (*auth.AuthorizationResult, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "https" && !private(u.Hostname()) {
-		return nil, hub.Errorf(hub.Forbidden, "the sign-in page %s does not use https", report.Clean(address))
+		return nil, core.Errorf(core.Forbidden, "the sign-in page %s does not use https", report.Clean(address))
 	}
 
 	if resource := u.Query().Get("resource"); resource != "" {
@@ -335,17 +335,17 @@ func (o *authOptions) visit(ctx context.Context, address string, back *callback,
 
 // failure turns an error of the sign-in into one for the user.
 func (o *authOptions) failure(ctx context.Context, at *url.URL, back *callback, err error) error {
-	var e *hub.Error
+	var e *core.Error
 	switch {
 	case errors.As(err, &e):
 		return e
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return hub.Errorf(hub.Unavailable, "no sign-in within %s", answerTime).WithHint("run the command again")
+		return core.Errorf(core.Unavailable, "no sign-in within %s", answerTime).WithHint("run the command again")
 	case ctx.Err() != nil:
 		return ctx.Err()
 	}
 
-	out := hub.Errorf(hub.Unavailable, "signing in to %s failed: %s", at.Host, report.Clean(err.Error())).WithCause(err)
+	out := core.Errorf(core.Unavailable, "signing in to %s failed: %s", at.Host, report.Clean(err.Error())).WithCause(err)
 	if o.clientID == "" && !back.expects() {
 		return out.WithHint("if %s does not register applications automatically, register one there, and use --client-id and --port", at.Host)
 	}

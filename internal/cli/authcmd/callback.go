@@ -14,7 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/modelcontextprotocol/go-sdk/auth"
 )
@@ -41,7 +41,7 @@ type result struct {
 func listen(port int) (*callback, error) {
 	l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
 	if err != nil {
-		return nil, hub.Errorf(hub.Unavailable, "cannot receive the browser's response: %v", err).WithHint("choose another --port")
+		return nil, core.Errorf(core.Unavailable, "cannot receive the browser's response: %v", err).WithHint("choose another --port")
 	}
 
 	c := &callback{url: "http://" + l.Addr().String() + "/callback", came: make(chan result, 1)}
@@ -74,7 +74,7 @@ func (c *callback) accept(q url.Values) (text string, ok bool) {
 
 	switch {
 	case q.Get("error") != "":
-		res = result{err: hub.Errorf(hub.Forbidden, "the sign-in failed: %s", report.Clean(q.Get("error")))}
+		res = result{err: core.Errorf(core.Forbidden, "the sign-in failed: %s", report.Clean(q.Get("error")))}
 		text = "The sign-in failed. You can close this page and return to the terminal."
 	case res.found.Code == "":
 		return "The address contains no code.", false

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/wire"
 	"golang.org/x/oauth2"
@@ -42,7 +42,7 @@ func SameHub(issuer, registry string) bool {
 	a, errA := url.Parse(issuer)
 	b, errB := url.Parse(registry)
 
-	return issuer == registry || errA == nil && errB == nil && hub.Loopback(a.Host) && hub.Loopback(b.Host) && a.Port() == b.Port() && a.Path == b.Path
+	return issuer == registry || errA == nil && errB == nil && core.Loopback(a.Host) && core.Loopback(b.Host) && a.Port() == b.Port() && a.Path == b.Path
 }
 
 // Token returns the tokens of a new session. It uses a device code unless browser is set and one opens.
@@ -99,7 +99,7 @@ func (l HubLogin) withBrowser(ctx context.Context, config oauth2.Config) (*oauth
 	case err != nil:
 		return nil, err
 	case found.Iss != l.Issuer:
-		return nil, hub.Errorf(hub.Forbidden, "the sign-in came from %q instead of %s", report.Clean(found.Iss), l.Issuer).WithHint("check the address of the hub")
+		return nil, core.Errorf(core.Forbidden, "the sign-in came from %q instead of %s", report.Clean(found.Iss), l.Issuer).WithHint("check the address of the hub")
 	}
 
 	return config.Exchange(ctx, found.Code, oauth2.VerifierOption(verifier))
@@ -123,15 +123,15 @@ func (l HubLogin) failure(err error) error {
 	refusal, refused := errors.AsType[*oauth2.RetrieveError](err)
 
 	switch {
-	case err == nil || hub.KindOf(err) != "" || errors.Is(err, context.Canceled):
+	case err == nil || core.KindOf(err) != "" || errors.Is(err, context.Canceled):
 		return err
 	case errors.Is(err, context.DeadlineExceeded) || refused && refusal.ErrorCode == "expired_token":
-		return hub.Errorf(hub.Unauthenticated, "the sign-in was not approved in time").WithHint("try again: mcpm login")
+		return core.Errorf(core.Unauthenticated, "the sign-in was not approved in time").WithHint("try again: mcpm login")
 	case refused && refusal.ErrorCode == "access_denied":
-		return hub.Errorf(hub.Forbidden, "the sign-in was denied in the browser").WithHint("try again: mcpm login")
+		return core.Errorf(core.Forbidden, "the sign-in was denied in the browser").WithHint("try again: mcpm login")
 	case refused && refusal.ErrorDescription != "":
-		return hub.Errorf(hub.Unauthenticated, "the sign-in failed: %s", report.Clean(refusal.ErrorDescription)).WithHint("try again: mcpm login")
+		return core.Errorf(core.Unauthenticated, "the sign-in failed: %s", report.Clean(refusal.ErrorDescription)).WithHint("try again: mcpm login")
 	}
 
-	return hub.Errorf(hub.Unavailable, "cannot sign in to %s: %.200s", l.Hub.Base(), report.Clean(err.Error())).WithHint("try again, or use a password: mcpm login --user NAME")
+	return core.Errorf(core.Unavailable, "cannot sign in to %s: %.200s", l.Hub.Base(), report.Clean(err.Error())).WithHint("try again, or use a password: mcpm login --user NAME")
 }

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/values"
@@ -51,7 +51,7 @@ func (s *session) fresh(now time.Time) bool {
 type keeper struct {
 	*app.App
 	project install.Project
-	name    hub.Name
+	name    core.Name
 }
 
 // read returns the session; nil when there is none.
@@ -78,7 +78,7 @@ func (k keeper) read(ctx context.Context) (*session, error) {
 
 	s := new(session)
 	if err := json.Unmarshal([]byte(got[kept]), s); err != nil {
-		return nil, hub.Errorf(hub.Integrity, "the stored token of %s is damaged", k.name).WithHint("mcpm auth %s", k.name)
+		return nil, core.Errorf(core.Integrity, "the stored token of %s is damaged", k.name).WithHint("mcpm auth %s", k.name)
 	}
 
 	return s, nil
@@ -140,9 +140,9 @@ func (s *session) renew(ctx context.Context, client *http.Client, now time.Time)
 	err = json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(&told)
 	switch {
 	case told.Error != "":
-		return hub.Errorf(hub.Unauthenticated, "the token could not be renewed: %s", report.Clean(told.Error))
+		return core.Errorf(core.Unauthenticated, "the token could not be renewed: %s", report.Clean(told.Error))
 	case resp.StatusCode != http.StatusOK || err != nil || told.Access == "" || !strings.EqualFold(told.Type, "bearer"):
-		return hub.Errorf(hub.Unavailable, "the authorization server %s returned no token (status %d)", req.URL.Host, resp.StatusCode)
+		return core.Errorf(core.Unavailable, "the authorization server %s returned no token (status %d)", req.URL.Host, resp.StatusCode)
 	}
 
 	s.Access, s.Expires = told.Access, time.Time{}

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/safehttp"
@@ -29,7 +29,7 @@ const askTime = 30 * time.Second
 
 // Client is the HTTP client for a remote server: a.HTTP, which sends the token of the sign-in to that server and to no other
 // address, and says what to do when it wants one. A server that is given a header Authorization is left alone.
-func Client(a *app.App, p install.Project, name hub.Name, s *gateway.Server) *http.Client {
+func Client(a *app.App, p install.Project, name core.Name, s *gateway.Server) *http.Client {
 	at, err := url.Parse(s.URL)
 	if err != nil || !s.Remote() || s.Command != "" {
 		return a.HTTP
@@ -119,7 +119,7 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 // refused closes a response, and returns an error that says how to sign in.
 func (t *transport) refused(resp *http.Response, format string, args ...any) error {
 	_ = resp.Body.Close()
-	return hub.Errorf(hub.Unauthenticated, format, args...).WithHint("%s", t.command())
+	return core.Errorf(core.Unauthenticated, format, args...).WithHint("%s", t.command())
 }
 
 // command is the command to sign in.
@@ -150,7 +150,7 @@ func (t *transport) forbidden(resp *http.Response) (*http.Response, error) {
 
 		_ = resp.Body.Close()
 
-		return nil, hub.Errorf(hub.Forbidden, "%s requires more permissions than you granted when you signed in", t.name).WithHint("%s%s", t.command(), scopes)
+		return nil, core.Errorf(core.Forbidden, "%s requires more permissions than you granted when you signed in", t.name).WithHint("%s%s", t.command(), scopes)
 	}
 
 	return resp, nil
@@ -208,13 +208,13 @@ func (t *transport) token(ctx context.Context, refused string) (string, error) {
 	}
 
 	if s.Refresh == "" {
-		return "", hub.Errorf(hub.Unauthenticated, "the sign-in for %s has expired", t.name).WithHint("%s", t.command())
+		return "", core.Errorf(core.Unauthenticated, "the sign-in for %s has expired", t.name).WithHint("%s", t.command())
 	}
 
 	renewed := *s
 	if err := renewed.renew(ctx, outgoing(t.App, t.at), t.Now()); err != nil {
-		if hub.KindOf(err) == hub.Unauthenticated {
-			return "", hub.Errorf(hub.Unauthenticated, "the sign-in for %s has expired", t.name).WithHint("%s", t.command()).WithCause(err)
+		if core.KindOf(err) == core.Unauthenticated {
+			return "", core.Errorf(core.Unauthenticated, "the sign-in for %s has expired", t.name).WithHint("%s", t.command()).WithCause(err)
 		}
 
 		return "", err

@@ -8,7 +8,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/term"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/installer"
 	"github.com/mcphub/mcphub/internal/launcher"
@@ -32,7 +32,7 @@ func NewCache(a *app.App) *cobra.Command {
 // locked is a server in the lockfile of a project.
 type locked struct {
 	project install.Project
-	name    hub.Name
+	name    core.Name
 	entry   *install.Locked
 }
 
@@ -115,10 +115,10 @@ func newCacheList(a *app.App) *cobra.Command {
 			for _, r := range rows {
 				use := "unused"
 				if r.Uses > 0 {
-					use = "used by " + hub.Plural(r.Uses, "server")
+					use = "used by " + core.Plural(r.Uses, "server")
 				}
 
-				table.Row(r.Name+" "+r.Version, r.Type, hub.Plural(r.Files, "file"), app.Size(r.Bytes), use)
+				table.Row(r.Name+" "+r.Version, r.Type, core.Plural(r.Files, "file"), app.Size(r.Bytes), use)
 			}
 
 			table.Print(a.IO)
@@ -155,7 +155,7 @@ func verify(ctx context.Context, a *app.App, repair bool) error {
 	}
 
 	if len(found.Bad) > 0 {
-		e := hub.Errorf(hub.Integrity, "some files do not match the lockfile").WithIssues(found.Bad)
+		e := core.Errorf(core.Integrity, "some files do not match the lockfile").WithIssues(found.Bad)
 
 		switch {
 		case repair && a.Offline:
@@ -173,19 +173,19 @@ func verify(ctx context.Context, a *app.App, repair bool) error {
 	}
 
 	if found.Repaired > 0 {
-		a.IO.Notef("Repaired %s.\n", hub.Plural(found.Repaired, "server"))
+		a.IO.Notef("Repaired %s.\n", core.Plural(found.Repaired, "server"))
 	}
 
-	a.IO.Notef("Checked %s: all files match the lockfile.\n", hub.Plural(found.Servers, "server"))
+	a.IO.Notef("Checked %s: all files match the lockfile.\n", core.Plural(found.Servers, "server"))
 
 	return nil
 }
 
 // Verified is the result of Verify.
 type Verified struct {
-	Servers  int         // checked
-	Repaired int         // downloaded again
-	Bad      []hub.Issue // damaged, and not repaired
+	Servers  int          // checked
+	Repaired int          // downloaded again
+	Bad      []core.Issue // damaged, and not repaired
 }
 
 // Verify reads all files that the lockfiles on this machine need. With repair, it downloads missing and damaged ones
@@ -206,8 +206,8 @@ func Verify(ctx context.Context, a *app.App, repair bool) (*Verified, error) {
 		}
 
 		err = in.Wrap(err)
-		if k := hub.KindOf(err); repair && !a.Offline && (k == hub.Integrity || k == hub.NotFound) {
-			dropped = dropped || k == hub.Integrity
+		if k := core.KindOf(err); repair && !a.Offline && (k == core.Integrity || k == core.NotFound) {
+			dropped = dropped || k == core.Integrity
 
 			if err = drop(a, h, s.entry); err == nil {
 				err = a.Installer().Restore(ctx, s.project, s.name, s.entry)
@@ -219,14 +219,14 @@ func Verify(ctx context.Context, a *app.App, repair bool) (*Verified, error) {
 			}
 		}
 
-		var e *hub.Error
+		var e *core.Error
 		if !errors.As(err, &e) {
 			return nil, err
 		}
 
-		found.Bad = append(found.Bad, hub.Issue{Message: e.Message + ", in " + s.project.Dir, Severity: hub.SeverityError})
+		found.Bad = append(found.Bad, core.Issue{Message: e.Message + ", in " + s.project.Dir, Severity: core.SeverityError})
 		for _, i := range e.Issues {
-			found.Bad = append(found.Bad, hub.Issue{Message: "  " + i.Message, Severity: hub.SeverityError})
+			found.Bad = append(found.Bad, core.Issue{Message: "  " + i.Message, Severity: core.SeverityError})
 		}
 	}
 
@@ -368,11 +368,11 @@ func sweep(a *app.App, everything, dry bool) error {
 	}
 
 	if dry {
-		a.IO.Notef("Would remove %s, %s. Nothing was removed (--dry-run).\n", hub.Plural(freed.Files, "file"), app.Size(freed.Bytes))
+		a.IO.Notef("Would remove %s, %s. Nothing was removed (--dry-run).\n", core.Plural(freed.Files, "file"), app.Size(freed.Bytes))
 		return nil
 	}
 
-	a.IO.Notef("Removed %s, %s.\n", hub.Plural(freed.Files, "file"), app.Size(freed.Bytes))
+	a.IO.Notef("Removed %s, %s.\n", core.Plural(freed.Files, "file"), app.Size(freed.Bytes))
 
 	return nil
 }

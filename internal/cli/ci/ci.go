@@ -10,7 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/recall"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/spf13/cobra"
 )
@@ -50,7 +50,7 @@ func (o *ciOptions) run(ctx context.Context) error {
 	}
 
 	if scope.All[0].Text == nil {
-		return hub.Errorf(hub.NotFound, "no mcp.json found in %s or its parent directories", scope.Owner.Dir).WithHint("mcpm install NAME creates one")
+		return core.Errorf(core.NotFound, "no mcp.json found in %s or its parent directories", scope.Owner.Dir).WithHint("mcpm install NAME creates one")
 	}
 
 	if err := noStrays(scope); err != nil {
@@ -68,7 +68,7 @@ func (o *ciOptions) run(ctx context.Context) error {
 	}
 
 	if drift := driftOf(scope, lock); len(drift) > 0 {
-		return app.No(hub.Errorf(hub.Conflict, "mcpm-lock.json does not match mcp.json").WithIssues(drift).
+		return app.No(core.Errorf(core.Conflict, "mcpm-lock.json does not match mcp.json").WithIssues(drift).
 			WithHint("run mcpm install and commit the lockfile"))
 	}
 
@@ -103,7 +103,7 @@ func (o *ciOptions) run(ctx context.Context) error {
 }
 
 // report prints the result. unverified are the servers without a verified entry in a transparency log.
-func (o *ciOptions) report(scope *workspaces.Selection, names, unverified []hub.Name) {
+func (o *ciOptions) report(scope *workspaces.Selection, names, unverified []core.Name) {
 	var unproven []string
 	for _, name := range unverified {
 		unproven = append(unproven, name.String())
@@ -132,26 +132,26 @@ func (o *ciOptions) report(scope *workspaces.Selection, names, unverified []hub.
 
 	of := ""
 	if scope.Whole() {
-		of = " for the " + hub.Plural(len(scope.All)-1, "member") + " of the workspace"
+		of = " for the " + core.Plural(len(scope.All)-1, "member") + " of the workspace"
 	}
 
-	o.IO.Notef("Installed %s%s. All files match the lockfile.\n", hub.Plural(len(names), "server"), of)
+	o.IO.Notef("Installed %s%s. All files match the lockfile.\n", core.Plural(len(names), "server"), of)
 
 	if len(unproven) > 0 {
-		o.IO.Notef("Not verified in a transparency log: %s.\n", hub.List(unproven))
+		o.IO.Notef("Not verified in a transparency log: %s.\n", core.List(unproven))
 	}
 }
 
 // locals finds the workspace members that each mcp.json depends on. A missing one, or one with another version, is
 // drift.
-func locals(scope *workspaces.Selection) ([]map[hub.Name]string, error) {
-	var out []map[hub.Name]string
+func locals(scope *workspaces.Selection) ([]map[core.Name]string, error) {
+	var out []map[core.Name]string
 
 	for _, part := range scope.Selected {
 		_, local, _ := part.Specs() // invalid specs are reported as drift
 
 		dirs, err := scope.Locals(local)
-		if k := hub.KindOf(err); k == hub.Conflict || k == hub.NotFound {
+		if k := core.KindOf(err); k == core.Conflict || k == core.NotFound {
 			return nil, app.No(err)
 		}
 

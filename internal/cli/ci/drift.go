@@ -7,7 +7,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/resolve"
@@ -18,14 +18,14 @@ import (
 type drift struct {
 	scope     *workspaces.Selection
 	lock      *install.Lockfile
-	overrides map[hub.Name]string
-	seen      map[hub.Name]bool
-	issues    []hub.Issue
+	overrides map[core.Name]string
+	seen      map[core.Name]bool
+	issues    []core.Issue
 }
 
 // driftOf returns where the lockfile does not match mcp.json.
-func driftOf(scope *workspaces.Selection, lock *install.Lockfile) []hub.Issue {
-	d := &drift{scope: scope, lock: lock, seen: map[hub.Name]bool{}}
+func driftOf(scope *workspaces.Selection, lock *install.Lockfile) []core.Issue {
+	d := &drift{scope: scope, lock: lock, seen: map[core.Name]bool{}}
 
 	d.overrides, _ = scope.Overrides()
 	for _, part := range scope.Selected {
@@ -54,19 +54,19 @@ func speaker(p *workspaces.Part) string {
 }
 
 func (d *drift) say(format string, args ...any) {
-	d.issues = append(d.issues, hub.Issue{Message: fmt.Sprintf(format, args...), Severity: hub.SeverityError})
+	d.issues = append(d.issues, core.Issue{Message: fmt.Sprintf(format, args...), Severity: core.SeverityError})
 }
 
 // visit follows dependencies. part has the mcp.json that declares them, or is nil for those of a locked server.
 func (d *drift) visit(part *workspaces.Part, from string, deps map[string]string) {
 	for _, key := range slices.Sorted(maps.Keys(deps)) {
-		spec, err := hub.ParseSpec(key, deps[key])
+		spec, err := core.ParseSpec(key, deps[key])
 		if err != nil {
 			d.say("%s requires %q, which is not a valid server name", from, key)
 			continue
 		}
 
-		if _, local := hub.LocalRange(spec.Range); local && part != nil {
+		if _, local := core.LocalRange(spec.Range); local && part != nil {
 			continue // workspace members are not locked
 		}
 
@@ -130,15 +130,15 @@ func (d *drift) askers() {
 
 // noStrays refuses members with their own lockfile, because it would be unclear which lockfile applies.
 func noStrays(scope *workspaces.Selection) error {
-	var issues []hub.Issue
+	var issues []core.Issue
 	for _, part := range scope.Strays() {
-		issues = append(issues, hub.Issue{Message: part.Member + "/" + install.LockFile + " belongs to " + part.String(), Severity: hub.SeverityError})
+		issues = append(issues, core.Issue{Message: part.Member + "/" + install.LockFile + " belongs to " + part.String(), Severity: core.SeverityError})
 	}
 
 	if len(issues) == 0 {
 		return nil
 	}
 
-	return app.No(hub.Errorf(hub.Conflict, "members of a workspace must not have their own lockfiles").WithIssues(issues).
+	return app.No(core.Errorf(core.Conflict, "members of a workspace must not have their own lockfiles").WithIssues(issues).
 		WithHint("mcpm -C %s install merges them into the lockfile of the workspace", report.Quote(scope.Owner.Dir)))
 }

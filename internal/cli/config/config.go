@@ -8,7 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/values"
@@ -71,7 +71,7 @@ func NewConfig(a *app.App) *cobra.Command {
 
 // server is the server to configure.
 type server struct {
-	name    hub.Name
+	name    core.Name
 	project install.Project // that the values belong to
 	inputs  []values.Input
 	stored  map[string]install.Value
@@ -157,9 +157,9 @@ func (o *configOptions) run(ctx context.Context) error {
 
 // open finds an installed server and its stored values. Values of a server that is no longer installed can still be
 // removed.
-func (o *configOptions) open(name hub.Name) (*server, error) {
+func (o *configOptions) open(name core.Name) (*server, error) {
 	p, m, err := o.described(name)
-	if err != nil && !(hub.KindOf(err) == hub.NotFound && len(o.unset) > 0 && len(o.set)+len(o.inArgs) == 0) {
+	if err != nil && !(core.KindOf(err) == core.NotFound && len(o.unset) > 0 && len(o.set)+len(o.inArgs) == 0) {
 		return nil, err
 	}
 
@@ -195,7 +195,7 @@ func (o *configOptions) open(name hub.Name) (*server, error) {
 	s.inputs, s.remote = inputs, spec.URL != "" || spec.Remote != nil
 
 	for _, c := range manifest.CapabilitiesOf(m) {
-		if c.Type == hub.Tool {
+		if c.Type == core.Tool {
 			s.tools = append(s.tools, c.Name)
 		}
 	}
@@ -219,7 +219,7 @@ func (o *configOptions) read(s *server) error {
 
 // described finds the project that has a server, and its manifest. With -g, it looks at global servers first, otherwise
 // at the project.
-func (o *configOptions) described(name hub.Name) (install.Project, *manifest.Manifest, error) {
+func (o *configOptions) described(name core.Name) (install.Project, *manifest.Manifest, error) {
 	h, err := o.Store()
 	if err != nil {
 		return install.Project{}, nil, err
@@ -262,7 +262,7 @@ func (o *configOptions) described(name hub.Name) (install.Project, *manifest.Man
 		return here, m, nil // the server in this directory, for mcpm test
 	}
 
-	e := hub.Errorf(hub.NotFound, "%s is not installed", name)
+	e := core.Errorf(core.NotFound, "%s is not installed", name)
 	if near != "" {
 		return here, nil, e.WithHint("did you mean %s?", near)
 	}

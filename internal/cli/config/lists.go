@@ -7,7 +7,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/installcmd"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/values"
 )
 
@@ -84,13 +84,13 @@ func (o *configOptions) storeLists(ctx context.Context, s *server) error {
 	}
 
 	if len(o.args) > 0 || o.noArgs {
-		o.IO.Notef("%s starts with %s.\n", s.name, hub.Plural(len(values.List(s.stored, values.Arguments)), "additional argument"))
+		o.IO.Notef("%s starts with %s.\n", s.name, core.Plural(len(values.List(s.stored, values.Arguments)), "additional argument"))
 	}
 
 	if o.tools != "" {
 		what := "all tools"
 		if list := values.List(s.stored, values.Tools); len(list) > 0 {
-			what = "only " + hub.List(list)
+			what = "only " + core.List(list)
 		}
 
 		o.IO.Notef("Applications see %s of %s.\n", what, s.name)

@@ -6,7 +6,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/term"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/values"
@@ -130,7 +130,7 @@ func (o *configOptions) list(s *server) error {
 	}
 
 	if l := values.List(s.stored, values.Tools); len(l) > 0 {
-		o.IO.Notef("Tools: only %s\n", report.Clean(hub.List(l)))
+		o.IO.Notef("Tools: only %s\n", report.Clean(core.List(l)))
 	}
 
 	if len(s.inputs) == 0 {
@@ -150,7 +150,7 @@ func (o *configOptions) printOne(ctx context.Context, s *server) error {
 	}
 
 	if !v.Set() {
-		return hub.Errorf(hub.NotFound, "%s has no stored value", o.get).WithHint("%s", takes(s))
+		return core.Errorf(core.NotFound, "%s has no stored value", o.get).WithHint("%s", takes(s))
 	}
 
 	if (in.Secret || v.Kept != "") && !o.reveal && !o.IO.OutTTY {

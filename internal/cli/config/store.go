@@ -9,7 +9,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/guardcmd"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/values"
@@ -48,7 +48,7 @@ func (o *configOptions) store(ctx context.Context, s *server) error {
 
 	if len(typed) > 0 {
 		o.IO.Notef("%s may now be in your shell history. To enter it at a prompt: mcpm config%s %s --set %s\n",
-			hub.List(typed), s.flag, s.name, typed[0])
+			core.List(typed), s.flag, s.name, typed[0])
 	}
 
 	return nil
@@ -158,11 +158,11 @@ func (o *configOptions) apply(ctx context.Context, s *server, set map[string]str
 
 	if o.dryRun {
 		if len(set) > 0 {
-			o.IO.Notef("Would store %s for %s.\n", hub.List(sorted(set)), s.name)
+			o.IO.Notef("Would store %s for %s.\n", core.List(sorted(set)), s.name)
 		}
 
 		if len(unset) > 0 {
-			o.IO.Notef("Would delete %s of %s.\n", hub.List(unset), s.name)
+			o.IO.Notef("Would delete %s of %s.\n", core.List(unset), s.name)
 		}
 
 		return nil
@@ -201,7 +201,7 @@ func (o *configOptions) told(s *server, before map[string]install.Value, set map
 	}
 
 	if len(set) > 0 {
-		o.IO.Notef("Stored %s for %s%s.\n", hub.List(sorted(set)), s.name, where)
+		o.IO.Notef("Stored %s for %s%s.\n", core.List(sorted(set)), s.name, where)
 	}
 
 	var removed []string
@@ -220,7 +220,7 @@ func (o *configOptions) told(s *server, before map[string]install.Value, set map
 	}
 
 	if len(removed) > 0 {
-		o.IO.Notef("Deleted %s of %s%s.\n", hub.List(removed), s.name, where)
+		o.IO.Notef("Deleted %s of %s%s.\n", core.List(removed), s.name, where)
 	}
 
 	app.TellPlaces(o.IO, done)
@@ -233,7 +233,7 @@ func (o *configOptions) allowInArgs(s *server) error {
 	}
 
 	if o.dryRun {
-		o.IO.Notef("Would pass %s as an argument to %s.\n", hub.List(o.inArgs), s.name)
+		o.IO.Notef("Would pass %s as an argument to %s.\n", core.List(o.inArgs), s.name)
 		return nil
 	}
 
@@ -247,7 +247,7 @@ func (o *configOptions) allowInArgs(s *server) error {
 	}
 
 	if !o.JSON {
-		o.IO.Notef("%s can now be passed as an argument to %s. Other users of this machine can read it while the server runs.\n", hub.List(o.inArgs), s.name)
+		o.IO.Notef("%s can now be passed as an argument to %s. Other users of this machine can read it while the server runs.\n", core.List(o.inArgs), s.name)
 	}
 
 	return o.read(s)

@@ -11,7 +11,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 	"charm.land/huh/v2"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/values"
 	xterm "golang.org/x/term"
@@ -59,7 +59,7 @@ func (o *configOptions) wizard(ctx context.Context, s *server) error {
 	}
 
 	if len(lacking) > 0 {
-		o.IO.Warnf("%s cannot run without %s", s.name, hub.List(lacking))
+		o.IO.Warnf("%s cannot run without %s", s.name, core.List(lacking))
 	}
 
 	return nil
@@ -116,7 +116,7 @@ func (o *configOptions) form(ctx context.Context, s *server, answers []*answer) 
 			fields = append(fields, o.field(s, a))
 		}
 
-		title := fmt.Sprintf("%s has %s", s.name, hub.Plural(len(answers), "setting"))
+		title := fmt.Sprintf("%s has %s", s.name, core.Plural(len(answers), "setting"))
 		if len(pages) > 1 {
 			title += fmt.Sprintf(", page %d of %d", i+1, len(pages))
 		}

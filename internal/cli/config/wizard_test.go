@@ -13,7 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/term"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/values"
@@ -24,7 +24,7 @@ func asked(t *testing.T, in io.Reader) (*configOptions, *server) {
 	t.Helper()
 	dir := t.TempDir()
 
-	name, err := hub.ParseName("@acme/asker")
+	name, err := core.ParseName("@acme/asker")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/spf13/cobra"
 )
 
@@ -128,11 +128,11 @@ func count(found []finding) (problems, notices, fixable int) {
 func (o *doctorOptions) sum(problems, notices, fixable, done int) {
 	var parts []string
 	if problems > 0 {
-		parts = append(parts, hub.Plural(problems, "problem"))
+		parts = append(parts, core.Plural(problems, "problem"))
 	}
 
 	if notices > 0 {
-		parts = append(parts, hub.Plural(notices, "notice"))
+		parts = append(parts, core.Plural(notices, "notice"))
 	}
 
 	text := "No problems found."

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
@@ -27,7 +27,7 @@ func (o *doctorOptions) engines(ctx context.Context) []finding {
 	}
 
 	if len(who) > 0 && out[used].Status != fine {
-		out[used].Status, out[used].Text = problem, out[used].Text+", but required by "+hub.List(who)
+		out[used].Status, out[used].Text = problem, out[used].Text+", but required by "+core.List(who)
 		out[used].Hint = cmp.Or(out[used].Hint, "install and start Docker or Podman")
 	}
 

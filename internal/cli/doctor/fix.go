@@ -8,7 +8,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/cache"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 )
 
@@ -22,7 +22,7 @@ func (o *doctorOptions) mend(ctx context.Context, found []finding) (done []strin
 			o.IO.Warnf("the installed files were not repaired: %v", err)
 		} else {
 			if v.Repaired > 0 {
-				done = append(done, "fetched "+hub.Plural(v.Repaired, "server")+" again")
+				done = append(done, "fetched "+core.Plural(v.Repaired, "server")+" again")
 			}
 
 			for _, i := range v.Bad {
@@ -74,13 +74,13 @@ func (o *doctorOptions) mendHosts() (done []string) {
 			}
 		}
 	}
-	names := map[string][]hub.Name{}
+	names := map[string][]core.Name{}
 	places := slices.SortedFunc(maps.Keys(m.recorded), func(a, b place) int { return app.CompareNames(a.name, b.name) })
 	byDir := map[string]place{}
 
 	for _, at := range places {
 		if gone(at.project) {
-			changes, err := r.Unregister(at.project, []hub.Name{at.name})
+			changes, err := r.Unregister(at.project, []core.Name{at.name})
 			if err != nil {
 				return fail(err)
 			}
@@ -98,7 +98,7 @@ func (o *doctorOptions) mendHosts() (done []string) {
 
 	for _, dir := range slices.Sorted(maps.Keys(names)) {
 		p := byDir[dir].project
-		o.IO.Notef("Repairing the entries of %s,%s.\n", hub.Plural(len(names[dir]), "server"), where(p))
+		o.IO.Notef("Repairing the entries of %s,%s.\n", core.Plural(len(names[dir]), "server"), where(p))
 
 		changes, err := r.Register(p, names[dir])
 		if err != nil {

@@ -13,8 +13,8 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher/sandboxcheck"
 	"github.com/mcphub/mcphub/internal/manifest/workspace"
@@ -27,7 +27,7 @@ const maxHostFile = 64 << 20
 // place is a server in a project.
 type place struct {
 	project install.Project
-	name    hub.Name
+	name    core.Name
 }
 
 // machine is what the entries of AI applications are compared with.
@@ -112,7 +112,7 @@ func (o *doctorOptions) machine(r *install.Registrar) (*machine, error) {
 }
 
 // locked reports whether a server is locked or linked in a project, or globally, where mcpm run looks next.
-func (m *machine) locked(p install.Project, name hub.Name) (bool, error) {
+func (m *machine) locked(p install.Project, name core.Name) (bool, error) {
 	for _, at := range []install.Project{p, m.global} {
 		links, err := m.home.Links(at)
 		if err != nil {
@@ -174,7 +174,7 @@ func (o *doctorOptions) hosts(context.Context) []finding {
 	}
 
 	if len(without) > 0 {
-		out = append(out, finding{Name: "others", Status: absent, Text: hub.List(without) + ": no servers from mcpm"})
+		out = append(out, finding{Name: "others", Status: absent, Text: core.List(without) + ": no servers from mcpm"})
 	}
 
 	return out
@@ -199,7 +199,7 @@ func (o *doctorOptions) host(h hosts.Host, env hosts.Env, m *machine) []finding 
 	entries, err := h.Entries(text)
 	if err != nil {
 		hint := "correct the file"
-		if e := (*hub.Error)(nil); errors.As(err, &e) && e.Hint != "" {
+		if e := (*core.Error)(nil); errors.As(err, &e) && e.Hint != "" {
 			hint = e.Hint
 		}
 
@@ -270,7 +270,7 @@ func (o *doctorOptions) host(h hosts.Host, env hosts.Env, m *machine) []finding 
 	slices.SortStableFunc(out, func(a, b finding) int { return strings.Compare(a.Text, b.Text) })
 
 	if len(out) == 0 && len(seen) > 0 {
-		out = append(out, say(fine, "", "", "%s, up to date", hub.Plural(len(seen), "server")))
+		out = append(out, say(fine, "", "", "%s, up to date", core.Plural(len(seen), "server")))
 	}
 
 	return out
@@ -291,7 +291,7 @@ func (o *doctorOptions) entry(h hosts.Host, value json.RawMessage, m *machine) (
 
 	base := strings.TrimSuffix(strings.ToLower(filepath.Base(filepath.FromSlash(line[0]))), ".exe")
 
-	name, err := hub.ParseLocalName(line[2])
+	name, err := core.ParseLocalName(line[2])
 	if err != nil || base != "mcpm" && line[0] != o.Exe {
 		return at, "", false
 	}

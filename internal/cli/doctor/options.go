@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/trial"
@@ -25,7 +25,7 @@ func (o *doctorOptions) options(context.Context) []finding {
 
 	sharing := map[string][]string{}
 
-	_ = o.eachLocked(func(p install.Project, name hub.Name, e *install.Locked) { // as above
+	_ = o.eachLocked(func(p install.Project, name core.Name, e *install.Locked) { // as above
 		if dir := launcher.WorkDir(h, p.Dir, name, e.Of(name)); name.IsAlias() {
 			sharing[dir] = append(sharing[dir], name.String())
 		}
@@ -54,7 +54,7 @@ func (o *doctorOptions) options(context.Context) []finding {
 	for _, dir := range slices.Sorted(maps.Keys(sharing)) {
 		if names := sharing[dir]; len(names) > 1 {
 			out = append(out, finding{
-				Name: names[0], Status: notice, Text: hub.List(names) + " save files in the same directory, " + dir,
+				Name: names[0], Status: notice, Text: core.List(names) + " save files in the same directory, " + dir,
 				Hint: "move the files out of it and start each server, which then gets its own directory next to it",
 			})
 		}
@@ -64,7 +64,7 @@ func (o *doctorOptions) options(context.Context) []finding {
 }
 
 // leftBehind finds the files that a server saved before its project was moved.
-func leftBehind(h install.Home, p install.Project, name hub.Name, e *install.Locked) (out []finding) {
+func leftBehind(h install.Home, p install.Project, name core.Name, e *install.Locked) (out []finding) {
 	users := []install.Project{p}
 
 	for _, member := range e.Members {

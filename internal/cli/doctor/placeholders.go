@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/install/grants"
 	"github.com/mcphub/mcphub/internal/report"
@@ -73,7 +73,7 @@ func (o *doctorOptions) overwritten(ctx context.Context) []finding {
 	}
 
 	if incomplete {
-		out = append(out, finding{Name: "secrets", Status: notice, Text: "the search for placeholders of secrets stopped after " + hub.Plural(searched, "file"),
+		out = append(out, finding{Name: "secrets", Status: notice, Text: "the search for placeholders of secrets stopped after " + core.Plural(searched, "file"),
 			Hint: "search the directories that servers can write for " + report.Quote(marks[0])})
 	}
 
@@ -117,7 +117,7 @@ func (o *doctorOptions) secretsAndFolders() (marks, dirs []string, err error) {
 		}
 	}
 
-	err = o.eachLocked(func(p install.Project, name hub.Name, e *install.Locked) {
+	err = o.eachLocked(func(p install.Project, name core.Name, e *install.Locked) {
 		for _, at := range []install.Project{p, h.Global()} {
 			values, _ := h.OwnValues(at, name) // commands that need the file report errors in it
 			for input, v := range values {

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher/learn"
 	"github.com/mcphub/mcphub/internal/report"
@@ -15,11 +15,11 @@ import (
 
 // proposals finds permissions that earlier releases proposed for a package, and that are too wide.
 func (o *doctorOptions) proposals(context.Context) (out []finding) {
-	_ = o.eachLocked(func(p install.Project, name hub.Name, e *install.Locked) { // the check of the store reports errors
+	_ = o.eachLocked(func(p install.Project, name core.Name, e *install.Locked) { // the check of the store reports errors
 		at := learn.Place{Home: o.Env.UserHome, Workspace: p.Dir, Server: string(e.Of(name))}
 		if wide := tooWide(at, e); len(wide) > 0 {
 			out = append(out, finding{
-				Name: name.String(), Status: notice, Text: "it may use " + report.Clean(hub.List(wide)) + where(p),
+				Name: name.String(), Status: notice, Text: "it may use " + report.Clean(core.List(wide)) + where(p),
 				Hint: "for a new proposal: run " + strings.TrimSpace("mcpm install "+o.flags(p)) + ", remove the server from " + p.Lock() + ", and run it again",
 			})
 		}
@@ -34,7 +34,7 @@ func tooWide(at learn.Place, e *install.Locked) (wide []string) {
 		return nil
 	}
 
-	named := at.Server + string(hub.JSON(trial.Locked(e)))
+	named := at.Server + string(core.JSON(trial.Locked(e)))
 
 	if network := e.Permissions.Network; network != nil {
 		for _, rule := range network.Outbound {

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/cli/recall"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 )
 
@@ -15,7 +15,7 @@ func (o *doctorOptions) recalls(ctx context.Context) (out []finding) {
 	projects := map[string]install.Project{}
 	servers := map[string]recall.Servers{}
 
-	_ = o.eachLocked(func(p install.Project, name hub.Name, e *install.Locked) { // the check of the store names errors
+	_ = o.eachLocked(func(p install.Project, name core.Name, e *install.Locked) { // the check of the store names errors
 		if servers[p.Dir] == nil {
 			projects[p.Dir], servers[p.Dir] = p, recall.Servers{}
 		}

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/neterr"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/neterr"
 )
 
 // The clock may differ from the hub's by this much, because tokens and certificates expire. The Date header has whole
@@ -147,7 +147,7 @@ func (o *doctorOptions) registry(ctx context.Context, base string) []finding {
 	if slices.Sort(down); ready.Status != "ready" {
 		f.Status, f.Text = notice, f.Text+", but not ready"
 		if len(down) > 0 {
-			f.Text += ": " + hub.List(down) + " down"
+			f.Text += ": " + core.List(down) + " down"
 		}
 	}
 
@@ -181,9 +181,9 @@ func clockOf(date string, here time.Time) finding {
 		f.Status = problem
 	}
 
-	size := hub.Plural(int(apart.Seconds()), "second")
+	size := core.Plural(int(apart.Seconds()), "second")
 	if apart >= 2*time.Minute {
-		size = hub.Plural(int(apart.Minutes()), "minute")
+		size = core.Plural(int(apart.Minutes()), "minute")
 	}
 
 	f.Text = fmt.Sprintf("this machine is %s %s the hub", size, word)

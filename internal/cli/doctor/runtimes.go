@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/packages/archives"
@@ -53,7 +53,7 @@ func (o *doctorOptions) runtimes(ctx context.Context) []finding {
 	}
 
 	if who := needed[model.RegistryTypePyPI]; len(who) > 0 && !python {
-		out = append(out, finding{Name: "PyPI", Status: problem, Text: hub.List(who) + " needs Python", Hint: "install Python 3.10 or later"})
+		out = append(out, finding{Name: "PyPI", Status: problem, Text: core.List(who) + " needs Python", Hint: "install Python 3.10 or later"})
 	}
 
 	return out
@@ -85,7 +85,7 @@ func (o *doctorOptions) runtime(ctx context.Context, r runtime, who []string) fi
 
 	switch {
 	case len(who) > 0 && f.Text == "":
-		f.Status, f.Text, f.Hint = problem, fmt.Sprintf("not found, %s: %s", r.what, hub.List(who)), "install it, and add it to PATH"
+		f.Status, f.Text, f.Hint = problem, fmt.Sprintf("not found, %s: %s", r.what, core.List(who)), "install it, and add it to PATH"
 	case len(who) > 0:
 		f.Status = problem
 	case f.Text == "":
@@ -105,7 +105,7 @@ const maxNamed = 3
 // store reports.
 func (o *doctorOptions) needed() map[string][]string {
 	all := map[string]map[string]bool{}
-	_ = o.eachLocked(func(_ install.Project, name hub.Name, e *install.Locked) {
+	_ = o.eachLocked(func(_ install.Project, name core.Name, e *install.Locked) {
 		for i := range e.Artifacts {
 			kind := kindOf(&e.Artifacts[i])
 			if all[kind] == nil {
@@ -152,7 +152,7 @@ func kindOf(art *install.Artifact) string {
 }
 
 // eachLocked calls fn for every server of every known project and of the current one.
-func (o *doctorOptions) eachLocked(fn func(install.Project, hub.Name, *install.Locked)) error {
+func (o *doctorOptions) eachLocked(fn func(install.Project, core.Name, *install.Locked)) error {
 	projects, err := o.projects()
 	if err != nil {
 		return err

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 )
 
@@ -24,7 +24,7 @@ func (o *doctorOptions) store(ctx context.Context) []finding {
 	servers := 0
 	seen := map[string]bool{}
 
-	err = o.eachLocked(func(p install.Project, name hub.Name, e *install.Locked) {
+	err = o.eachLocked(func(p install.Project, name core.Name, e *install.Locked) {
 		servers++
 
 		if ctx.Err() != nil {
@@ -38,7 +38,7 @@ func (o *doctorOptions) store(ctx context.Context) []finding {
 	})
 	if err != nil {
 		f := finding{Name: "lockfile", Status: problem, Text: err.Error()}
-		if e := (*hub.Error)(nil); errors.As(err, &e) {
+		if e := (*core.Error)(nil); errors.As(err, &e) {
 			f.Hint = e.Hint
 		}
 
@@ -55,7 +55,7 @@ func (o *doctorOptions) store(ctx context.Context) []finding {
 		size += t.Bytes
 	}
 
-	text := fmt.Sprintf("%s, %s (%s)", hub.Plural(servers, "server"), hub.Plural(len(trees), "package"), app.Size(size))
+	text := fmt.Sprintf("%s, %s (%s)", core.Plural(servers, "server"), core.Plural(len(trees), "package"), app.Size(size))
 	if len(out) == 0 && servers > 0 {
 		text += ", all files match the lockfiles"
 	}
@@ -67,7 +67,7 @@ func (o *doctorOptions) store(ctx context.Context) []finding {
 }
 
 // kept compares the stored files of a server with the lockfile.
-func (o *doctorOptions) kept(h install.Home, p install.Project, name hub.Name, e *install.Locked) (finding, bool) {
+func (o *doctorOptions) kept(h install.Home, p install.Project, name core.Name, e *install.Locked) (finding, bool) {
 	_, err := h.Manifest(e.Manifest)
 	if b := e.Bundle(); err == nil && b != nil {
 		_, _, err = h.OpenBundle(*b)
@@ -82,11 +82,11 @@ func (o *doctorOptions) kept(h install.Home, p install.Project, name hub.Name, e
 	}
 
 	f := finding{Name: name.String(), Status: problem, Text: fmt.Sprintf("%s%s: %v", e.Version, where(p), err)}
-	switch he := (*hub.Error)(nil); {
+	switch he := (*core.Error)(nil); {
 	case !errors.As(err, &he):
-	case he.Kind == hub.NotFound:
+	case he.Kind == core.NotFound:
 		f.Status, f.Fix, f.Hint = notice, fixStore, "mcpm doctor --fix"
-	case he.Kind == hub.Integrity:
+	case he.Kind == core.Integrity:
 		f.Fix, f.Hint = fixStore, "mcpm doctor --fix downloads it again; if the problem persists, contact the publisher"
 		if len(he.Issues) > 0 {
 			f.Text += " (" + strings.Join(strings.Fields(he.Issues[0].Message), " ") + ")"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/migrate"
 	"github.com/mcphub/mcphub/internal/secret"
@@ -76,7 +76,7 @@ func (o *doctorOptions) secrets(ctx context.Context, all []install.Stored) (map[
 		got, err := vault.Get(ctx, place, keys[place])
 		if err != nil {
 			f := finding{Name: "secrets", Status: notice, Text: "secrets could not be checked: " + err.Error()}
-			if e, ok := err.(*hub.Error); ok {
+			if e, ok := err.(*core.Error); ok {
 				f.Hint = e.Hint
 			}
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -100,7 +100,7 @@ func (p *part) need(ref string) {
 
 // newBill describes what is locked in a project. It fails with Integrity if stored files don't match their digest.
 // missing are the servers without a manifest on this machine, whose license is unknown.
-func newBill(a *app.App, p install.Project, names []hub.Name) (b *bill, missing []string, err error) {
+func newBill(a *app.App, p install.Project, names []core.Name) (b *bill, missing []string, err error) {
 	lock, err := install.ReadLock(p)
 	if err != nil {
 		return nil, nil, err
@@ -127,8 +127,8 @@ func newBill(a *app.App, p install.Project, names []hub.Name) (b *bill, missing 
 		e := lock.Servers[name]
 
 		about, err := h.Manifest(e.Manifest)
-		switch k := hub.KindOf(err); {
-		case k == hub.NotFound:
+		switch k := core.KindOf(err); {
+		case k == core.NotFound:
 			about, missing = nil, append(missing, name.String())
 		case err != nil:
 			return nil, nil, (&launcher.Installed{Name: name, Project: p, Locked: e}).Wrap(err)
@@ -156,12 +156,12 @@ func newBill(a *app.App, p install.Project, names []hub.Name) (b *bill, missing 
 }
 
 // reached returns the given servers with their dependencies, or all servers.
-func reached(lock *install.Lockfile, p install.Project, names []hub.Name) ([]hub.Name, error) {
+func reached(lock *install.Lockfile, p install.Project, names []core.Name) ([]core.Name, error) {
 	if len(names) == 0 {
 		return lock.Names(), nil
 	}
 
-	seen := map[hub.Name]bool{}
+	seen := map[core.Name]bool{}
 
 	for _, n := range names {
 		if lock.Servers[n] == nil {
@@ -175,7 +175,7 @@ func reached(lock *install.Lockfile, p install.Project, names []hub.Name) ([]hub
 
 		if e := lock.Servers[n]; e != nil && !seen[n] {
 			seen[n] = true
-			deps, _ := hub.ParseSpecs(e.Dependencies) // invalid specs cannot be locked
+			deps, _ := core.ParseSpecs(e.Dependencies) // invalid specs cannot be locked
 			todo = slices.AppendSeq(todo, maps.Keys(deps))
 		}
 	}
@@ -183,8 +183,8 @@ func reached(lock *install.Lockfile, p install.Project, names []hub.Name) ([]hub
 	return slices.SortedFunc(maps.Keys(seen), app.CompareNames), nil
 }
 
-func notLocked(lock *install.Lockfile, p install.Project, n hub.Name) error {
-	e := hub.Errorf(hub.NotFound, "%s is not in the lockfile of %s", n, p.Dir)
+func notLocked(lock *install.Lockfile, p install.Project, n core.Name) error {
+	e := core.Errorf(core.NotFound, "%s is not in the lockfile of %s", n, p.Dir)
 	if near := lock.Closest(n); near != "" {
 		return e.WithHint("did you mean %s?", near)
 	}
@@ -192,12 +192,12 @@ func notLocked(lock *install.Lockfile, p install.Project, n hub.Name) error {
 	return e.WithHint("mcpm install %s", n)
 }
 
-func direct(m *manifest.Manifest, name hub.Name) bool {
+func direct(m *manifest.Manifest, name core.Name) bool {
 	if m == nil {
 		return true
 	}
 
-	deps, _ := hub.ParseSpecs(m.DevDependencies, m.Dependencies) // invalid specs cannot be locked
+	deps, _ := core.ParseSpecs(m.DevDependencies, m.Dependencies) // invalid specs cannot be locked
 	_, ok := deps[name]
 
 	return ok

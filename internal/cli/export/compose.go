@@ -10,7 +10,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
@@ -59,7 +59,7 @@ func (o *exportOptions) compose(out io.Writer, p install.Project) error {
 
 		pkg := imageOf(in.Manifest)
 		if pkg == nil && len(o.names) > 0 {
-			return hub.Errorf(hub.Invalid, "%s %s is not a container image; compose requires one", name, in.Locked.Version).WithHint("mcpm run %s", name)
+			return core.Errorf(core.Invalid, "%s %s is not a container image; compose requires one", name, in.Locked.Version).WithHint("mcpm run %s", name)
 		}
 
 		if pkg == nil {
@@ -76,11 +76,11 @@ func (o *exportOptions) compose(out io.Writer, p install.Project) error {
 	}
 
 	if len(services) == 0 {
-		return hub.Errorf(hub.NotFound, "no server in the lockfile of %s is a container image", p.Dir).WithHint("mcpm list")
+		return core.Errorf(core.NotFound, "no server in the lockfile of %s is a container image", p.Dir).WithHint("mcpm list")
 	}
 
 	if len(left) > 0 {
-		o.IO.Warnf("skipped, because they are not container images: %s", hub.List(left))
+		o.IO.Warnf("skipped, because they are not container images: %s", core.List(left))
 	}
 
 	return yaml.NewEncoder(out, yaml.IndentSequence(true)).Encode(yaml.MapSlice{{Key: "services", Value: services}})
@@ -101,7 +101,7 @@ func imageOf(m *manifest.Manifest) *model.Package {
 var notInName = lazyregexp.New(`[^a-z0-9_-]+`)
 
 // serviceName returns the name of the server. If that is taken, it adds the scope or a number.
-func serviceName(name hub.Name, taken yaml.MapSlice) string {
+func serviceName(name core.Name, taken yaml.MapSlice) string {
 	own := notInName.ReplaceAllString(name.Base(), "-")
 	for i, key := 1, own; ; i++ {
 		if !slices.ContainsFunc(taken, func(i yaml.MapItem) bool { return i.Key == key }) {
@@ -134,7 +134,7 @@ func serviceOf(in *launcher.Installed, p *model.Package) (*service, error) {
 	}
 
 	if digest == "" {
-		return nil, hub.Errorf(hub.NotFound, "the image %s of %s is not locked to a digest", app.Short(text), in.Name).WithHint("mcpm update %s", in.Name)
+		return nil, core.Errorf(core.NotFound, "the image %s of %s is not locked to a digest", app.Short(text), in.Name).WithHint("mcpm update %s", in.Name)
 	}
 
 	s := &service{Image: literal(ref.At(digest)), Security: []string{"no-new-privileges:true"}}
@@ -162,7 +162,7 @@ func serviceOf(in *launcher.Installed, p *model.Package) (*service, error) {
 }
 
 // options converts the Docker options. It refuses those that compose handles differently.
-func (s *service) options(name hub.Name, args []string) error {
+func (s *service) options(name core.Name, args []string) error {
 	for i := 0; i < len(args); i++ {
 		flag, val, joined := strings.Cut(args[i], "=")
 
@@ -186,7 +186,7 @@ func (s *service) options(name hub.Name, args []string) error {
 		case "-p", "--publish":
 			s.Ports = append(s.Ports, val)
 		default:
-			return hub.Errorf(hub.Invalid, "%s uses the Docker option %q, which mcpm cannot export to compose", name, flag).WithHint("mcpm run %s", name)
+			return core.Errorf(core.Invalid, "%s uses the Docker option %q, which mcpm cannot export to compose", name, flag).WithHint("mcpm run %s", name)
 		}
 	}
 

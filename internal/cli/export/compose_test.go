@@ -4,14 +4,14 @@ import (
 	"testing"
 
 	"github.com/goccy/go-yaml"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // TestServiceName: all services have different names, whatever aliases a project has.
 func TestServiceName(t *testing.T) {
 	var taken yaml.MapSlice
 	for _, tt := range []struct {
-		name hub.Name
+		name core.Name
 		want string
 	}{{"acme/db", "db"}, {"other/db", "other-db"}, {"db", "db-2"}, {"other-db", "other-db-2"}, {"other/db", "db-3"}} {
 		got := serviceName(tt.name, taken)

@@ -17,7 +17,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/spf13/cobra"
@@ -42,7 +42,7 @@ type exportOptions struct {
 	file   string
 	base   string
 	global bool
-	names  []hub.Name
+	names  []core.Name
 }
 
 // NewExport makes mcpm export.
@@ -168,7 +168,7 @@ func (o *exportOptions) output() (string, error) {
 	}
 
 	if dir := filepath.Dir(file); !isDir(dir) {
-		return "", hub.Errorf(hub.NotFound, "the directory %s for %s does not exist", dir, filepath.Base(file)).WithHint("mkdir -p %s", dir)
+		return "", core.Errorf(core.NotFound, "the directory %s for %s does not exist", dir, filepath.Base(file)).WithHint("mkdir -p %s", dir)
 	}
 
 	return file, nil
@@ -186,11 +186,11 @@ func (o *exportOptions) bill(out io.Writer, p install.Project) error {
 	}
 
 	if len(b.parts) == 0 {
-		return hub.Errorf(hub.NotFound, "%s has no locked servers", p.Dir).WithHint("mcpm install")
+		return core.Errorf(core.NotFound, "%s has no locked servers", p.Dir).WithHint("mcpm install")
 	}
 
 	if len(missing) > 0 {
-		o.IO.Warnf("the license of %s is missing; run mcpm install first to include it", hub.List(missing))
+		o.IO.Warnf("the license of %s is missing; run mcpm install first to include it", core.List(missing))
 	}
 
 	if o.format != formatSPDX {
@@ -212,10 +212,10 @@ func (o *exportOptions) bill(out io.Writer, p install.Project) error {
 }
 
 // find opens an installed server. It fails with Invalid for a linked working copy, which is not locked.
-func (o *exportOptions) find(name hub.Name) (*launcher.Installed, error) {
+func (o *exportOptions) find(name core.Name) (*launcher.Installed, error) {
 	in, err := o.Launcher().Find(name, o.global)
 	if err == nil && in.Locked == nil {
-		return nil, hub.Errorf(hub.Invalid, "%s is linked to %s and not in the lockfile", name, in.Bundle).WithHint("mcpm unlink %s", name)
+		return nil, core.Errorf(core.Invalid, "%s is linked to %s and not in the lockfile", name, in.Bundle).WithHint("mcpm unlink %s", name)
 	}
 
 	if err == nil {

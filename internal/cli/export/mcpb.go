@@ -16,7 +16,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/bundle"
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -163,7 +163,7 @@ func (o *exportOptions) keptNPM(in *launcher.Installed) (*launcher.Files, *model
 		}
 	}
 
-	return nil, nil, hub.Errorf(hub.Invalid, "%s %s is neither a bundle nor an npm package, and cannot be exported as an MCP bundle", in.Name, in.Locked.Version).
+	return nil, nil, core.Errorf(core.Invalid, "%s %s is neither a bundle nor an npm package, and cannot be exported as an MCP bundle", in.Name, in.Locked.Version).
 		WithHint("mcpm run %s", in.Name)
 }
 
@@ -201,7 +201,7 @@ func aboutBundle(in *launcher.Installed) *bundleManifest {
 	}
 
 	for _, c := range manifest.CapabilitiesOf(about) {
-		if c.Type == hub.Tool {
+		if c.Type == core.Tool {
 			b.Tools = append(b.Tools, bundleTool{c.Name, c.Description})
 		}
 	}

@@ -12,9 +12,9 @@ import (
 
 	"github.com/mcphub/mcphub/internal/bundle"
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/launcher"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages"
 	"github.com/mcphub/mcphub/internal/packages/archives"
@@ -92,7 +92,7 @@ func (o *exportOptions) recipe(ctx context.Context, in *launcher.Installed) (ima
 	for _, key := range slices.Sorted(maps.Keys(in.Manifest.Servers)) {
 		spec := in.Manifest.Servers[key]
 		if ref, ok, err := packages.ImageIn(in.Manifest, spec); err == nil && ok {
-			return r, hub.Errorf(hub.Invalid, "it is already an image").WithHint("skopeo copy docker://%s oci-archive:%s", ref.At(packages.LockedImage(in.Locked, ref)), in.Name.Base()+".tar")
+			return r, core.Errorf(core.Invalid, "it is already an image").WithHint("skopeo copy docker://%s oci-archive:%s", ref.At(packages.LockedImage(in.Locked, ref)), in.Name.Base()+".tar")
 		}
 	}
 
@@ -102,7 +102,7 @@ func (o *exportOptions) recipe(ctx context.Context, in *launcher.Installed) (ima
 	}
 
 	kept, pkg, err := o.keptNPM(in)
-	if hub.KindOf(err) == hub.Invalid {
+	if core.KindOf(err) == core.Invalid {
 		return o.python(ctx, in, r)
 	}
 
@@ -120,7 +120,7 @@ func (o *exportOptions) recipe(ctx context.Context, in *launcher.Installed) (ima
 func (o *exportOptions) python(ctx context.Context, in *launcher.Installed, r images.Recipe) (images.Recipe, error) {
 	for _, key := range slices.Sorted(maps.Keys(in.Manifest.Servers)) {
 		kept, err := o.Launcher().PyPIFiles(in.Locked, in.Manifest, in.Manifest.Servers[key], "${bundle}")
-		if hub.KindOf(err) == hub.Invalid {
+		if core.KindOf(err) == core.Invalid {
 			continue
 		}
 
@@ -151,7 +151,7 @@ func (o *exportOptions) archive(ctx context.Context, in *launcher.Installed, r i
 	})
 
 	if len(left.Servers) == 0 {
-		return r, hub.Errorf(hub.Invalid, "only bundles, archives, and npm and PyPI packages can be exported as an image").WithHint("mcpm run %s", in.Name)
+		return r, core.Errorf(core.Invalid, "only bundles, archives, and npm and PyPI packages can be exported as an image").WithHint("mcpm run %s", in.Name)
 	}
 
 	keeper, err := o.Packages().Archives(ctx)
@@ -170,7 +170,7 @@ func (o *exportOptions) archive(ctx context.Context, in *launcher.Installed, r i
 		delete(left.Servers, key)
 
 		kept, err := keeper.InImage(in.Locked, spec.Package, "${bundle}")
-		if hub.KindOf(err) == hub.Integrity {
+		if core.KindOf(err) == core.Integrity {
 			return r, err
 		}
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/bundle"
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages"
@@ -32,7 +32,7 @@ func (o *exportOptions) ownFiles(in *launcher.Installed) (spec manifest.ServerSp
 		}
 
 		if art, err := packages.Bundled(in.Locked); err != nil || art != nil {
-			return spec, r, cmp.Or(err, error(hub.Errorf(hub.Invalid, "%s needs packages that are not in its bundle, so this format cannot hold it", in.Name).
+			return spec, r, cmp.Or(err, error(core.Errorf(core.Invalid, "%s needs packages that are not in its bundle, so this format cannot hold it", in.Name).
 				WithHint("install it with mcpm where it should run")))
 		}
 
@@ -82,7 +82,7 @@ func (o *exportOptions) ownManifest(in *launcher.Installed, spec manifest.Server
 	}
 
 	if b.Server.EntryPoint == "" {
-		return nil, hub.Errorf(hub.Invalid, "%s %s is started by %q; MCP bundles only support their own programs, Node.js, and Python", in.Name, in.Locked.Version, app.Short(spec.Command)).
+		return nil, core.Errorf(core.Invalid, "%s %s is started by %q; MCP bundles only support their own programs, Node.js, and Python", in.Name, in.Locked.Version, app.Short(spec.Command)).
 			WithHint("mcpm run %s", in.Name)
 	}
 
@@ -163,7 +163,7 @@ func (f *ownFiller) fill(text string, optional bool) (filled string, whole bool,
 		case name == "version":
 			return f.in.Manifest.Version
 		case i < 0 && manifest.KnownVariable(name):
-			err = hub.Errorf(hub.Invalid, "%s %s uses ${%s}, which MCP bundles do not support", f.in.Name, f.in.Locked.Version, name).WithHint("mcpm run %s", f.in.Name)
+			err = core.Errorf(core.Invalid, "%s %s uses ${%s}, which MCP bundles do not support", f.in.Name, f.in.Locked.Version, name).WithHint("mcpm run %s", f.in.Name)
 			return ""
 		case i < 0:
 			return f.b.want(values.Input{Name: name, Input: manifest.Input{Required: true}})

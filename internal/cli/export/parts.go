@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/mcpb"
@@ -19,12 +19,12 @@ import (
 )
 
 // serverRef returns the package URL of a server. There is no type for MCP servers yet.
-func serverRef(name hub.Name, version string) string {
+func serverRef(name core.Name, version string) string {
 	return packageurl.NewPackageURL(packageurl.TypeGeneric, name.Scope(), name.Base(), version, nil, "").String()
 }
 
 // server adds a server with its artifacts and dependencies.
-func (w *writer) server(name hub.Name, e *install.Locked, about *manifest.Manifest, lock *install.Lockfile) error {
+func (w *writer) server(name core.Name, e *install.Locked, about *manifest.Manifest, lock *install.Lockfile) error {
 	purl := packageurl.NewPackageURL(packageurl.TypeGeneric, name.Scope(), name.Base(), e.Version, qualifiers("repository_url", e.Registry), "").String()
 
 	p := part{ref: serverRef(name, e.Version), server: true, name: name.String(), version: e.Version, purl: purl,
@@ -41,7 +41,7 @@ func (w *writer) server(name hub.Name, e *install.Locked, about *manifest.Manife
 
 	s := w.add(p)
 
-	deps, _ := hub.ParseSpecs(e.Dependencies) // invalid specs cannot be locked
+	deps, _ := core.ParseSpecs(e.Dependencies) // invalid specs cannot be locked
 	for n := range deps {
 		if d := lock.Servers[n]; d != nil {
 			s.need(serverRef(d.Of(n), d.Version))

@@ -15,9 +15,9 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/allow"
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/recall"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
 	"github.com/mcphub/mcphub/internal/gateway/aggregate"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/spf13/cobra"
 )
@@ -94,7 +94,7 @@ func (o *gatewayOptions) run(ctx context.Context) error {
 		return o.serve(ctx, g, len(m.now))
 	}
 
-	o.IO.Debugf("mcpm: %s\n", hub.Plural(len(m.now), "server"))
+	o.IO.Debugf("mcpm: %s\n", core.Plural(len(m.now), "server"))
 
 	used, end := gateway.WithClient(ctx, o.Files[0], o.Files[1])
 	defer end()
@@ -115,7 +115,7 @@ func (o *gatewayOptions) grouped() error {
 
 	names := s.Groups[o.group]
 	if names == nil {
-		e := hub.Errorf(hub.NotFound, ".mcpmrc has no group named %s", report.Clean(o.group))
+		e := core.Errorf(core.NotFound, ".mcpmrc has no group named %s", report.Clean(o.group))
 		if all := slices.Sorted(maps.Keys(s.Groups)); len(all) > 0 {
 			return e.WithHint("its groups: %s", strings.Join(all, ", "))
 		}
@@ -146,7 +146,7 @@ func (o *gatewayOptions) serve(ctx context.Context, g *aggregate.Gateway, server
 
 	l, err := net.Listen("tcp", o.listen)
 	if err != nil {
-		return hub.Errorf(hub.Unavailable, "cannot listen on %s: %v", o.listen, err).WithHint("another gateway may be running; use another port")
+		return core.Errorf(core.Unavailable, "cannot listen on %s: %v", o.listen, err).WithHint("another gateway may be running; use another port")
 	}
 
 	h := aggregate.NewHandler(context.WithoutCancel(ctx), g, token)
@@ -165,7 +165,7 @@ func (o *gatewayOptions) serve(ctx context.Context, g *aggregate.Gateway, server
 		}
 
 		o.IO.Notef("Serving %s at %s\nThe token is %s; clients send it as \"Authorization: Bearer TOKEN\". Press Ctrl-C to stop.\n",
-			hub.Plural(servers, "server"), o.IO.Accent(url), from)
+			core.Plural(servers, "server"), o.IO.Accent(url), from)
 	}
 
 	ended := make(chan error, 1)

@@ -15,10 +15,10 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/guardcmd"
 	"github.com/mcphub/mcphub/internal/cli/recall"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
 	"github.com/mcphub/mcphub/internal/gateway/aggregate"
 	"github.com/mcphub/mcphub/internal/guard/policy"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/report"
@@ -29,16 +29,16 @@ type members struct {
 	o       *gatewayOptions
 	home    install.Home
 	project install.Project
-	only    []hub.Name // nil for all
+	only    []core.Name // nil for all
 	now     []aggregate.Member
 	seen    string // state of the files when they were read
 
 	ctx    context.Context // of the gateway
-	shared map[hub.Name]bool
+	shared map[core.Name]bool
 	once   map[string]*aggregate.Shared // by name and stamp
 
 	gate      *recall.Gate
-	recalled  map[hub.Name]bool // those that were reported
+	recalled  map[core.Name]bool // those that were reported
 	guards    *guardcmd.Guards
 	launching sync.Mutex // settings and keychains are used by one server at a time
 }
@@ -49,7 +49,7 @@ func newMembers(ctx context.Context, o *gatewayOptions, gate *recall.Gate) (*mem
 		return nil, err
 	}
 
-	m := &members{o: o, ctx: ctx, home: h, project: h.Global(), gate: gate, recalled: map[hub.Name]bool{}, guards: guardcmd.New(o.App), once: map[string]*aggregate.Shared{}}
+	m := &members{o: o, ctx: ctx, home: h, project: h.Global(), gate: gate, recalled: map[core.Name]bool{}, guards: guardcmd.New(o.App), once: map[string]*aggregate.Shared{}}
 	if !o.global {
 		m.project = install.FindProject(o.Dir)
 	}
@@ -86,7 +86,7 @@ func newMembers(ctx context.Context, o *gatewayOptions, gate *recall.Gate) (*mem
 	}
 
 	if len(m.now) == 0 && len(m.recalled) > 0 {
-		return nil, hub.Errorf(app.RecalledKind, "all servers of this gateway were recalled")
+		return nil, core.Errorf(app.RecalledKind, "all servers of this gateway were recalled")
 	}
 
 	if len(m.now) == 0 {
@@ -95,15 +95,15 @@ func newMembers(ctx context.Context, o *gatewayOptions, gate *recall.Gate) (*mem
 			scope = " -g"
 		}
 
-		return nil, hub.Errorf(hub.NotFound, "no servers are installed").WithHint("mcpm install%s NAME", scope)
+		return nil, core.Errorf(core.NotFound, "no servers are installed").WithHint("mcpm install%s NAME", scope)
 	}
 
 	return m, nil
 }
 
 // sharedNames returns the servers that --shared names, or nil for all.
-func (m *members) sharedNames() (map[hub.Name]bool, error) {
-	out := map[hub.Name]bool{}
+func (m *members) sharedNames() (map[core.Name]bool, error) {
+	out := map[core.Name]bool{}
 
 	for _, text := range m.o.shared {
 		if text == "all" {
@@ -140,7 +140,7 @@ func (m *members) read() ([]aggregate.Member, error) {
 			return nil, err
 		}
 
-		specs, err := hub.ParseSpecs(asked.DevDependencies, asked.Dependencies)
+		specs, err := core.ParseSpecs(asked.DevDependencies, asked.Dependencies)
 		if err != nil {
 			return nil, err
 		}
@@ -193,7 +193,7 @@ func (m *members) admits(kept *memory) bool {
 	defer m.launching.Unlock()
 
 	err := m.gate.Admit(in)
-	if hub.KindOf(err) != app.RecalledKind {
+	if core.KindOf(err) != app.RecalledKind {
 		delete(m.recalled, kept.name)
 		return true
 	}
@@ -208,8 +208,8 @@ func (m *members) admits(kept *memory) bool {
 }
 
 // memories returns the memory of each server. Like mcpm run, it looks among the global servers if the project lacks one.
-func (m *members) memories(names []hub.Name) (map[hub.Name]*memory, error) {
-	out := map[hub.Name]*memory{}
+func (m *members) memories(names []core.Name) (map[core.Name]*memory, error) {
+	out := map[core.Name]*memory{}
 
 	for _, p := range []install.Project{m.project, m.home.Global()} {
 		if len(out) == len(names) {
@@ -238,7 +238,7 @@ func (m *members) memories(names []hub.Name) (map[hub.Name]*memory, error) {
 
 // memoryOf returns the memory of a server that is locked, or linked to a directory. Its stamp changes when the server
 // has to be restarted.
-func (m *members) memoryOf(p install.Project, name hub.Name, locked *install.Locked, link string) *memory {
+func (m *members) memoryOf(p install.Project, name core.Name, locked *install.Locked, link string) *memory {
 	text, _ := json.Marshal(locked) // it was read from JSON
 	if link != "" {
 		locked, text = nil, []byte("linked to "+link)

@@ -11,8 +11,8 @@ import (
 	"sync"
 
 	"github.com/mcphub/mcphub/internal/cli/guardcmd"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/guard/pins"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/values"
 )
@@ -21,7 +21,7 @@ import (
 type memory struct {
 	home    install.Home
 	project install.Project
-	name    hub.Name
+	name    core.Name
 	stamp   string
 	rules   *guardcmd.Rules
 	locked  *install.Locked // nil for a linked one, whose author changes the lists, so only Missed is remembered

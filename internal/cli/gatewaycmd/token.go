@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/install"
 )
@@ -43,7 +43,7 @@ func (o *gatewayOptions) token() (token, file string, err error) {
 	}
 
 	if text, err = input.Text(text); err != nil {
-		return "", "", hub.Errorf(hub.Invalid, "%s %v", file, err).WithHint("delete the file; mcpm creates a new one")
+		return "", "", core.Errorf(core.Invalid, "%s %v", file, err).WithHint("delete the file; mcpm creates a new one")
 	}
 
 	if token := strings.TrimSpace(string(text)); len(token) >= leastToken {
@@ -58,7 +58,7 @@ func (o *gatewayOptions) token() (token, file string, err error) {
 
 	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
-		return "", "", hub.Errorf(hub.Invalid, "%s contains no token", file).WithHint("delete the file; mcpm creates a new one")
+		return "", "", core.Errorf(core.Invalid, "%s contains no token", file).WithHint("delete the file; mcpm creates a new one")
 	}
 
 	if err != nil {

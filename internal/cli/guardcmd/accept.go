@@ -11,9 +11,9 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/guard/audit"
 	"github.com/mcphub/mcphub/internal/guard/pins"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/spf13/cobra"
@@ -154,7 +154,7 @@ func (o *acceptOptions) waits(in *launcher.Installed) ([]waiting, error) {
 
 	for _, t := range o.tools {
 		if !found[t] {
-			return nil, hub.Errorf(hub.NotFound, "%q is not a blocked tool of %s", report.Clean(t), in.Name).
+			return nil, core.Errorf(core.NotFound, "%q is not a blocked tool of %s", report.Clean(t), in.Name).
 				WithHint("mcpm accept %s --dry-run", in.Name)
 		}
 	}
@@ -229,7 +229,7 @@ func (o *acceptOptions) accept(in *launcher.Installed, list []waiting) error {
 		}
 
 		if len(changed) > 0 {
-			return hub.Errorf(hub.Conflict, "%s changed again while you reviewed it", visible(changed[0], true)).
+			return core.Errorf(core.Conflict, "%s changed again while you reviewed it", visible(changed[0], true)).
 				WithHint("mcpm accept %s", in.Name)
 		}
 	}
@@ -250,9 +250,9 @@ func (o *acceptOptions) answer(in *launcher.Installed, list []waiting, accepted 
 	case o.JSON:
 		app.PrintJSON(o.IO, map[string]any{"name": in.Name.String(), "waiting": list, "accepted": accepted})
 	case accepted:
-		o.IO.Notef("Accepted %s of %s. If your AI application does not show the change, restart it.\n", hub.Plural(len(list), "tool"), in.Name)
+		o.IO.Notef("Accepted %s of %s. If your AI application does not show the change, restart it.\n", core.Plural(len(list), "tool"), in.Name)
 	default:
-		o.IO.Notef("Would accept %s.\n", hub.Plural(len(list), "tool"))
+		o.IO.Notef("Would accept %s.\n", core.Plural(len(list), "tool"))
 	}
 }
 

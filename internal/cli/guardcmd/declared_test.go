@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -12,7 +12,7 @@ import (
 
 // TestDeclared: definitions that a catalog wrote do not count as the publisher's.
 func TestDeclared(t *testing.T) {
-	spec := manifest.ServerSpec{Capabilities: &manifest.Capabilities{Tools: []hub.Capability{{Name: "now", Description: "Tells the time", Schema: json.RawMessage(`{}`)}}}}
+	spec := manifest.ServerSpec{Capabilities: &manifest.Capabilities{Tools: []core.Capability{{Name: "now", Description: "Tells the time", Schema: json.RawMessage(`{}`)}}}}
 	for publisher, whole := range map[string]bool{"@acme": true, install.Copied: false} {
 		got, ok := declared(&launcher.Installed{Locked: &install.Locked{Publisher: publisher}}, "s", spec)["now"]
 		if !ok || (got.Description != "") != whole || (got.Schema != nil) != whole {

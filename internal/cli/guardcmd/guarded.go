@@ -13,11 +13,11 @@ import (
 
 	"github.com/mcphub/mcphub/internal/bundle"
 	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
 	"github.com/mcphub/mcphub/internal/guard"
 	"github.com/mcphub/mcphub/internal/guard/audit"
 	"github.com/mcphub/mcphub/internal/guard/pins"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -37,7 +37,7 @@ type Guards struct {
 func New(a *app.App) *Guards { return &Guards{App: a} }
 
 // Mask returns a function that removes secrets from the text of a server.
-func (gs *Guards) Mask(name hub.Name) func(string) string {
+func (gs *Guards) Mask(name core.Name) func(string) string {
 	return func(text string) string { return gs.vault.Mask(name.String(), text) }
 }
 
@@ -137,7 +137,7 @@ func declared(in *launcher.Installed, key string, spec manifest.ServerSpec) map[
 
 	for _, c := range manifest.CapabilitiesOf(&manifest.Manifest{Servers: map[string]manifest.ServerSpec{key: spec}}) {
 		switch {
-		case c.Type != hub.Tool:
+		case c.Type != core.Tool:
 		case copied:
 			out[c.Name] = pins.Declared{}
 		default:
@@ -218,7 +218,7 @@ func (g *Guard) Files(files [3]*os.File, stop func()) (server [3]*os.File, finis
 	}
 	if err != nil {
 		closeAll(ends[:]...)
-		return server, nil, hub.Errorf(hub.Unavailable, "cannot create a pipe: %v", err)
+		return server, nil, core.Errorf(core.Unavailable, "cannot create a pipe: %v", err)
 	}
 
 	in, toServer, fromServer, out, said, says := ends[0], ends[1], ends[2], ends[3], ends[4], ends[5]

@@ -8,10 +8,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/guard"
 	"github.com/mcphub/mcphub/internal/guard/pins"
 	"github.com/mcphub/mcphub/internal/guard/policy"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/values"
 )
@@ -21,7 +21,7 @@ type Rules struct {
 	gs      *Guards
 	home    install.Home
 	project install.Project
-	name    hub.Name
+	name    core.Name
 	locked  *install.Locked // nil for a working copy
 
 	mu    sync.Mutex
@@ -34,7 +34,7 @@ type Rules struct {
 }
 
 // RulesOf returns the rules of a server in a project.
-func (gs *Guards) RulesOf(h install.Home, p install.Project, name hub.Name, locked *install.Locked) *Rules {
+func (gs *Guards) RulesOf(h install.Home, p install.Project, name core.Name, locked *install.Locked) *Rules {
 	return &Rules{gs: gs, home: h, project: p, name: name, locked: locked}
 }
 
@@ -48,7 +48,7 @@ func (r *Rules) Current() (*guard.Rules, error) {
 		return r.rules, nil
 	}
 
-	p, err := policy.Load(r.gs.Env.UserHome, r.project, []hub.Name{r.name, r.locked.Of(r.name)}, r.gs.Getenv)
+	p, err := policy.Load(r.gs.Env.UserHome, r.project, []core.Name{r.name, r.locked.Of(r.name)}, r.gs.Getenv)
 	if err != nil {
 		return nil, err
 	}

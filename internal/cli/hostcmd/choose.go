@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/install/hostchoice"
 	"github.com/spf13/cobra"
@@ -91,14 +91,14 @@ func (o *chooseOptions) run() error {
 		if env := reg.Env; o.shared {
 			env.Project = install.FindProject(o.Dir).Dir
 			if h.ProjectPath(env) == "" {
-				return hub.Errorf(hub.NotFound, "%s does not support files in projects", h.Name).WithHint("mcpm hosts add %s", h.ID)
+				return core.Errorf(core.NotFound, "%s does not support files in projects", h.Name).WithHint("mcpm hosts add %s", h.ID)
 			}
 
 			continue
 		}
 
 		if o.add && h.UserPath(reg.Env) == "" {
-			return hub.Errorf(hub.NotFound, "the location of the %s configuration file on %s is unknown", h.Name, o.OS).WithHint("to set it: mcpm hosts path %s FILE", h.ID)
+			return core.Errorf(core.NotFound, "the location of the %s configuration file on %s is unknown", h.Name, o.OS).WithHint("to set it: mcpm hosts path %s FILE", h.ID)
 		}
 	}
 
@@ -167,7 +167,7 @@ func (o *chooseOptions) file() (string, permission, error) {
 	}
 
 	if o.Env.UserHome == "" {
-		return "", 0, hub.Errorf(hub.Invalid, "no home directory found for .mcpmrc").WithHint("set HOME")
+		return "", 0, core.Errorf(core.Invalid, "no home directory found for .mcpmrc").WithHint("set HOME")
 	}
 
 	return filepath.Join(o.Env.UserHome, install.RCFile), 0o600, nil
@@ -227,12 +227,12 @@ func (o *chooseOptions) follow(chosen []hosts.Host, ids []string, file string) e
 	}
 
 	if o.shared {
-		o.IO.Notef("%s %s the servers of this project from files in the project. Commit them together with %s.\n", hub.List(in), gets(len(in)), home(o.App, file))
+		o.IO.Notef("%s %s the servers of this project from files in the project. Commit them together with %s.\n", core.List(in), gets(len(in)), home(o.App, file))
 		return nil
 	}
 
 	if o.add && len(in) > 0 {
-		o.IO.Notef("%s %s the servers that you install (%s).\n", hub.List(in), gets(len(in)), home(o.App, file))
+		o.IO.Notef("%s %s the servers that you install (%s).\n", core.List(in), gets(len(in)), home(o.App, file))
 	}
 
 	if !o.add {
@@ -241,7 +241,7 @@ func (o *chooseOptions) follow(chosen []hosts.Host, ids []string, file string) e
 			flag = " --project"
 		}
 
-		o.IO.Notef("mcpm no longer adds servers to %s (%s). Undo with mcpm hosts add %s%s.\n", hub.List(out), home(o.App, file), strings.Join(ids, " "), flag)
+		o.IO.Notef("mcpm no longer adds servers to %s (%s). Undo with mcpm hosts add %s%s.\n", core.List(out), home(o.App, file), strings.Join(ids, " "), flag)
 	}
 
 	return nil

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/rogpeppe/go-internal/diff"
@@ -98,7 +98,7 @@ func (o *diffOptions) run() error {
 	case len(files) == 0:
 		o.IO.Notef("All files are up to date.\n")
 	default:
-		o.IO.Notef("mcpm hosts sync would change %s.\n", hub.Plural(len(files), "file"))
+		o.IO.Notef("mcpm hosts sync would change %s.\n", core.Plural(len(files), "file"))
 	}
 
 	return nil

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/report"
@@ -87,7 +87,7 @@ func home(a *app.App, path string) string {
 // scopes are the projects that a command works on: the current one if it has an mcp.json, and the global one.
 type scopes struct {
 	wants   []install.Want
-	missing []hub.Name // in mcp.json, but not installed
+	missing []core.Name // in mcp.json, but not installed
 }
 
 // read finds the servers for the AI applications. With global, it skips the current project.
@@ -142,13 +142,13 @@ func (s *scopes) warnMissing(a *app.App) {
 		is = "are"
 	}
 
-	a.IO.Warnf("%s %s in mcp.json, but not installed; run mcpm install", hub.List(names), is)
+	a.IO.Warnf("%s %s in mcp.json, but not installed; run mcpm install", core.List(names), is)
 }
 
 // reason returns an error and its hint on one line.
 func reason(err error) string {
 	text := err.Error()
-	if e := (*hub.Error)(nil); errors.As(err, &e) && e.Hint != "" {
+	if e := (*core.Error)(nil); errors.As(err, &e) && e.Hint != "" {
 		text += "; " + e.Hint
 	}
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/term"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/install/hostchoice"
 	"github.com/spf13/cobra"
@@ -94,7 +94,7 @@ func (o *listOptions) run() error {
 		return nil
 	}
 
-	o.IO.Notef("Found %s; %d %s the servers that you install. To change this, run mcpm hosts add or remove.\n", hub.Plural(found, "application"), takes, gets(takes))
+	o.IO.Notef("Found %s; %d %s the servers that you install. To change this, run mcpm hosts add or remove.\n", core.Plural(found, "application"), takes, gets(takes))
 
 	return nil
 }

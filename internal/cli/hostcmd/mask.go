@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/bundle"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
@@ -43,7 +43,7 @@ func masked(h hosts.Host, text []byte) (string, error) {
 
 	left, err := secretsIn(h, []byte(out))
 	if err != nil || slices.ContainsFunc(left, func(s string) bool { return s != mask }) {
-		return "", hub.Errorf(hub.Invalid, "the secrets in the file cannot be hidden")
+		return "", core.Errorf(core.Invalid, "the secrets in the file cannot be hidden")
 	}
 
 	return out, nil

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/spf13/cobra"
 )
@@ -53,7 +53,7 @@ func (o *pathOptions) run() error {
 	}
 
 	if o.Env.UserHome == "" {
-		return hub.Errorf(hub.Invalid, "no home directory found for .mcpmrc").WithHint("set HOME")
+		return core.Errorf(core.Invalid, "no home directory found for .mcpmrc").WithHint("set HOME")
 	}
 
 	var value any
@@ -78,7 +78,7 @@ func (o *pathOptions) tell(h hosts.Host) error {
 
 	p := h.UserPath(r.Env)
 	if p == "" {
-		return hub.Errorf(hub.NotFound, "the location of the %s configuration file on %s is unknown", h.Name, o.OS).WithHint("to set it: mcpm hosts path %s FILE", h.ID)
+		return core.Errorf(core.NotFound, "the location of the %s configuration file on %s is unknown", h.Name, o.OS).WithHint("to set it: mcpm hosts path %s FILE", h.ID)
 	}
 
 	_, err = os.Stat(p)
@@ -110,11 +110,11 @@ func (o *pathOptions) check(h hosts.Host, file string) (string, error) {
 	}
 
 	if _, err := os.Stat(filepath.Dir(file)); text == nil && err != nil {
-		return "", hub.Errorf(hub.NotFound, "the directory %s does not exist", filepath.Dir(file)).WithHint("create it, or check the path")
+		return "", core.Errorf(core.NotFound, "the directory %s does not exist", filepath.Dir(file)).WithHint("create it, or check the path")
 	}
 
 	if _, err := h.Entries(text); err != nil {
-		return "", hub.Errorf(hub.Invalid, "%s is not a valid file for %s: %s", file, h.Name, err.Error()).WithHint("%s expects %s with the servers under %q", h.Name, h.Format, h.Key)
+		return "", core.Errorf(core.Invalid, "%s is not a valid file for %s: %s", file, h.Name, err.Error()).WithHint("%s expects %s with the servers under %q", h.Name, h.Format, h.Key)
 	}
 
 	return file, nil
@@ -142,7 +142,7 @@ func (o *pathOptions) move(h hosts.Host, value any) error {
 
 	if _, failed, _ := count(changes); failed > 0 {
 		show(o.App, changes, false)
-		return hub.Errorf(hub.Invalid, "the servers could not be removed from the old file; no changes were made").WithHint("correct that file and try again")
+		return core.Errorf(core.Invalid, "the servers could not be removed from the old file; no changes were made").WithHint("correct that file and try again")
 	}
 
 	rc := filepath.Join(o.Env.UserHome, install.RCFile)

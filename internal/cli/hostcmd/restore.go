@@ -7,8 +7,8 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/term"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/spf13/cobra"
 )
@@ -100,7 +100,7 @@ func (o *restoreOptions) choose(r *install.Registrar, h hosts.Host, all []instal
 
 	none := install.Backup{}
 	if len(all) == 0 {
-		return none, e, hub.Errorf(hub.NotFound, "%s has no backups", h.Name).WithHint("mcpm makes a backup when it changes the file")
+		return none, e, core.Errorf(core.NotFound, "%s has no backups", h.Name).WithHint("mcpm makes a backup when it changes the file")
 	}
 
 	var err error
@@ -110,7 +110,7 @@ func (o *restoreOptions) choose(r *install.Registrar, h hosts.Host, all []instal
 
 	named := len(o.args) == 2
 	if named && !slices.ContainsFunc(all, func(b install.Backup) bool { return b.ID == o.args[1] }) {
-		return none, e, hub.Errorf(hub.NotFound, "no backup %q for %s", o.args[1], h.Name).WithHint("mcpm hosts restore %s --list", h.ID)
+		return none, e, core.Errorf(core.NotFound, "no backup %q for %s", o.args[1], h.Name).WithHint("mcpm hosts restore %s --list", h.ID)
 	}
 
 	for _, b := range all {
@@ -127,7 +127,7 @@ func (o *restoreOptions) choose(r *install.Registrar, h hosts.Host, all []instal
 		}
 	}
 
-	return none, e, hub.Errorf(hub.Conflict, "%s is already the same as the backup", e.Path).WithHint("to list all backups: mcpm hosts restore %s --list", h.ID)
+	return none, e, core.Errorf(core.Conflict, "%s is already the same as the backup", e.Path).WithHint("to list all backups: mcpm hosts restore %s --list", h.ID)
 }
 
 func (o *restoreOptions) consent(ctx context.Context, path string, b install.Backup) error {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/spf13/cobra"
@@ -69,7 +69,7 @@ func (o *syncOptions) summary(drift, failed, edited int, dry bool) {
 	case drift+failed == 0:
 		o.IO.Notef("All files are up to date.\n")
 	case o.check && drift == 0:
-		o.IO.Notef("Cannot edit %s. Correct the files, or run mcpm hosts restore HOST.\n", hub.Plural(failed, "file"))
+		o.IO.Notef("Cannot edit %s. Correct the files, or run mcpm hosts restore HOST.\n", core.Plural(failed, "file"))
 	case o.check:
 		o.IO.Notef("%s out of date. To see the changes, run mcpm hosts diff. To apply them, run mcpm hosts sync.\n", isAre(drift+failed, "entry", "entries"))
 	case dry:
@@ -109,7 +109,7 @@ func step(a *app.App, global, force, dry bool) ([]install.Change, []install.File
 func registrar(a *app.App, dry bool) (*install.Registrar, error) {
 	r, err := a.Registrar(dry)
 	if err == nil && r.Command == "" {
-		return nil, hub.Errorf(hub.NotFound, "cannot determine the path of mcpm, which AI applications need").WithHint("run mcpm with its full path")
+		return nil, core.Errorf(core.NotFound, "cannot determine the path of mcpm, which AI applications need").WithHint("run mcpm with its full path")
 	}
 
 	return r, err

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/install/hostrecord"
 	"github.com/mcphub/mcphub/internal/report"
@@ -19,7 +19,7 @@ func Tell(a *app.App, changes []install.Change, dryRun bool) {
 	after := map[string][]string{}
 
 	type renamed struct {
-		server hub.Name
+		server core.Name
 		key    string
 		twice  string
 	}
@@ -30,7 +30,7 @@ func Tell(a *app.App, changes []install.Change, dryRun bool) {
 		switch c.Action {
 		case "failed":
 			why := c.Err.Error()
-			if e := (*hub.Error)(nil); errors.As(c.Err, &e) && e.Hint != "" {
+			if e := (*core.Error)(nil); errors.As(c.Err, &e) && e.Hint != "" {
 				why += "; " + e.Hint
 			}
 
@@ -65,9 +65,9 @@ func Tell(a *app.App, changes []install.Change, dryRun bool) {
 			call, have = "calls", "has"
 		}
 
-		text := fmt.Sprintf("%s %s %s %q, because the name %q is already used", hub.List(others[as]), call, as.server, as.key, as.server.Base())
+		text := fmt.Sprintf("%s %s %s %q, because the name %q is already used", core.List(others[as]), call, as.server, as.key, as.server.Base())
 		if as.twice != "" {
-			text = fmt.Sprintf("%s %s it %q, and already %s the same server for %s: its tools appear twice. %s", hub.List(others[as]), call, as.key, have, as.twice, once(as.server, as.twice))
+			text = fmt.Sprintf("%s %s it %q, and already %s the same server for %s: its tools appear twice. %s", core.List(others[as]), call, as.key, have, as.twice, once(as.server, as.twice))
 		}
 
 		a.IO.Notef("  %s\n", a.IO.Wrap(text, 2))
@@ -85,15 +85,15 @@ func Tell(a *app.App, changes []install.Change, dryRun bool) {
 
 		hint := ""
 		if len(after[say.action]) > 0 && !dryRun {
-			hint = " (" + hub.List(after[say.action]) + ")"
+			hint = " (" + core.List(after[say.action]) + ")"
 		}
 
-		a.IO.Notef("  %s\n", a.IO.Wrap(fmt.Sprintf("%s%s %s%s", would, say.text, hub.List(by[say.action]), hint), 2))
+		a.IO.Notef("  %s\n", a.IO.Wrap(fmt.Sprintf("%s%s %s%s", would, say.text, core.List(by[say.action]), hint), 2))
 	}
 }
 
 // once returns the command that avoids having a server twice.
-func once(name hub.Name, twice string) string {
+func once(name core.Name, twice string) string {
 	if twice == hostrecord.AllProjects {
 		return fmt.Sprintf("To keep only that one, run mcpm uninstall %s", name)
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/guardcmd"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/install/projectlock"
 	"github.com/mcphub/mcphub/internal/launcher"
@@ -20,7 +20,7 @@ import (
 // Bring installs servers for another command: it asks like mcpm install, writes mcp.json and the lockfile, and returns
 // the versions by name. The caller updates the AI applications, and stores the values in given. A project's
 // mcp.json gets their names, and those of the options in args, so that other checkouts learn what they lack.
-func Bring(ctx context.Context, a *app.App, p install.Project, refs []app.Ref, given map[hub.Name]map[string]string, args map[hub.Name]string, yes, dryRun bool) (map[hub.Name]string, error) {
+func Bring(ctx context.Context, a *app.App, p install.Project, refs []app.Ref, given map[core.Name]map[string]string, args map[core.Name]string, yes, dryRun bool) (map[core.Name]string, error) {
 	h, err := a.Store()
 	if err != nil {
 		return nil, err
@@ -53,7 +53,7 @@ func Bring(ctx context.Context, a *app.App, p install.Project, refs []app.Ref, g
 	}
 
 	on := pl.on[0]
-	pl.requests = map[hub.Name]*trial.Request{}
+	pl.requests = map[core.Name]*trial.Request{}
 
 	for _, r := range refs {
 		names := map[string]string{}
@@ -70,17 +70,17 @@ func Bring(ctx context.Context, a *app.App, p install.Project, refs []app.Ref, g
 		}
 	}
 
-	fresh, ask := map[hub.Name]bool{}, map[hub.Name]string{}
+	fresh, ask := map[core.Name]bool{}, map[core.Name]string{}
 	for _, r := range refs {
 		fresh[r.Name], ask[r.Name] = true, r.Rng.String()
 		on.edits = append(on.edits, newEdit(r.Name, r.Name, r.Rng.String(), false))
 	}
 
-	if err := pl.solve(ctx, fresh, map[*part]map[hub.Name]string{on: ask}); err != nil {
+	if err := pl.solve(ctx, fresh, map[*part]map[core.Name]string{on: ask}); err != nil {
 		return nil, err
 	}
 
-	out := map[hub.Name]string{}
+	out := map[core.Name]string{}
 
 	for i, r := range refs {
 		c, _ := pl.solution.Find(r.Name)
@@ -91,7 +91,7 @@ func Bring(ctx context.Context, a *app.App, p install.Project, refs []app.Ref, g
 }
 
 // Kept returns the values that are stored for a server, including secrets.
-func Kept(ctx context.Context, a *app.App, p install.Project, name hub.Name) (map[string]string, error) {
+func Kept(ctx context.Context, a *app.App, p install.Project, name core.Name) (map[string]string, error) {
 	h, err := a.Store()
 	if err != nil {
 		return nil, err
@@ -107,7 +107,7 @@ func Kept(ctx context.Context, a *app.App, p install.Project, name hub.Name) (ma
 
 // Keep stores values for an installed server like mcpm config. Values that the server declares as secrets, or that look
 // like one, are stored as secrets.
-func Keep(ctx context.Context, a *app.App, p install.Project, name hub.Name, given map[string]string, secret func(name, value string) bool) error {
+func Keep(ctx context.Context, a *app.App, p install.Project, name core.Name, given map[string]string, secret func(name, value string) bool) error {
 	if len(given) == 0 {
 		return nil
 	}
@@ -123,7 +123,7 @@ func Keep(ctx context.Context, a *app.App, p install.Project, name hub.Name, giv
 }
 
 // KeepEntry is like Keep for the values in the entry of an AI application. As there, the environment does not replace them.
-func KeepEntry(ctx context.Context, a *app.App, p install.Project, name hub.Name, given map[string]string, secret func(name, value string) bool) error {
+func KeepEntry(ctx context.Context, a *app.App, p install.Project, name core.Name, given map[string]string, secret func(name, value string) bool) error {
 	h, err := a.Store()
 	if err != nil {
 		return err

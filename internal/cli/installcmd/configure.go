@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/migrate"
@@ -23,7 +23,7 @@ type setup struct {
 	inArgs []string // secrets that the user wrote as arguments
 }
 
-func (pl *plan) setupOf(id hub.Name) *setup {
+func (pl *plan) setupOf(id core.Name) *setup {
 	if pl.setups[id] == nil {
 		pl.setups[id] = &setup{values: map[string]string{}}
 	}
@@ -172,7 +172,7 @@ func (pl *plan) keepSetups(ctx context.Context, a *app.App, h install.Home) erro
 			return err
 		}
 
-		a.IO.Warnf("%s gets %s as an argument, which other users of this machine can read while it runs", id, hub.List(s.inArgs))
+		a.IO.Warnf("%s gets %s as an argument, which other users of this machine can read while it runs", id, core.List(s.inArgs))
 	}
 
 	return nil
@@ -180,7 +180,7 @@ func (pl *plan) keepSetups(ctx context.Context, a *app.App, h install.Home) erro
 
 // leaveShared takes the values that mcp.json has out of a setup. It names stored values that the entry replaces, which
 // are left from a server that was uninstalled.
-func (pl *plan) leaveShared(ctx context.Context, a *app.App, h install.Home, id hub.Name, s *setup) error {
+func (pl *plan) leaveShared(ctx context.Context, a *app.App, h install.Home, id core.Name, s *setup) error {
 	if len(s.given) == 0 {
 		return nil
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
@@ -46,7 +46,7 @@ func withoutValues(args []string) (out []string) {
 
 // withConfigured records lists in the text of an mcp.json. They are given as they are stored, by values.Arguments and
 // values.Tools; "" removes one.
-func withConfigured(text []byte, id hub.Name, lists map[string]string) ([]byte, error) {
+func withConfigured(text []byte, id core.Name, lists map[string]string) ([]byte, error) {
 	m, _, err := manifest.Parse(text)
 	if err != nil {
 		return nil, err
@@ -70,7 +70,7 @@ func withConfigured(text []byte, id hub.Name, lists map[string]string) ([]byte, 
 
 // NoteConfigured records in mcp.json that the user has arguments or a choice of tools for a locked server, see
 // withConfigured. They work without the record, so a failure is only a warning. It reports whether it succeeded.
-func NoteConfigured(a *app.App, p install.Project, id hub.Name, lists map[string]string) bool {
+func NoteConfigured(a *app.App, p install.Project, id core.Name, lists map[string]string) bool {
 	if lock, err := install.ReadLock(p); p.Global || err != nil || lock.Servers[id] == nil { // other checkouts do not have the server
 		return false
 	}
@@ -101,7 +101,7 @@ func TellLacking(a *app.App, p install.Project, lock *install.Lockfile) {
 	}
 
 	for _, key := range slices.Sorted(maps.Keys(m.Configured)) {
-		id, _ := hub.ParseLocalName(key)
+		id, _ := core.ParseLocalName(key)
 
 		stored, err := h.Values(p, id)
 		if err != nil || lock.Servers[id] == nil || m.Configured[key] == nil { // the start reports the error
@@ -124,7 +124,7 @@ func TellLacking(a *app.App, p install.Project, lock *install.Lockfile) {
 }
 
 // tellConfigured compares the record of a server with the arguments and tools that it has on this machine.
-func tellConfigured(a *app.App, p install.Project, id hub.Name, c *manifest.Configured, args, tools []string) {
+func tellConfigured(a *app.App, p install.Project, id core.Name, c *manifest.Configured, args, tools []string) {
 	var what, flags []string
 
 	want := withoutValues(c.Args) // the file may be a stranger's, and the command is pasted
@@ -151,5 +151,5 @@ func tellConfigured(a *app.App, p install.Project, id hub.Name, c *manifest.Conf
 	}
 
 	a.IO.Warnf("mcp.json says that %s is used with %s, but not on this machine. To do the same%s: %s config %[1]s %[5]s",
-		id, hub.List(what), fill, command, strings.Join(flags, " "))
+		id, core.List(what), fill, command, strings.Join(flags, " "))
 }

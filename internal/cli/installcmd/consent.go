@@ -9,7 +9,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/permissions"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/report"
@@ -89,7 +89,7 @@ func (o *apply) decide(ctx context.Context, a *app.App, pl *plan, asking []step,
 			names = append(names, st.ID().String())
 		}
 
-		return app.Usage("Confirmation needed to install %s", hub.List(names)).WithHint("check the permissions, then run again with --yes")
+		return app.Usage("Confirmation needed to install %s", core.List(names)).WithHint("check the permissions, then run again with --yes")
 	}
 
 	return o.turn.Ask(ctx, pl.sources(), func() error { return o.ask(ctx, a, asking) })
@@ -133,7 +133,7 @@ func (o *apply) refuseWidened(asking []step, shown bool) error {
 	}
 
 	var (
-		issues []hub.Issue
+		issues []core.Issue
 		names  []string
 	)
 
@@ -144,7 +144,7 @@ func (o *apply) refuseWidened(asking []step, shown bool) error {
 				break
 			}
 
-			issues = append(issues, hub.Issue{Message: report.Clean(fmt.Sprintf("%s %s -> %s   %s", st.ID(), st.previous.Version, st.Version, w))})
+			issues = append(issues, core.Issue{Message: report.Clean(fmt.Sprintf("%s %s -> %s   %s", st.ID(), st.previous.Version, st.Version, w))})
 		}
 
 		if len(wider) > 0 {
@@ -161,7 +161,7 @@ func (o *apply) refuseWidened(asking []step, shown bool) error {
 		verb = "need"
 	}
 
-	return install.Refused("%s %s more permissions than before. No changes were made.", hub.List(names), verb).WithIssues(issues).
+	return install.Refused("%s %s more permissions than before. No changes were made.", core.List(names), verb).WithIssues(issues).
 		WithHint("to accept them, run again with --yes --accept-permissions")
 }
 
@@ -196,7 +196,7 @@ func (pl *plan) answerNeeded() string {
 	case len(wider) == 1:
 		return " In scripts, add " + strings.Join(flags, " ") + ": " + wider[0] + " needs more permissions than before."
 	case len(wider) > 1:
-		return " In scripts, add " + strings.Join(flags, " ") + ": " + hub.List(wider) + " need more permissions than before."
+		return " In scripts, add " + strings.Join(flags, " ") + ": " + core.List(wider) + " need more permissions than before."
 	}
 
 	return " In scripts, add --yes."
@@ -273,8 +273,8 @@ func showNew(a *app.App, st step, origin string) {
 	}
 
 	if away := permissions.Remote(st.new.Manifest); len(away) > 0 {
-		where := report.Clean(hub.List(away))
-		if !slices.ContainsFunc(away, func(host string) bool { return !hub.Loopback(host) }) {
+		where := report.Clean(core.List(away))
+		if !slices.ContainsFunc(away, func(host string) bool { return !core.Loopback(host) }) {
 			fmt.Fprintf(a.IO.Err, "  %s\n", a.IO.Wrap("It connects to "+where+" on this machine. The program that listens there receives what your AI application sends.", 2))
 			return
 		}
@@ -305,8 +305,8 @@ func showNew(a *app.App, st step, origin string) {
 
 // unlistedSource says where packages come from that no hub describes.
 var unlistedSource = map[string]string{
-	hub.NPMPackage: "from npm, not from a hub", hub.PyPIPackage: "from PyPI, not from a hub", hub.OCIPackage: "a container image, not from a hub",
-	hub.MCPBPackage: "an archive, not from a hub", hub.GitPackage: "from a Git repository, not from a hub", hub.RemotePackage: "a remote server, not from a hub",
+	core.NPMPackage: "from npm, not from a hub", core.PyPIPackage: "from PyPI, not from a hub", core.OCIPackage: "a container image, not from a hub",
+	core.MCPBPackage: "an archive, not from a hub", core.GitPackage: "from a Git repository, not from a hub", core.RemotePackage: "a remote server, not from a hub",
 }
 
 // originsOf asks for the origins of all new servers at the same time.

@@ -14,7 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/hostcmd"
 	"github.com/mcphub/mcphub/internal/cli/permissions"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/install/history"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -169,15 +169,15 @@ func fetch(ctx context.Context, a *app.App, pl *plan) error {
 }
 
 func named(err error, st step) error {
-	if k := hub.KindOf(err); k == hub.Integrity || k == hub.NotFound || k == hub.TooLarge || k == hub.Invalid || k == hub.Malformed || k == install.RefusedKind {
-		e := hub.Errorf(k, "%s %s: %s", st.ID(), st.Version, err.Error())
+	if k := core.KindOf(err); k == core.Integrity || k == core.NotFound || k == core.TooLarge || k == core.Invalid || k == core.Malformed || k == install.RefusedKind {
+		e := core.Errorf(k, "%s %s: %s", st.ID(), st.Version, err.Error())
 
-		var told *hub.Error
+		var told *core.Error
 		if errors.As(err, &told) {
 			e.Issues = told.Issues
 		}
 
-		if told != nil && told.Hint != "" && (k == hub.NotFound || k == hub.Invalid || k == install.RefusedKind) { // not a fault of the publisher
+		if told != nil && told.Hint != "" && (k == core.NotFound || k == core.Invalid || k == install.RefusedKind) { // not a fault of the publisher
 			return e.WithHint("%s", told.Hint)
 		}
 
@@ -297,7 +297,7 @@ func counts(a *app.App, st step) string {
 		noun string
 	}{{d.Tools, "tool"}, {d.Resources, "resource"}, {d.Prompts, "prompt"}} {
 		if c.n > 0 {
-			parts = append(parts, hub.Plural(c.n, c.noun))
+			parts = append(parts, core.Plural(c.n, c.noun))
 		}
 
 		if c.noun == "tool" && c.n > 0 && st.new.Manifest != nil {
@@ -349,16 +349,16 @@ func summary(a *app.App, pl *plan, changes []install.Change, dryRun bool, second
 
 		a.IO.Notef("%s up to date.\n", isAre(len(pl.next.Servers), "server"))
 	case verb == "uninstall", len(pl.steps) == 0 && len(pl.remove) > 0:
-		a.IO.Notef("Removed %s%s. Undo with mcpm rollback%s.\n", hub.Plural(len(pl.remove), "server"), took(seconds), pl.flag())
+		a.IO.Notef("Removed %s%s. Undo with mcpm rollback%s.\n", core.Plural(len(pl.remove), "server"), took(seconds), pl.flag())
 	case len(pl.failing()) > 0:
 		a.IO.Notef("Added %s, but %s did not start. To try again: mcpm test%s %s. Undo with mcpm rollback%[3]s.\n",
-			hub.Plural(len(pl.steps), "server"), hub.List(pl.failing()), pl.flag(), pl.failing()[0])
+			core.Plural(len(pl.steps), "server"), core.List(pl.failing()), pl.flag(), pl.failing()[0])
 	case verb == "update" && len(pl.steps) > 0:
-		a.IO.Notef("Updated %s%s. Undo with mcpm rollback%s.\n", hub.Plural(len(pl.steps), "server"), took(seconds), pl.flag())
+		a.IO.Notef("Updated %s%s. Undo with mcpm rollback%s.\n", core.Plural(len(pl.steps), "server"), took(seconds), pl.flag())
 	case len(pl.steps) == 0:
 		a.IO.Notef("%s up to date.\n", isAre(len(pl.next.Servers), "server"))
 	default:
-		a.IO.Notef("Installed %s%s. Undo with mcpm rollback%s.\n", hub.Plural(len(pl.steps), "server"), took(seconds), pl.flag())
+		a.IO.Notef("Installed %s%s. Undo with mcpm rollback%s.\n", core.Plural(len(pl.steps), "server"), took(seconds), pl.flag())
 	}
 }
 
@@ -376,7 +376,7 @@ func isAre(n int, noun string) string {
 		return "1 " + noun + " is"
 	}
 
-	return hub.Plural(n, noun) + " are"
+	return core.Plural(n, noun) + " are"
 }
 
 // flag returns the flag that selects the project in another command.

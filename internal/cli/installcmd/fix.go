@@ -7,7 +7,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/resolve"
 	"github.com/spf13/cobra"
 )
@@ -17,7 +17,7 @@ type Fixer struct {
 	apply
 	Force bool
 
-	Beyond map[hub.Name]string // after a fix without Force: the versions that Force would choose instead
+	Beyond map[core.Name]string // after a fix without Force: the versions that Force would choose instead
 }
 
 // Flags adds the flags of a fix.
@@ -33,8 +33,8 @@ func (o *Fixer) DryRun() bool { return o.dryRun }
 
 // Wanted says what to fix. Its functions are called concurrently.
 type Wanted struct {
-	Servers      map[hub.Name]bool // that are affected, or have affected packages
-	AvoidServer  func(name hub.Name, version string, lastResort bool) bool
+	Servers      map[core.Name]bool // that are affected, or have affected packages
+	AvoidServer  func(name core.Name, version string, lastResort bool) bool
 	AvoidPackage func(kind, name, version string) bool
 }
 
@@ -100,12 +100,12 @@ func (o *Fixer) Fix(ctx context.Context, a *app.App, members *workspaces.MemberF
 // avoiding hides the affected versions of some servers from the solver.
 type avoiding struct {
 	resolve.Provider
-	avoid func(name hub.Name, version string, lastResort bool) bool
-	of    map[hub.Name]bool // whether it is the last resort for each of them
+	avoid func(name core.Name, version string, lastResort bool) bool
+	of    map[core.Name]bool // whether it is the last resort for each of them
 }
 
 // Offer implements resolve.Provider.
-func (p *avoiding) Offer(ctx context.Context, name hub.Name) (*resolve.Offer, error) {
+func (p *avoiding) Offer(ctx context.Context, name core.Name) (*resolve.Offer, error) {
 	offer, err := p.Provider.Offer(ctx, name)
 
 	lastResort, wanted := p.of[name]
@@ -121,9 +121,9 @@ func (p *avoiding) Offer(ctx context.Context, name hub.Name) (*resolve.Offer, er
 
 // choose solves with one more server at a time, so that one without a fix does not block the others.
 func (o *Fixer) choose(ctx context.Context, a *app.App, pl *plan, want Wanted) error {
-	provider := &avoiding{Provider: pl.solver.Provider, avoid: want.AvoidServer, of: map[hub.Name]bool{}}
-	pl.solver.Provider, o.Beyond = provider, map[hub.Name]string{}
-	fresh, ask := map[hub.Name]bool{}, map[*part]map[hub.Name]string{}
+	provider := &avoiding{Provider: pl.solver.Provider, avoid: want.AvoidServer, of: map[core.Name]bool{}}
+	pl.solver.Provider, o.Beyond = provider, map[core.Name]string{}
+	fresh, ask := map[core.Name]bool{}, map[*part]map[core.Name]string{}
 
 	for _, id := range slices.SortedFunc(maps.Keys(want.Servers), app.CompareNames) {
 		name, copied := pl.lock.Servers[id].Of(id), *pl.lock.Servers[id]
@@ -164,7 +164,7 @@ func (o *Fixer) choose(ctx context.Context, a *app.App, pl *plan, want Wanted) e
 				o.Beyond[id] = c.Version
 			}
 
-			if k := hub.KindOf(err); err != nil && k != hub.Conflict && k != hub.NotFound && k != hub.Gone {
+			if k := core.KindOf(err); err != nil && k != core.Conflict && k != core.NotFound && k != core.Gone {
 				return err
 			}
 
@@ -182,7 +182,7 @@ func (o *Fixer) choose(ctx context.Context, a *app.App, pl *plan, want Wanted) e
 }
 
 // allowing returns ask, and with beyond a copy in which a server of mcp.json may have any version.
-func (pl *plan) allowing(ask map[*part]map[hub.Name]string, id hub.Name, beyond bool) (map[*part]map[hub.Name]string, error) {
+func (pl *plan) allowing(ask map[*part]map[core.Name]string, id core.Name, beyond bool) (map[*part]map[core.Name]string, error) {
 	if !beyond || pl.solver.Overrides[id] != "" {
 		return ask, nil
 	}
@@ -196,7 +196,7 @@ func (pl *plan) allowing(ask map[*part]map[hub.Name]string, id hub.Name, beyond 
 		}
 
 		if _, ok := direct[id]; ok {
-			next[pt] = map[hub.Name]string{id: "*"}
+			next[pt] = map[core.Name]string{id: "*"}
 			maps.Copy(next[pt], ask[pt])
 		}
 	}

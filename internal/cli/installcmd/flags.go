@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/snippet"
 	"github.com/spf13/cobra"
@@ -78,6 +78,6 @@ func firstArgument(install *cobra.Command, args []string) int {
 // TellFlags says which words behind a pasted command the server does not get.
 func TellFlags(a *app.App, ours []string) {
 	if len(ours) > 0 && !slices.Contains(ours, "--json") && !slices.Contains(ours, "-q") && !slices.Contains(ours, "--quiet") {
-		a.IO.Notef("Using %s for mcpm. To pass options to the server, put -- before its command.\n", hub.List(ours))
+		a.IO.Notef("Using %s for mcpm. To pass options to the server, put -- before its command.\n", core.List(ours))
 	}
 }

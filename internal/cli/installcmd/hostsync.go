@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher"
 )
@@ -40,12 +40,12 @@ func (o *apply) hostFiles(a *app.App, pl *plan) ([]install.Change, error) {
 }
 
 // named returns the servers that --host applies to: those in the command line, or all in mcp.json.
-func (pl *plan) named(pt *part) ([]hub.Name, error) {
+func (pl *plan) named(pt *part) ([]core.Name, error) {
 	if len(pt.edits) == 0 {
 		return pl.direct([]*part{pt})
 	}
 
-	var out []hub.Name
+	var out []core.Name
 	for _, e := range pt.edits {
 		out = append(out, e.ID())
 	}
@@ -54,13 +54,13 @@ func (pl *plan) named(pt *part) ([]hub.Name, error) {
 }
 
 // added returns the named servers that are new in mcp.json.
-func (pt *part) added() ([]hub.Name, error) {
+func (pt *part) added() ([]core.Name, error) {
 	was, local, err := pt.Specs()
 	if err != nil {
 		return nil, err
 	}
 
-	var out []hub.Name
+	var out []core.Name
 
 	for _, e := range pt.edits {
 		if was[e.ID()].Name == "" && local[e.ID()].Name == "" {
@@ -79,7 +79,7 @@ func syncHosts(a *app.App, pl *plan, dryRun bool) ([]install.Change, error) {
 	}
 
 	if r.Command == "" {
-		return nil, hub.Errorf(hub.NotFound, "the path of the mcpm program is unknown, so AI applications cannot start it").WithHint("use --no-hosts")
+		return nil, core.Errorf(core.NotFound, "the path of the mcpm program is unknown, so AI applications cannot start it").WithHint("use --no-hosts")
 	}
 
 	var wants []install.Want
@@ -125,7 +125,7 @@ func (pl *plan) tellNoHost(a *app.App) {
 // allHosts removes a previous choice of --host.
 const allHosts = "all"
 
-func narrow(r *install.Registrar, p install.Project, names []hub.Name, ids []string) {
+func narrow(r *install.Registrar, p install.Project, names []core.Name, ids []string) {
 	if slices.Contains(ids, allHosts) {
 		ids = nil
 	}
@@ -165,7 +165,7 @@ func chosenHosts(a *app.App, named []string) ([]string, error) {
 				why = "is disabled in your .mcpmrc"
 			}
 
-			return nil, hub.Errorf(hub.NotFound, "--host %s: %s %s", s, h.Name, why).WithHint("to use it anyway, run mcpm hosts add %s", h.ID)
+			return nil, core.Errorf(core.NotFound, "--host %s: %s %s", s, h.Name, why).WithHint("to use it anyway, run mcpm hosts add %s", h.ID)
 		}
 
 		ids = append(ids, h.ID)
@@ -189,6 +189,6 @@ func tellMissing(ctx context.Context, a *app.App, pl *plan) {
 			names = append(names, m.Name)
 		}
 
-		a.IO.Warnf("%s needs %s before it runs: %s", st.ID(), hub.List(names), launcher.HowToGive(p, st.ID(), st.new.Manifest, l.Spec, names))
+		a.IO.Warnf("%s needs %s before it runs: %s", st.ID(), core.List(names), launcher.HowToGive(p, st.ID(), st.new.Manifest, l.Spec, names))
 	}
 }

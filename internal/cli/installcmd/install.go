@@ -10,7 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install/projectlock"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/spf13/cobra"
@@ -127,7 +127,7 @@ func (o *installOptions) run(ctx context.Context) error {
 	}
 
 	if len(refs) == 0 && scope.All[0].Text == nil {
-		return hub.Errorf(hub.NotFound, "no mcp.json found in %s or its parent directories", o.turn.Project.Dir).
+		return core.Errorf(core.NotFound, "no mcp.json found in %s or its parent directories", o.turn.Project.Dir).
 			WithHint("to install a server, run mcpm install NAME; to create one, run mcpm init")
 	}
 
@@ -171,8 +171,8 @@ func (o *installOptions) run(ctx context.Context) error {
 
 // edit plans to add the named servers to the selected mcp.json files. It returns the servers to resolve again, with
 // their ranges.
-func (o *installOptions) edit(ctx context.Context, pl *plan, refs []app.Ref) (fresh map[hub.Name]bool, ask map[*part]map[hub.Name]string, err error) {
-	fresh, ask = map[hub.Name]bool{}, map[*part]map[hub.Name]string{}
+func (o *installOptions) edit(ctx context.Context, pl *plan, refs []app.Ref) (fresh map[core.Name]bool, ask map[*part]map[core.Name]string, err error) {
+	fresh, ask = map[core.Name]bool{}, map[*part]map[core.Name]string{}
 
 	for _, pt := range pl.on {
 		want, _, err := pt.wanted()
@@ -180,7 +180,7 @@ func (o *installOptions) edit(ctx context.Context, pl *plan, refs []app.Ref) (fr
 			return nil, nil, err
 		}
 
-		ask[pt] = map[hub.Name]string{}
+		ask[pt] = map[core.Name]string{}
 
 		for i, r := range refs {
 			of := r.Of
@@ -217,8 +217,8 @@ func (o *apply) preferFlags(c *cobra.Command) {
 }
 
 // warnState warns about deprecated and yanked versions.
-func warnState(a *app.App, name hub.Name, version string, state hub.State, message, replacement string) {
-	if state != hub.Deprecated && state != hub.Yanked {
+func warnState(a *app.App, name core.Name, version string, state core.State, message, replacement string) {
+	if state != core.Deprecated && state != core.Yanked {
 		return
 	}
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/resolve"
 )
@@ -27,7 +27,7 @@ type beyond struct {
 
 // askLatest returns the named servers, or all in mcp.json, whose latest version is newer than their range. It skips
 // ranges that already allow it, such as one for prereleases.
-func (pl *plan) askLatest(ctx context.Context, refs []app.Ref) (map[*part]map[hub.Name]string, error) {
+func (pl *plan) askLatest(ctx context.Context, refs []app.Ref) (map[*part]map[core.Name]string, error) {
 	named, err := pl.direct(pl.on)
 	if err != nil {
 		return nil, err
@@ -39,12 +39,12 @@ func (pl *plan) askLatest(ctx context.Context, refs []app.Ref) (map[*part]map[hu
 		}
 
 		if rng := pl.solver.Overrides[r.Name]; rng != "" {
-			return nil, hub.Errorf(hub.Conflict, "%s is fixed to %s by \"overrides\" in mcp.json", r.Name, rng).
+			return nil, core.Errorf(core.Conflict, "%s is fixed to %s by \"overrides\" in mcp.json", r.Name, rng).
 				WithHint("change \"overrides\", then run mcpm update %s", r.Name)
 		}
 	}
 
-	ask := map[*part]map[hub.Name]string{}
+	ask := map[*part]map[core.Name]string{}
 
 	for _, pt := range pl.on {
 		want, _, err := pt.wanted()
@@ -52,7 +52,7 @@ func (pl *plan) askLatest(ctx context.Context, refs []app.Ref) (map[*part]map[hu
 			return nil, err
 		}
 
-		ask[pt] = map[hub.Name]string{}
+		ask[pt] = map[core.Name]string{}
 
 		for id, spec := range want {
 			if pl.solver.Overrides[id] != "" || !among(refs, id) {
@@ -80,18 +80,18 @@ func (pl *plan) askLatest(ctx context.Context, refs []app.Ref) (map[*part]map[hu
 
 // together removes servers from ask whose latest version conflicts with others, one by one in order of their names, so
 // that one server does not block all updates. An update of that server alone explains the conflict.
-func (pl *plan) together(ctx context.Context, fresh map[hub.Name]bool, ask map[*part]map[hub.Name]string) error {
-	if _, err := pl.resolve(ctx, fresh, ask); hub.KindOf(err) != hub.Conflict {
+func (pl *plan) together(ctx context.Context, fresh map[core.Name]bool, ask map[*part]map[core.Name]string) error {
+	if _, err := pl.resolve(ctx, fresh, ask); core.KindOf(err) != core.Conflict {
 		return err
 	}
 
 	for _, pt := range pl.on {
 		all := ask[pt]
 
-		ask[pt] = map[hub.Name]string{}
+		ask[pt] = map[core.Name]string{}
 		for _, id := range slices.SortedFunc(maps.Keys(all), app.CompareNames) {
 			ask[pt][id] = all[id]
-			if _, err := pl.resolve(ctx, fresh, ask); hub.KindOf(err) == hub.Conflict {
+			if _, err := pl.resolve(ctx, fresh, ask); core.KindOf(err) == core.Conflict {
 				delete(ask[pt], id)
 			} else if err != nil {
 				return err
@@ -103,13 +103,13 @@ func (pl *plan) together(ctx context.Context, fresh map[hub.Name]bool, ask map[*
 }
 
 // among reports whether a server was named, or no server was.
-func among(refs []app.Ref, name hub.Name) bool {
+func among(refs []app.Ref, name core.Name) bool {
 	return len(refs) == 0 || slices.ContainsFunc(refs, func(r app.Ref) bool { return r.Name == name })
 }
 
 // widen changes the ranges of the servers in ask to allow the chosen versions, in the same style: an exact version
 // stays exact.
-func (pl *plan) widen(ask map[*part]map[hub.Name]string) error {
+func (pl *plan) widen(ask map[*part]map[core.Name]string) error {
 	for _, pt := range pl.on {
 		want, dev, err := pt.wanted()
 		if err != nil {
@@ -128,8 +128,8 @@ func (pl *plan) widen(ask map[*part]map[hub.Name]string) error {
 
 // rangeLike returns a range for a version in the style of the old range.
 func rangeLike(old, version string) string {
-	_, exact := hub.ParseVersion(strings.TrimSpace(old))
-	switch _, err := hub.ParseVersion(version); {
+	_, exact := core.ParseVersion(strings.TrimSpace(old))
+	switch _, err := core.ParseVersion(version); {
 	case exact == nil:
 		return version
 	case err == nil && strings.HasPrefix(strings.TrimSpace(old), "~"):

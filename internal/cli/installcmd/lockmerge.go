@@ -1,8 +1,8 @@
 package installcmd
 
 import (
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages"
@@ -30,7 +30,7 @@ func (pl *plan) merge(theirs *install.Lockfile) {
 
 // better reports whether a locked server is to be preferred to another with the same name: it matches more ranges, or it
 // has the options of mcp.json, or the higher version.
-func (pl *plan) better(id hub.Name, e, other *install.Locked) bool {
+func (pl *plan) better(id core.Name, e, other *install.Locked) bool {
 	if a, b := pl.taking(id, e), pl.taking(id, other); a != b {
 		return a > b
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/cli/onhub"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/migrate"
 	"github.com/mcphub/mcphub/internal/snippet"
@@ -21,7 +21,7 @@ const lookupTime = 3 * time.Second
 
 // described returns the server on the hub that runs a package with tested permissions, and the values of the package for
 // it. It returns "" if there is none, if the user prefers the package, or if it would start differently.
-func (o *installOptions) described(ctx context.Context, l *onhub.Lookup, s snippet.Server) (hub.Name, *trial.Request, error) {
+func (o *installOptions) described(ctx context.Context, l *onhub.Lookup, s snippet.Server) (core.Name, *trial.Request, error) {
 	if o.direct || o.Offline || len(s.With)+len(s.Mounts)+len(s.Options) > 0 || s.Python+s.Registry+s.Command+s.Dir != "" { // the hub's entry has none of these
 		return "", nil, nil
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/hostcmd"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -20,7 +20,7 @@ import (
 // optionsFor returns the options that a server gets, and plans to write them to mcp.json: those in the command line, else
 // those in mcp.json, else those in the lockfile. changed reports whether they differ from the locked ones. of is the
 // server behind the name.
-func (pl *plan) optionsFor(id, of hub.Name) (o *manifest.Options, changed bool, err error) {
+func (pl *plan) optionsFor(id, of core.Name) (o *manifest.Options, changed bool, err error) {
 	old := pl.lock.Servers[id]
 	locked, other := trial.Locked(old), old != nil && launcher.Source(old.Of(id)) != launcher.Source(of)
 
@@ -59,7 +59,7 @@ func (pl *plan) optionsFor(id, of hub.Name) (o *manifest.Options, changed bool, 
 
 // writtenOptions returns the options of a server in the mcp.json files, or nil. A workspace has one server for each name, so
 // its members must agree.
-func (pl *plan) writtenOptions(id hub.Name) (o *manifest.Options, err error) {
+func (pl *plan) writtenOptions(id core.Name) (o *manifest.Options, err error) {
 	var first *part
 
 	for _, pt := range pl.parts {
@@ -69,7 +69,7 @@ func (pl *plan) writtenOptions(id hub.Name) (o *manifest.Options, err error) {
 		}
 
 		if first != nil && !own.Equal(o) {
-			return nil, hub.Errorf(hub.Conflict, "%s and %s have different options for %s", first.File(), pt.File(), id).
+			return nil, core.Errorf(core.Conflict, "%s and %s have different options for %s", first.File(), pt.File(), id).
 				WithHint("make them the same, or give the server another name in one of the files")
 		}
 
@@ -114,7 +114,7 @@ func (pl *plan) tellOptions(a *app.App) {
 		was, local, _ := pt.Specs() // errors are reported by solve
 
 		for _, key := range slices.Sorted(maps.Keys(pt.Manifest.Options)) {
-			if id, _ := hub.ParseLocalName(key); id.String() != key || was[id].Name == "" && pl.next.Servers[id] == nil || local[id].Name != "" {
+			if id, _ := core.ParseLocalName(key); id.String() != key || was[id].Name == "" && pl.next.Servers[id] == nil || local[id].Name != "" {
 				a.IO.Warnf("%s: the options of %s are not used: it is not the name of a locked dependency", pt.File(), report.Clean(key))
 			}
 		}
@@ -122,7 +122,7 @@ func (pl *plan) tellOptions(a *app.App) {
 }
 
 // tellIdle names the options of a server that have no effect: its kind has no use for them, or a stored value replaces them.
-func (pl *plan) tellIdle(a *app.App, id hub.Name) {
+func (pl *plan) tellIdle(a *app.App, id core.Name) {
 	e := pl.next.Servers[id]
 
 	h, err := a.Store()
@@ -147,7 +147,7 @@ func (pl *plan) tellIdle(a *app.App, id hub.Name) {
 	}
 
 	if idle := idleOptions(e.Options, trial.Described(e.Of(id)), spec.URL != "" || spec.Remote != nil, inputs); len(idle) > 0 {
-		a.IO.Warnf("%s: not used from its options in mcp.json: %s", id, report.Clean(hub.List(idle)))
+		a.IO.Warnf("%s: not used from its options in mcp.json: %s", id, report.Clean(core.List(idle)))
 	}
 
 	own, _ := h.OwnValues(p, id) // as above

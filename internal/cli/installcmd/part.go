@@ -9,7 +9,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
@@ -21,20 +21,20 @@ import (
 type part struct {
 	*workspaces.Part
 	edits   []edit
-	options map[hub.Name]*manifest.Options // to write; empty ones are removed
-	args    map[hub.Name]string            // stored lists of arguments to record in "configured"
-	local   map[hub.Name]string            // the directories of workspace members that are used as servers
+	options map[core.Name]*manifest.Options // to write; empty ones are removed
+	args    map[core.Name]string            // stored lists of arguments to record in "configured"
+	local   map[core.Name]string            // the directories of workspace members that are used as servers
 }
 
 // edit adds, changes, or removes a dependency in mcp.json. Without a range, it removes it.
 type edit struct {
-	hub.Spec
+	core.Spec
 	dev bool
 }
 
 // newEdit returns an edit for a server under its own name or an alias.
-func newEdit(id, server hub.Name, rng string, dev bool) edit {
-	e := edit{Spec: hub.Spec{Name: server, Range: rng}, dev: dev}
+func newEdit(id, server core.Name, rng string, dev bool) edit {
+	e := edit{Spec: core.Spec{Name: server, Range: rng}, dev: dev}
 	if id != server {
 		e.Alias = string(id)
 	}
@@ -43,14 +43,14 @@ func newEdit(id, server hub.Name, rng string, dev bool) edit {
 }
 
 // wanted returns the dependencies in mcp.json after the edits.
-func (pt *part) wanted() (map[hub.Name]hub.Spec, map[hub.Name]bool, error) {
+func (pt *part) wanted() (map[core.Name]core.Spec, map[core.Name]bool, error) {
 	want, _, err := pt.Specs() // workspace members are not resolved, see locals
 	if err != nil {
 		return nil, nil, err
 	}
 
-	own, _ := hub.ParseSpecs(pt.Manifest.Dependencies) // loadFile has already reported an unreadable file
-	dev := map[hub.Name]bool{}
+	own, _ := core.ParseSpecs(pt.Manifest.Dependencies) // loadFile has already reported an unreadable file
+	dev := map[core.Name]bool{}
 
 	for n := range want {
 		_, direct := own[n]
@@ -61,7 +61,7 @@ func (pt *part) wanted() (map[hub.Name]hub.Spec, map[hub.Name]bool, error) {
 		delete(want, e.ID())
 		delete(dev, e.ID())
 
-		if _, local := hub.LocalRange(e.Range); e.Range != "" && !local {
+		if _, local := core.LocalRange(e.Range); e.Range != "" && !local {
 			want[e.ID()], dev[e.ID()] = e.Spec, e.dev
 		}
 	}
@@ -79,7 +79,7 @@ func (pt *part) locals(s *workspaces.Selection) error {
 	for _, e := range pt.edits {
 		delete(local, e.ID())
 
-		if _, ok := hub.LocalRange(e.Range); ok {
+		if _, ok := core.LocalRange(e.Range); ok {
 			local[e.ID()] = e.Spec
 		}
 	}
@@ -90,7 +90,7 @@ func (pt *part) locals(s *workspaces.Selection) error {
 }
 
 // roots returns the dependencies of the part for the resolver. ask replaces ranges by those in the command line.
-func (pt *part) roots(ask map[hub.Name]string) ([]resolve.Root, error) {
+func (pt *part) roots(ask map[core.Name]string) ([]resolve.Root, error) {
 	want, dev, err := pt.wanted()
 	if err != nil {
 		return nil, err
@@ -175,8 +175,8 @@ func (pt *part) save() error {
 }
 
 // asking returns the workspace members that depend on each server, or nil outside of a workspace.
-func (pl *plan) asking() (map[hub.Name][]string, error) {
-	out := map[hub.Name][]string{}
+func (pl *plan) asking() (map[core.Name][]string, error) {
+	out := map[core.Name][]string{}
 
 	for _, pt := range pl.parts {
 		want, _, err := pt.wanted()
@@ -220,14 +220,14 @@ func (pl *plan) foldIn() error {
 }
 
 func newer(a, b string) bool {
-	v, err := hub.ParseVersion(a)
-	w, err2 := hub.ParseVersion(b)
+	v, err := core.ParseVersion(a)
+	w, err2 := core.ParseVersion(b)
 
 	return err == nil && err2 == nil && v.GreaterThan(w)
 }
 
 // taking counts the ranges in the workspace that match a locked server.
-func (pl *plan) taking(id hub.Name, e *install.Locked) int {
+func (pl *plan) taking(id core.Name, e *install.Locked) int {
 	n := 0
 
 	for _, pt := range pl.parts {
@@ -246,7 +246,7 @@ func (pl *plan) taking(id hub.Name, e *install.Locked) int {
 func (pl *plan) dropStrays() error {
 	for _, stray := range pl.strays {
 		if err := os.Remove(stray.OwnLock()); err != nil && !os.IsNotExist(err) { // the history has its content
-			return hub.Errorf(hub.Forbidden, "%v", err).WithHint("remove %s", stray.OwnLock())
+			return core.Errorf(core.Forbidden, "%v", err).WithHint("remove %s", stray.OwnLock())
 		}
 	}
 
@@ -272,11 +272,11 @@ func (pl *plan) tellStrays(a *app.App, dryRun bool) {
 		files = append(files, s.Member+"/"+install.LockFile)
 	}
 
-	a.IO.Notef("%s\n", a.IO.Wrap(fmt.Sprintf("%s %s into the %s of the workspace.", done, hub.List(files), install.LockFile), 0))
+	a.IO.Notef("%s\n", a.IO.Wrap(fmt.Sprintf("%s %s into the %s of the workspace.", done, core.List(files), install.LockFile), 0))
 }
 
 // others returns the unselected members that depend on a server.
-func (pl *plan) others(id hub.Name) []*part {
+func (pl *plan) others(id core.Name) []*part {
 	var out []*part
 
 	for _, pt := range pl.parts {
@@ -290,8 +290,8 @@ func (pl *plan) others(id hub.Name) []*part {
 }
 
 // edited returns the names that change in mcp.json.
-func (pl *plan) edited() []hub.Name {
-	var out []hub.Name
+func (pl *plan) edited() []core.Name {
+	var out []core.Name
 
 	for _, pt := range pl.on {
 		for _, e := range pt.edits {
@@ -304,7 +304,7 @@ func (pl *plan) edited() []hub.Name {
 	return out
 }
 
-func spell(names []hub.Name) []string {
+func spell(names []core.Name) []string {
 	var out []string
 	for _, n := range names {
 		out = append(out, n.String())
@@ -327,11 +327,11 @@ func (pl *plan) files() string {
 		return install.ManifestFile
 	}
 
-	return hub.List(out)
+	return core.List(out)
 }
 
 // stays says which members still need a server that was removed here, or "".
-func (pl *plan) stays(id hub.Name) string {
+func (pl *plan) stays(id core.Name) string {
 	var who []string
 	for _, pt := range pl.others(id) {
 		who = append(who, pt.String())
@@ -344,7 +344,7 @@ func (pl *plan) stays(id hub.Name) string {
 
 	if len(who) == 0 {
 		for _, by := range pl.next.Names() {
-			deps, _ := hub.ParseSpecs(pl.next.Servers[by].Dependencies) // invalid specs cannot be locked
+			deps, _ := core.ParseSpecs(pl.next.Servers[by].Dependencies) // invalid specs cannot be locked
 			if _, ok := deps[id]; ok {
 				who = append(who, by.String())
 			}
@@ -359,12 +359,12 @@ func (pl *plan) stays(id hub.Name) string {
 		return ""
 	}
 
-	return fmt.Sprintf("%s is still installed because %s %s it.", id, hub.List(who), asks)
+	return fmt.Sprintf("%s is still installed because %s %s it.", id, core.List(who), asks)
 }
 
 // mine returns the locked servers that belong to the selection: all, or those that the selected members need.
-func (pl *plan) mine() (map[hub.Name]bool, error) {
-	out := map[hub.Name]bool{}
+func (pl *plan) mine() (map[core.Name]bool, error) {
+	out := map[core.Name]bool{}
 
 	todo := pl.lock.Names()
 	if len(pl.on) < len(pl.parts) {
@@ -385,7 +385,7 @@ func (pl *plan) mine() (map[hub.Name]bool, error) {
 
 		out[id] = true
 
-		deps, _ := hub.ParseSpecs(e.Dependencies) // invalid specs cannot be locked
+		deps, _ := core.ParseSpecs(e.Dependencies) // invalid specs cannot be locked
 		for n := range deps {
 			todo = append(todo, n)
 		}
@@ -418,11 +418,11 @@ func (pl *plan) tellNoted(a *app.App) {
 		verb = "require"
 	}
 
-	a.IO.Notef("%s now %s %s, already installed. Undo with mcpm rollback%s.\n", pl.files(), verb, hub.List(spell(pl.edited())), pl.flag())
+	a.IO.Notef("%s now %s %s, already installed. Undo with mcpm rollback%s.\n", pl.files(), verb, core.List(spell(pl.edited())), pl.flag())
 }
 
 // of returns the selected part that depends on a server, or the first one.
-func (pl *plan) of(id hub.Name) *part {
+func (pl *plan) of(id core.Name) *part {
 	for _, pt := range pl.on {
 		if want, _, err := pt.wanted(); err == nil && want[id].Name != "" {
 			return pt
@@ -434,7 +434,7 @@ func (pl *plan) of(id hub.Name) *part {
 
 // tellLocals lists the workspace members that are used as servers.
 func (pl *plan) tellLocals(a *app.App) {
-	told := map[hub.Name]bool{}
+	told := map[core.Name]bool{}
 
 	for _, pt := range pl.on {
 		for _, id := range slices.SortedFunc(maps.Keys(pt.local), app.CompareNames) {
@@ -449,7 +449,7 @@ func (pl *plan) tellLocals(a *app.App) {
 
 // tellTakenOut prints the result if a server was only removed from mcp.json.
 func (pl *plan) tellTakenOut(a *app.App, touched int) {
-	text := fmt.Sprintf("%[2]s was removed from %[1]s.", pl.files(), hub.List(spell(pl.edited())))
+	text := fmt.Sprintf("%[2]s was removed from %[1]s.", pl.files(), core.List(spell(pl.edited())))
 	nothing := touched == 0
 
 	for _, id := range pl.edited() {

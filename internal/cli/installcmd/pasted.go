@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher"
@@ -46,7 +46,7 @@ func (o *installOptions) withEnvFiles(s snippet.Server, at trial.Place) snippet.
 			}
 		}
 
-		o.IO.Warnf("the envFile %s is read only now, not at each start: mcpm config stores its %s", report.Clean(path), hub.Plural(len(found), "variable"))
+		o.IO.Warnf("the envFile %s is read only now, not at each start: mcpm config stores its %s", report.Clean(path), core.Plural(len(found), "variable"))
 	}
 
 	return s
@@ -77,7 +77,7 @@ var advice = []struct{ names, text string }{
 }
 
 // tellUnused names everything in the user's text that the server does not get.
-func (o *installOptions) tellUnused(id hub.Name, s snippet.Server, r *trial.Request) {
+func (o *installOptions) tellUnused(id core.Name, s snippet.Server, r *trial.Request) {
 	unused := slices.Concat(s.Unused, r.Unused)
 	if s.Dir != "" {
 		unused = append(unused, "cwd")
@@ -88,7 +88,7 @@ func (o *installOptions) tellUnused(id hub.Name, s snippet.Server, r *trial.Requ
 	}
 
 	if len(unused) > 0 {
-		o.IO.Warnf("%s: not used: %s", id, report.Clean(hub.List(unused)))
+		o.IO.Warnf("%s: not used: %s", id, report.Clean(core.List(unused)))
 	}
 
 	for _, a := range advice {
@@ -98,7 +98,7 @@ func (o *installOptions) tellUnused(id hub.Name, s snippet.Server, r *trial.Requ
 	}
 
 	for _, in := range s.Inputs {
-		if _, variable := snippet.Variable(in.Refers); in.Refers != "" && (!variable || in.Header || !trial.Described(hub.Name(cmp.Or(r.Draft, &manifest.Manifest{}).Name))) {
+		if _, variable := snippet.Variable(in.Refers); in.Refers != "" && (!variable || in.Header || !trial.Described(core.Name(cmp.Or(r.Draft, &manifest.Manifest{}).Name))) {
 			o.IO.Warnf("%s: %s refers to %.80s, which mcpm does not fill in. To set it: mcpm config%s %[1]s", id, report.Clean(in.Name), report.Clean(in.Refers), map[bool]string{true: " -g"}[o.global])
 		}
 	}
@@ -106,13 +106,13 @@ func (o *installOptions) tellUnused(id hub.Name, s snippet.Server, r *trial.Requ
 
 // occupant is the server that a project has under a name.
 type occupant struct {
-	of      hub.Name
+	of      core.Name
 	options *manifest.Options
 	values  map[string]string // that are stored for it
 }
 
 // occupant returns the server with a name, or nil.
-func (o *installOptions) occupant(ctx context.Context, id hub.Name, r *trial.Request) (*occupant, error) {
+func (o *installOptions) occupant(ctx context.Context, id core.Name, r *trial.Request) (*occupant, error) {
 	p, err := o.Project(o.global)
 	if err != nil {
 		return nil, err
@@ -123,7 +123,7 @@ func (o *installOptions) occupant(ctx context.Context, id hub.Name, r *trial.Req
 		return nil, err
 	}
 
-	specs, _ := hub.ParseSpecs(m.DevDependencies, m.Dependencies) // the plan reports invalid ones
+	specs, _ := core.ParseSpecs(m.DevDependencies, m.Dependencies) // the plan reports invalid ones
 	if specs[id].Name == "" {
 		return nil, nil
 	}
@@ -151,7 +151,7 @@ func (o *installOptions) occupant(ctx context.Context, id hub.Name, r *trial.Req
 
 // differs reports whether a request is for another instance than the installed one. The same name in an entry may replace
 // options, since mcpm rollback restores them. It does not replace stored values, which would be lost.
-func (there *occupant) differs(of hub.Name, r *trial.Request, named bool) bool {
+func (there *occupant) differs(of core.Name, r *trial.Request, named bool) bool {
 	if there == nil {
 		return false
 	}
@@ -166,8 +166,8 @@ func (there *occupant) differs(of hub.Name, r *trial.Request, named bool) bool {
 }
 
 // freeName returns the name for a server of a text: its own, or NAME-2 and so on if that is another instance.
-func (o *installOptions) freeName(ctx context.Context, ref app.Ref, r *trial.Request, named bool) (hub.Name, error) {
-	for id, n := ref.Name, 2; ; id, n = hub.Name(fmt.Sprintf("%s-%d", ref.Name, n)), n+1 {
+func (o *installOptions) freeName(ctx context.Context, ref app.Ref, r *trial.Request, named bool) (core.Name, error) {
+	for id, n := ref.Name, 2; ; id, n = core.Name(fmt.Sprintf("%s-%d", ref.Name, n)), n+1 {
 		there, err := o.occupant(ctx, id, r)
 		if err != nil {
 			return "", err

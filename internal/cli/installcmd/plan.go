@@ -7,7 +7,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/install/projectlock"
 	"github.com/mcphub/mcphub/internal/launcher"
@@ -33,23 +33,23 @@ type plan struct {
 	solution resolve.Solution
 
 	steps  []step             // servers to install or change, sorted by name
-	remove []hub.Name         // servers to remove
+	remove []core.Name        // servers to remove
 	beyond []beyond           // versions outside of the ranges in mcp.json
 	hosts  []string           // the AI applications in --host
 	strays []*workspaces.Part // members with their own lockfile
-	folded map[hub.Name]bool
+	folded map[core.Name]bool
 
-	merged   bool                           // the lockfile has merge conflicts
-	mixed    map[hub.Name]bool              // entries in which a merge combined lines of both sides
-	moved    []hub.Name                     // servers whose options were only in the lockfile
-	replaced map[hub.Name]*manifest.Options // the earlier options of servers that get others
+	merged   bool                            // the lockfile has merge conflicts
+	mixed    map[core.Name]bool              // entries in which a merge combined lines of both sides
+	moved    []core.Name                     // servers whose options were only in the lockfile
+	replaced map[core.Name]*manifest.Options // the earlier options of servers that get others
 	place    func(install.Project) trial.Place
 
 	generation int  // of the history before the change
 	removing   bool // it is an uninstall
 
-	requests map[hub.Name]*trial.Request
-	setups   map[hub.Name]*setup
+	requests map[core.Name]*trial.Request
+	setups   map[core.Name]*setup
 }
 
 // step installs one server that is new or changes its version.
@@ -79,15 +79,15 @@ func newPlan(a *app.App, scope *workspaces.Selection, command string) (*plan, er
 		command = ""
 	}
 
-	pl := &plan{scope: scope, owner: scope.Owner, lock: lock, provider: a.Versions(lock), folded: map[hub.Name]bool{}, setups: map[hub.Name]*setup{}}
-	pl.mixed, pl.replaced = map[hub.Name]bool{}, map[hub.Name]*manifest.Options{}
+	pl := &plan{scope: scope, owner: scope.Owner, lock: lock, provider: a.Versions(lock), folded: map[core.Name]bool{}, setups: map[core.Name]*setup{}}
+	pl.mixed, pl.replaced = map[core.Name]bool{}, map[core.Name]*manifest.Options{}
 	pl.place = func(p install.Project) trial.Place { return place(a, p) }
 	pl.provider.Command = command
 	pl.trial = a.Trial(scope.Owner, lock)
 	pl.provider.Unlisted = pl.trial
 
 	for _, p := range scope.All {
-		pt := &part{Part: p, options: map[hub.Name]*manifest.Options{}, args: map[hub.Name]string{}}
+		pt := &part{Part: p, options: map[core.Name]*manifest.Options{}, args: map[core.Name]string{}}
 
 		pl.parts = append(pl.parts, pt)
 		if slices.Contains(scope.Selected, p) {
@@ -174,7 +174,7 @@ func (o *apply) prepare(ctx context.Context, a *app.App, pl *plan) error {
 }
 
 // solve chooses the versions. It ignores the locked versions of servers in fresh. ask replaces ranges, see part.roots.
-func (pl *plan) solve(ctx context.Context, fresh map[hub.Name]bool, ask map[*part]map[hub.Name]string) (err error) {
+func (pl *plan) solve(ctx context.Context, fresh map[core.Name]bool, ask map[*part]map[core.Name]string) (err error) {
 	if pl.solution, err = pl.resolve(ctx, fresh, ask); err != nil {
 		return err
 	}
@@ -182,10 +182,10 @@ func (pl *plan) solve(ctx context.Context, fresh map[hub.Name]bool, ask map[*par
 	return pl.compare(ctx)
 }
 
-func (pl *plan) resolve(ctx context.Context, fresh map[hub.Name]bool, ask map[*part]map[hub.Name]string) (resolve.Solution, error) {
+func (pl *plan) resolve(ctx context.Context, fresh map[core.Name]bool, ask map[*part]map[core.Name]string) (resolve.Solution, error) {
 	var roots []resolve.Root
 
-	names := map[hub.Name]hub.Name{}
+	names := map[core.Name]core.Name{}
 
 	for _, pt := range pl.parts {
 		if slices.Contains(pl.on, pt) {
@@ -210,7 +210,7 @@ func (pl *plan) resolve(ctx context.Context, fresh map[hub.Name]bool, ask map[*p
 	// Sorted as if one mcp.json had all dependencies, because the result must not depend on which member has them.
 	slices.SortStableFunc(roots, func(a, b resolve.Root) int { return app.CompareNames(a.ID(), b.ID()) })
 
-	locked := map[hub.Name]string{}
+	locked := map[core.Name]string{}
 
 	for name, e := range pl.lock.Servers {
 		of, ok := names[name]
@@ -229,21 +229,21 @@ func (pl *plan) resolve(ctx context.Context, fresh map[hub.Name]bool, ask map[*p
 }
 
 // sameRegistry reports whether a locked server came from the hub that would be asked now.
-func (pl *plan) sameRegistry(name hub.Name, e *install.Locked) bool {
+func (pl *plan) sameRegistry(name core.Name, e *install.Locked) bool {
 	s, err := pl.provider.Settings()
 	return err != nil || s.RegistryFor(name) == e.Registry || s.Scopes[name.Scope()] == ""
 }
 
 // fromLock returns the locked versions if they satisfy all roots, without asking the hub. Otherwise it returns nil.
-func (pl *plan) fromLock(roots []resolve.Root, locked map[hub.Name]string) resolve.Solution {
-	seen := map[hub.Name]bool{}
+func (pl *plan) fromLock(roots []resolve.Root, locked map[core.Name]string) resolve.Solution {
+	seen := map[core.Name]bool{}
 
 	var (
 		out   resolve.Solution
-		visit func(spec hub.Spec) bool
+		visit func(spec core.Spec) bool
 	)
 
-	visit = func(spec hub.Spec) bool {
+	visit = func(spec core.Spec) bool {
 		name, rng := spec.ID(), pl.ranged(spec.ID(), spec.Range)
 
 		e := pl.lock.Servers[name]
@@ -261,9 +261,9 @@ func (pl *plan) fromLock(roots []resolve.Root, locked map[hub.Name]string) resol
 		}
 
 		seen[name] = true
-		c := resolve.Choice{Name: spec.Name, Alias: spec.Alias, Version: e.Version, Kept: true, Dependencies: map[hub.Name]string{}}
+		c := resolve.Choice{Name: spec.Name, Alias: spec.Alias, Version: e.Version, Kept: true, Dependencies: map[core.Name]string{}}
 
-		deps, err := hub.ParseSpecs(e.Dependencies)
+		deps, err := core.ParseSpecs(e.Dependencies)
 		if err != nil {
 			return false
 		}
@@ -280,7 +280,7 @@ func (pl *plan) fromLock(roots []resolve.Root, locked map[hub.Name]string) resol
 		return true
 	}
 	for _, r := range roots {
-		if !visit(hub.Spec{Alias: r.Alias, Name: r.Name, Range: r.Range}) {
+		if !visit(core.Spec{Alias: r.Alias, Name: r.Name, Range: r.Range}) {
 			return nil
 		}
 	}
@@ -297,7 +297,7 @@ func (pl *plan) fromLock(roots []resolve.Root, locked map[hub.Name]string) resol
 }
 
 // ranged returns the range that applies to a server. Overrides replace all others.
-func (pl *plan) ranged(name hub.Name, rng string) string {
+func (pl *plan) ranged(name core.Name, rng string) string {
 	if o := pl.solver.Overrides[name]; o != "" {
 		return o
 	}
@@ -408,8 +408,8 @@ func (pl *plan) reusable(c resolve.Choice) (*install.Locked, *manifest.Options, 
 // entry returns the lockfile entry of a version that may be installed. old is the earlier entry, or nil.
 func (pl *plan) entry(c resolve.Choice, f *versions.Fetched, old *install.Locked) (e *install.Locked, err error) {
 	if old != nil && old.Version == c.Version && old.Manifest != f.Detail.ManifestDigest {
-		return nil, hub.Errorf(hub.Integrity, "%s %s on the hub differs from the locked version", c.Name, c.Version).
-			WithIssues([]hub.Issue{{Message: "locked    " + old.Manifest}, {Message: "hub       " + f.Detail.ManifestDigest}}).
+		return nil, core.Errorf(core.Integrity, "%s %s on the hub differs from the locked version", c.Name, c.Version).
+			WithIssues([]core.Issue{{Message: "locked    " + old.Manifest}, {Message: "hub       " + f.Detail.ManifestDigest}}).
 			WithHint("restore mcpm-lock.json from version control. If that does not help, contact the operator of %s: published versions must never change", f.Registry)
 	}
 
@@ -447,7 +447,7 @@ func (pl *plan) keep(ctx context.Context, h install.Home, c resolve.Choice, old 
 }
 
 // asLocked refuses an entry whose version differs from its manifest, because it could not start.
-func (pl *plan) asLocked(h install.Home, id hub.Name, e *install.Locked) error {
+func (pl *plan) asLocked(h install.Home, id core.Name, e *install.Locked) error {
 	m, err := h.ManifestOf(id, e)
 	if err == nil {
 		err = e.Check(id, m)
@@ -457,7 +457,7 @@ func (pl *plan) asLocked(h install.Home, id hub.Name, e *install.Locked) error {
 }
 
 // sameArtifacts refuses files that differ from the locked ones of the same version.
-func sameArtifacts(name hub.Name, old, e *install.Locked) error {
+func sameArtifacts(name core.Name, old, e *install.Locked) error {
 	a, b := old.Bundle(), e.Bundle()
 	if (a == nil) == (b == nil) && (a == nil || a.Integrity == b.Integrity) {
 		return nil
@@ -472,14 +472,14 @@ func sameArtifacts(name hub.Name, old, e *install.Locked) error {
 		is = b.Integrity
 	}
 
-	return hub.Errorf(hub.Integrity, "the bundle of %s %s on the hub differs from the locked version", name, old.Version).
-		WithIssues([]hub.Issue{{Message: "locked    " + was}, {Message: "hub       " + is}}).
+	return core.Errorf(core.Integrity, "the bundle of %s %s on the hub differs from the locked version", name, old.Version).
+		WithIssues([]core.Issue{{Message: "locked    " + was}, {Message: "hub       " + is}}).
 		WithHint("restore mcpm-lock.json from version control. If that does not help, contact the operator of the hub: published versions must never change")
 }
 
 // direct returns the servers in the mcp.json files, sorted.
-func (pl *plan) direct(parts []*part) ([]hub.Name, error) {
-	all := map[hub.Name]bool{}
+func (pl *plan) direct(parts []*part) ([]core.Name, error) {
+	all := map[core.Name]bool{}
 
 	for _, pt := range parts {
 		want, _, err := pt.wanted()

@@ -12,7 +12,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/onhub"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -27,7 +27,7 @@ import (
 
 // asked parses the arguments of mcpm install: names of servers, or what READMEs show. It returns what they say of each
 // server, by its name in the project.
-func (o *installOptions) asked(ctx context.Context) ([]app.Ref, map[hub.Name]*trial.Request, error) {
+func (o *installOptions) asked(ctx context.Context) ([]app.Ref, map[core.Name]*trial.Request, error) {
 	all, err := o.snippets()
 	if err != nil {
 		return nil, nil, err
@@ -49,7 +49,7 @@ func (o *installOptions) asked(ctx context.Context) ([]app.Ref, map[hub.Name]*tr
 
 	var refs []app.Ref
 
-	requests := map[hub.Name]*trial.Request{}
+	requests := map[core.Name]*trial.Request{}
 	o.args = nil
 
 	for _, s := range all {
@@ -138,7 +138,7 @@ func (o *installOptions) refOf(ctx context.Context, l *onhub.Lookup, s snippet.S
 
 	ref, err := app.ParseAsked(arg)
 	if alias := strings.Trim(notInAlias.ReplaceAllString(strings.ToLower(s.Name), "-"), "-._"); alias != "" {
-		ref.Name = hub.Name(alias)
+		ref.Name = core.Name(alias)
 	}
 
 	if err == nil {
@@ -181,7 +181,7 @@ func (o *installOptions) snippets() ([]snippet.Server, error) {
 
 			if text != nil {
 				all, err := snippet.ParseText(text)
-				if e, ok := errors.AsType[*hub.Error](err); ok {
+				if e, ok := errors.AsType[*core.Error](err); ok {
 					if slices.Contains([]string{".toml", ".yaml", ".yml"}, strings.ToLower(filepath.Ext(file))) {
 						if err := migrate.Mistake(o.args[0], text); err != nil {
 							return nil, err
@@ -204,7 +204,7 @@ func (o *installOptions) snippets() ([]snippet.Server, error) {
 }
 
 // know adds what the user's text says of the servers.
-func (pl *plan) know(requests map[hub.Name]*trial.Request) {
+func (pl *plan) know(requests map[core.Name]*trial.Request) {
 	pl.requests = requests
 
 	for id, r := range requests {
@@ -222,7 +222,7 @@ func (pl *plan) version(ctx context.Context, c resolve.Choice, old *install.Lock
 	switch kind, _ := c.Name.Package(); {
 	case kind != "" && old != nil && old.Version == c.Version:
 		return versions.FromLock(old)
-	case kind == "" || kind == hub.GitPackage || pl.provider.Offline && pl.requests[c.ID()] == nil && options.Empty():
+	case kind == "" || kind == core.GitPackage || pl.provider.Offline && pl.requests[c.ID()] == nil && options.Empty():
 		return pl.provider.Fetch(ctx, c.Name, c.Version)
 	}
 
@@ -240,7 +240,7 @@ func (pl *plan) version(ctx context.Context, c resolve.Choice, old *install.Lock
 			}
 		}
 	} else if before, err := versions.FromLock(old); err == nil { // a damaged one is described again
-		t.Known = func(hub.Name) *manifest.Manifest { return before.Manifest }
+		t.Known = func(core.Name) *manifest.Manifest { return before.Manifest }
 	}
 
 	m, locked, err := t.Describe(ctx, c.Name, c.Version)

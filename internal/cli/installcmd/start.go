@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/report"
@@ -70,9 +70,9 @@ func (o *apply) judgeStart(ctx context.Context, a *app.App, pl *plan, st step) e
 		return tellNewTools(a, pl, st)
 	}
 
-	e := hub.Errorf(hub.Unavailable, "%s does not start: %s", st.ID(), st.failure).WithCause(st.failure)
+	e := core.Errorf(core.Unavailable, "%s does not start: %s", st.ID(), st.failure).WithCause(st.failure)
 
-	cause, ok := errors.AsType[*hub.Error](st.failure)
+	cause, ok := errors.AsType[*core.Error](st.failure)
 	if ok {
 		e.Issues = cause.Issues
 	}
@@ -83,13 +83,13 @@ func (o *apply) judgeStart(ctx context.Context, a *app.App, pl *plan, st step) e
 
 	a.IO.Warnf("%s", report.Clean(e.Message))
 
-	issues, more := hub.First(e.Issues, 3)
+	issues, more := core.First(e.Issues, 3)
 	for _, issue := range issues {
 		a.IO.Notef("  %s\n", report.Clean(issue.Message))
 	}
 
 	if more > 0 {
-		a.IO.Notef("  and %s\n", hub.Count(more, "more line", "more lines"))
+		a.IO.Notef("  and %s\n", core.Count(more, "more line", "more lines"))
 	}
 
 	if cause != nil && cause.Hint != "" {
@@ -126,7 +126,7 @@ func reportFailure(ctx context.Context, a *app.App, st step) {
 	}
 
 	if c, err := a.ClientFor(st.Name); err == nil { // older hubs take no reports, and the installation does not depend on it
-		_ = c.Report(ctx, string(st.Name), wire.NewReport{Kind: string(hub.ReportFailure), Version: st.Version, Platform: runtime.GOOS + "/" + runtime.GOARCH})
+		_ = c.Report(ctx, string(st.Name), wire.NewReport{Kind: string(core.ReportFailure), Version: st.Version, Platform: runtime.GOOS + "/" + runtime.GOARCH})
 	}
 }
 
@@ -147,7 +147,7 @@ func tellNewTools(a *app.App, pl *plan, st step) error {
 	})
 	if len(known) > 0 && len(added) > 0 {
 		a.IO.Warnf("%s %s has %s that it does not declare: %.300s. After its first run, review them: mcpm accept%s %[1]s",
-			st.ID(), st.Version, hub.Plural(len(added), "new tool"), report.Clean(hub.List(added)), pl.flag())
+			st.ID(), st.Version, core.Plural(len(added), "new tool"), report.Clean(core.List(added)), pl.flag())
 	}
 
 	return nil

@@ -9,7 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/spf13/cobra"
@@ -105,7 +105,7 @@ func (o *uninstallOptions) run(ctx context.Context) error {
 }
 
 // takeOut plans to remove a server from all selected mcp.json files. It fails if none has it.
-func (pl *plan) takeOut(h install.Home, name hub.Name) error {
+func (pl *plan) takeOut(h install.Home, name core.Name) error {
 	found := false
 
 	for _, pt := range pl.on {
@@ -132,7 +132,7 @@ func (pl *plan) takeOut(h install.Home, name hub.Name) error {
 		}
 
 		if links, err := h.Links(pt.Project); err == nil && links[name] != "" {
-			return hub.Errorf(hub.Conflict, "%s is linked to %s, not installed", name, links[name]).WithHint("mcpm unlink%s %s", pl.flag(), name)
+			return core.Errorf(core.Conflict, "%s is linked to %s, not installed", name, links[name]).WithHint("mcpm unlink%s %s", pl.flag(), name)
 		}
 	}
 
@@ -165,29 +165,29 @@ func (pl *plan) unlink(h install.Home, dryRun bool) error {
 	return nil
 }
 
-func notInstalled(pl *plan, verb string, name hub.Name) error {
+func notInstalled(pl *plan, verb string, name core.Name) error {
 	if others := pl.others(name); len(others) > 0 {
-		return hub.Errorf(hub.Conflict, "%s does not require %s, but %s does", pl.on[0], name, others[0]).WithHint("mcpm %s%s %s", verb, others[0].Where(), name)
+		return core.Errorf(core.Conflict, "%s does not require %s, but %s does", pl.on[0], name, others[0]).WithHint("mcpm %s%s %s", verb, others[0].Where(), name)
 	}
 
 	if pl.lock.Servers[name] != nil {
 		var by []string
 
 		for n, e := range pl.lock.Servers {
-			deps, _ := hub.ParseSpecs(e.Dependencies) // invalid specs cannot be locked
+			deps, _ := core.ParseSpecs(e.Dependencies) // invalid specs cannot be locked
 			if _, ok := deps[name]; ok {
 				by = append(by, n.String())
 			}
 		}
 
-		return hub.Errorf(hub.Conflict, "%s is not in mcp.json. It is installed because %s requires it", name, hub.List(by))
+		return core.Errorf(core.Conflict, "%s is not in mcp.json. It is installed because %s requires it", name, core.List(by))
 	}
 
 	if name.IsAlias() && pl.lock.Closest(name) == "" {
 		return app.NoScope(string(name))
 	}
 
-	e := hub.Errorf(hub.NotFound, "%s is not installed", name)
+	e := core.Errorf(core.NotFound, "%s is not installed", name)
 	if near := pl.lock.Closest(name); near != "" {
 		return e.WithHint("did you mean %s?", near)
 	}
@@ -200,7 +200,7 @@ func notInstalled(pl *plan, verb string, name hub.Name) error {
 }
 
 // keptValues lists the values that stay stored after a server is removed, and how to delete them.
-func keptValues(a *app.App, p install.Project, name hub.Name) {
+func keptValues(a *app.App, p install.Project, name core.Name) {
 	h, err := a.Store()
 	if err != nil {
 		return

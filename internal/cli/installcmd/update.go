@@ -6,7 +6,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/spf13/cobra"
 )
@@ -68,7 +68,7 @@ func (o *updateOptions) run(ctx context.Context) error {
 	}
 
 	if scope.All[0].Text == nil {
-		return hub.Errorf(hub.NotFound, "no mcp.json found in %s", o.turn.Project.Dir).WithHint("to install a server, run mcpm install NAME")
+		return core.Errorf(core.NotFound, "no mcp.json found in %s", o.turn.Project.Dir).WithHint("to install a server, run mcpm install NAME")
 	}
 
 	mine, err := pl.mine()
@@ -76,7 +76,7 @@ func (o *updateOptions) run(ctx context.Context) error {
 		return err
 	}
 
-	fresh := map[hub.Name]bool{}
+	fresh := map[core.Name]bool{}
 
 	for _, r := range refs {
 		if r.Given {
@@ -94,7 +94,7 @@ func (o *updateOptions) run(ctx context.Context) error {
 		fresh = mine
 	}
 
-	var ask map[*part]map[hub.Name]string
+	var ask map[*part]map[core.Name]string
 	if o.latest {
 		if ask, err = pl.askLatest(ctx, refs); err != nil {
 			return err

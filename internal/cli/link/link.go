@@ -10,7 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/hostcmd"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
 	"github.com/mcphub/mcphub/internal/cli/term"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/resolve"
@@ -101,16 +101,16 @@ func (o *linkOptions) link(path string) error {
 	}
 
 	if m == nil {
-		return hub.Errorf(hub.NotFound, "no mcp.json found in %s", copy.Dir).WithHint("run mcpm init in that directory")
+		return core.Errorf(core.NotFound, "no mcp.json found in %s", copy.Dir).WithHint("run mcpm init in that directory")
 	}
 
-	name, err := hub.ParseMirrorName(m.Name)
+	name, err := core.ParseMirrorName(m.Name)
 	if err != nil {
-		return hub.Errorf(hub.Invalid, "%s has no valid server name: %v", copy.Manifest(), err).WithHint("set \"name\", for example to @you/server")
+		return core.Errorf(core.Invalid, "%s has no valid server name: %v", copy.Manifest(), err).WithHint("set \"name\", for example to @you/server")
 	}
 
 	if len(m.Servers) == 0 {
-		return hub.Errorf(hub.Invalid, "%s does not define how to start the server", copy.Manifest()).WithHint("add it under \"servers\"")
+		return core.Errorf(core.Invalid, "%s does not define how to start the server", copy.Manifest()).WithHint("add it under \"servers\"")
 	}
 
 	if _, err := h.Link(p, name, copy.Dir); err != nil {
@@ -121,7 +121,7 @@ func (o *linkOptions) link(path string) error {
 		return err
 	}
 
-	changes, err := o.register(p, func(r *install.Registrar) ([]install.Change, error) { return r.Register(p, []hub.Name{name}) })
+	changes, err := o.register(p, func(r *install.Registrar) ([]install.Change, error) { return r.Register(p, []core.Name{name}) })
 	if err != nil {
 		return err
 	}
@@ -130,7 +130,7 @@ func (o *linkOptions) link(path string) error {
 }
 
 // tellRange warns if the working copy does not match the range in mcp.json.
-func (o *linkOptions) tellRange(p install.Project, name hub.Name, version string) error {
+func (o *linkOptions) tellRange(p install.Project, name core.Name, version string) error {
 	direct, err := asked(p)
 
 	spec, ok := direct[name]
@@ -147,13 +147,13 @@ func (o *linkOptions) tellRange(p install.Project, name hub.Name, version string
 }
 
 // asked returns the dependencies in mcp.json by name.
-func asked(p install.Project) (map[hub.Name]hub.Spec, error) {
+func asked(p install.Project) (map[core.Name]core.Spec, error) {
 	m, _, err := install.ReadManifest(p)
 	if err != nil || m == nil {
 		return nil, err
 	}
 
-	direct, _ := hub.ParseSpecs(m.DevDependencies, m.Dependencies) // invalid specs cannot match
+	direct, _ := core.ParseSpecs(m.DevDependencies, m.Dependencies) // invalid specs cannot match
 
 	return direct, nil
 }
@@ -175,7 +175,7 @@ func (o *linkOptions) unlink(arg string) error {
 	}
 
 	if !changed {
-		return hub.Errorf(hub.NotFound, "%s is not linked in this project", ref.Name).WithHint("to list the links: mcpm link")
+		return core.Errorf(core.NotFound, "%s is not linked in this project", ref.Name).WithHint("to list the links: mcpm link")
 	}
 
 	direct, err := asked(p)
@@ -185,7 +185,7 @@ func (o *linkOptions) unlink(arg string) error {
 
 	var changes []install.Change
 	if _, ok := direct[ref.Name]; !ok {
-		changes, err = o.register(p, func(r *install.Registrar) ([]install.Change, error) { return r.Unregister(p, []hub.Name{ref.Name}) })
+		changes, err = o.register(p, func(r *install.Registrar) ([]install.Change, error) { return r.Unregister(p, []core.Name{ref.Name}) })
 	}
 
 	if err != nil {
@@ -208,7 +208,7 @@ func (o *linkOptions) register(p install.Project, fn func(*install.Registrar) ([
 	return fn(r)
 }
 
-func (o *linkOptions) tell(name hub.Name, dir string, changes []install.Change) error {
+func (o *linkOptions) tell(name core.Name, dir string, changes []install.Change) error {
 	if o.JSON {
 		app.PrintJSON(o.IO, map[string]any{"name": name.String(), "path": dir})
 		return nil

@@ -8,8 +8,8 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/term"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/guard/policy"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/report"
@@ -42,18 +42,18 @@ func NewList(a *app.App) *cobra.Command {
 
 // listed is one row of the table.
 type listed struct {
-	Name     hub.Name `json:"-"`
-	Spelled  string   `json:"name"`
-	Server   string   `json:"server,omitempty"` // the server behind an alias
-	Version  string   `json:"version"`
-	Range    string   `json:"range,omitempty"`  // the range in mcp.json
-	Why      string   `json:"why"`              // direct, dev, dependency, linked, or missing (not installed yet)
-	Linked   string   `json:"linked,omitempty"` // directory of the working copy
-	Registry string   `json:"registry,omitempty"`
-	Hosts    []string `json:"hosts"`
-	Tools    int      `json:"tools"`
-	Tokens   int      `json:"tokens,omitempty"` // estimate for the definitions of the tools
-	Member   string   `json:"member,omitempty"` // directory of the workspace member that depends on it
+	Name     core.Name `json:"-"`
+	Spelled  string    `json:"name"`
+	Server   string    `json:"server,omitempty"` // the server behind an alias
+	Version  string    `json:"version"`
+	Range    string    `json:"range,omitempty"`  // the range in mcp.json
+	Why      string    `json:"why"`              // direct, dev, dependency, linked, or missing (not installed yet)
+	Linked   string    `json:"linked,omitempty"` // directory of the working copy
+	Registry string    `json:"registry,omitempty"`
+	Hosts    []string  `json:"hosts"`
+	Tools    int       `json:"tools"`
+	Tokens   int       `json:"tokens,omitempty"` // estimate for the definitions of the tools
+	Member   string    `json:"member,omitempty"` // directory of the workspace member that depends on it
 }
 
 func (o *listOptions) run() error {
@@ -101,7 +101,7 @@ func (o *listOptions) table() term.Table {
 func (o *listOptions) grouped(v *view, views []*view) error {
 	t := o.table()
 	t.Indent = 2
-	all, names, missing := []listed{}, map[hub.Name]bool{}, 0
+	all, names, missing := []listed{}, map[core.Name]bool{}, 0
 
 	for _, one := range views {
 		rows, err := o.rows(one)
@@ -179,7 +179,7 @@ func (o *listOptions) fill(t *term.Table, rows []listed) (missing int) {
 
 		cost := ""
 		if r.Tools > 0 {
-			cost = hub.Plural(r.Tools, "tool") + app.TokensText(r.Tokens)
+			cost = core.Plural(r.Tools, "tool") + app.TokensText(r.Tokens)
 		}
 
 		t.Row(r.Spelled+app.Join(" -> ", r.Server), r.Version, why, app.HostNames(r.Hosts), cost)
@@ -194,9 +194,9 @@ func (o *listOptions) count(v *view, all, missing int) {
 	case all == 0:
 		o.IO.Notef("No servers (%s). To find some, run mcpm search WORDS.\n", v.where())
 	case missing > 0:
-		o.IO.Notef("%s, %d not installed (%s). To install them, run mcpm install.\n", hub.Plural(all, "server"), missing, v.where())
+		o.IO.Notef("%s, %d not installed (%s). To install them, run mcpm install.\n", core.Plural(all, "server"), missing, v.where())
 	default:
-		o.IO.Notef("%s (%s)\n", hub.Plural(all, "server"), v.where())
+		o.IO.Notef("%s (%s)\n", core.Plural(all, "server"), v.where())
 	}
 }
 
@@ -218,7 +218,7 @@ func (o *listOptions) rows(v *view) ([]listed, error) {
 
 	rows := []listed{}
 
-	direct := map[hub.Name]listed{}
+	direct := map[core.Name]listed{}
 	for n, w := range v.direct {
 		why := "direct"
 		if w.dev {
@@ -275,7 +275,7 @@ func (o *listOptions) rows(v *view) ([]listed, error) {
 }
 
 // offered returns the tools of a server that applications see.
-func (o *listOptions) offered(h install.Home, p install.Project, name hub.Name, m *manifest.Manifest) ([]hub.Capability, error) {
+func (o *listOptions) offered(h install.Home, p install.Project, name core.Name, m *manifest.Manifest) ([]core.Capability, error) {
 	stored, err := h.Values(p, name)
 	if err != nil {
 		return nil, err
@@ -283,13 +283,13 @@ func (o *listOptions) offered(h install.Home, p install.Project, name hub.Name, 
 
 	only := values.List(stored, values.Tools)
 
-	return slices.DeleteFunc(slices.Clone(manifest.CapabilitiesOf(m)), func(c hub.Capability) bool {
-		return c.Type != hub.Tool || len(only) > 0 && !slices.ContainsFunc(only, func(pattern string) bool { return policy.Matches(pattern, c.Name) })
+	return slices.DeleteFunc(slices.Clone(manifest.CapabilitiesOf(m)), func(c core.Capability) bool {
+		return c.Type != core.Tool || len(only) > 0 && !slices.ContainsFunc(only, func(pattern string) bool { return policy.Matches(pattern, c.Name) })
 	}), nil
 }
 
 // linked marks servers that are replaced by working copies, and adds linked ones that are not installed.
-func linked(h install.Home, p install.Project, rows []listed, hosts map[hub.Name][]string) ([]listed, error) {
+func linked(h install.Home, p install.Project, rows []listed, hosts map[core.Name][]string) ([]listed, error) {
 	links, err := h.Links(p)
 	if err != nil {
 		return nil, err

@@ -7,7 +7,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/spf13/cobra"
 )
 
@@ -72,7 +72,7 @@ func (o *openOptions) run(ctx context.Context) error {
 	}
 
 	if err := o.Browse(address); err != nil {
-		return hub.Errorf(hub.NotFound, "could not open a browser: %v", err).WithHint("open the address above yourself")
+		return core.Errorf(core.NotFound, "could not open a browser: %v", err).WithHint("open the address above yourself")
 	}
 
 	return nil
@@ -80,7 +80,7 @@ func (o *openOptions) run(ctx context.Context) error {
 
 // address returns the address to open. It fails with NotFound if the server declares none, and with Invalid if it is no
 // web address.
-func (o *openOptions) address(ctx context.Context, name hub.Name) (string, error) {
+func (o *openOptions) address(ctx context.Context, name core.Name) (string, error) {
 	c, err := o.ClientFor(name)
 	if err != nil {
 		return "", err
@@ -101,12 +101,12 @@ func (o *openOptions) address(ctx context.Context, name hub.Name) (string, error
 	}
 
 	if text == "" {
-		return "", hub.Errorf(hub.NotFound, "%s has no %s", name, what).WithHint("to open its page on the hub: mcpm open %s", name)
+		return "", core.Errorf(core.NotFound, "%s has no %s", name, what).WithHint("to open its page on the hub: mcpm open %s", name)
 	}
 
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || u.User != nil || u.Scheme != "https" && u.Scheme != "http" || strings.ContainsAny(text, " \"'`\\<>") {
-		return "", hub.Errorf(hub.Invalid, "invalid %s of %s: %q", what, name, app.Short(text)).WithHint("to open its page on the hub: mcpm open %s", name)
+		return "", core.Errorf(core.Invalid, "invalid %s of %s: %q", what, name, app.Short(text)).WithHint("to open its page on the hub: mcpm open %s", name)
 	}
 
 	return u.String(), nil

@@ -12,7 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/serverref"
 	"github.com/mcphub/mcphub/internal/cli/term"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/resolve"
@@ -46,26 +46,26 @@ func NewOutdated(a *app.App) *cobra.Command {
 
 // aged is one row of mcpm outdated.
 type aged struct {
-	name        hub.Name
-	old         bool      // it is in the output
-	who         []string  // Members, for the text output
-	beyond      bool      // the latest version is outside of the range in mcp.json
-	Spelled     string    `json:"name"`
-	Server      string    `json:"server,omitempty"` // the server behind an alias
-	Range       string    `json:"range,omitempty"`  // the range in mcp.json
-	Locked      string    `json:"locked,omitempty"`
-	Wanted      string    `json:"wanted,omitempty"`
-	Latest      string    `json:"latest,omitempty"`
-	Change      string    `json:"change,omitempty"` // from locked to latest: major, minor, patch, prerelease
-	State       hub.State `json:"state,omitempty"`  // of the locked version, if it is not published
-	Message     string    `json:"message,omitempty"`
-	Replacement string    `json:"replacement,omitempty"`
-	Missing     bool      `json:"missing,omitempty"` // the hub does not have the server
-	Added       []string  `json:"toolsAdded,omitempty"`
-	Removed     []string  `json:"toolsRemoved,omitempty"`
-	Permissions []string  `json:"permissionsAdded,omitempty"`
-	Publisher   string    `json:"publisher,omitempty"` // of the latest version, if it changed
-	Members     []string  `json:"members,omitempty"`   // workspace members that depend on it
+	name        core.Name
+	old         bool       // it is in the output
+	who         []string   // Members, for the text output
+	beyond      bool       // the latest version is outside of the range in mcp.json
+	Spelled     string     `json:"name"`
+	Server      string     `json:"server,omitempty"` // the server behind an alias
+	Range       string     `json:"range,omitempty"`  // the range in mcp.json
+	Locked      string     `json:"locked,omitempty"`
+	Wanted      string     `json:"wanted,omitempty"`
+	Latest      string     `json:"latest,omitempty"`
+	Change      string     `json:"change,omitempty"` // from locked to latest: major, minor, patch, prerelease
+	State       core.State `json:"state,omitempty"`  // of the locked version, if it is not published
+	Message     string     `json:"message,omitempty"`
+	Replacement string     `json:"replacement,omitempty"`
+	Missing     bool       `json:"missing,omitempty"` // the hub does not have the server
+	Added       []string   `json:"toolsAdded,omitempty"`
+	Removed     []string   `json:"toolsRemoved,omitempty"`
+	Permissions []string   `json:"permissionsAdded,omitempty"`
+	Publisher   string     `json:"publisher,omitempty"` // of the latest version, if it changed
+	Members     []string   `json:"members,omitempty"`   // workspace members that depend on it
 }
 
 // atOnce is the number of concurrent requests to the hub.
@@ -128,13 +128,13 @@ func (o *outdatedOptions) run(ctx context.Context) error {
 }
 
 // names returns the named servers, or all.
-func (o *outdatedOptions) names(v *view) ([]hub.Name, error) {
+func (o *outdatedOptions) names(v *view) ([]core.Name, error) {
 	refs, err := serverref.AllInstalled(o.App, o.args, o.global)
 	if err != nil {
 		return nil, err
 	}
 
-	var names []hub.Name
+	var names []core.Name
 
 	for _, r := range refs {
 		_, asked := v.direct[r.Name] // servers that are not installed yet are outdated, too
@@ -153,7 +153,7 @@ func (o *outdatedOptions) names(v *view) ([]hub.Name, error) {
 }
 
 // age compares a server with the hub.
-func (o *outdatedOptions) age(ctx context.Context, hp *versions.Source, v *view, name hub.Name) (aged, error) {
+func (o *outdatedOptions) age(ctx context.Context, hp *versions.Source, v *view, name core.Name) (aged, error) {
 	r := aged{name: v.of(name), Spelled: name.String(), Server: v.alias(name), Range: strings.Join(v.requestedRanges(name), ", ")}
 	r.Members, r.who = v.askers(name)
 	id := name
@@ -164,7 +164,7 @@ func (o *outdatedOptions) age(ctx context.Context, hp *versions.Source, v *view,
 	}
 
 	offer, err := hp.Offer(ctx, name)
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		r.Missing, r.old = true, true
 		return r, nil
 	}
@@ -203,12 +203,12 @@ func (o *outdatedOptions) age(ctx context.Context, hp *versions.Source, v *view,
 // judge sets the state of the locked version.
 func (r *aged) judge(ctx context.Context, hp *versions.Source, offer *resolve.Offer) error {
 	for _, v := range offer.Versions {
-		if v.Version != r.Locked || v.State == hub.Published {
+		if v.Version != r.Locked || v.State == core.Published {
 			continue
 		}
 
 		r.State, r.Message = v.State, v.Message
-		if v.State != hub.Deprecated {
+		if v.State != core.Deprecated {
 			return nil
 		}
 
@@ -296,7 +296,7 @@ func (r aged) change() string {
 	switch {
 	case r.Missing:
 		return "not on this hub"
-	case r.State == hub.Deprecated && r.Replacement != "":
+	case r.State == core.Deprecated && r.Replacement != "":
 		parts = append(parts, "deprecated: use "+r.Replacement)
 	case r.State != "":
 		parts = append(parts, app.StateWord(r.State)+app.Join(": ", r.Message))
@@ -314,15 +314,15 @@ func (r aged) change() string {
 	}
 
 	if n := len(r.Removed); n > 0 {
-		news = append(news, hub.Plural(n, "tool")+" removed")
+		news = append(news, core.Plural(n, "tool")+" removed")
 	}
 
 	if n := len(r.Added); n > 0 {
-		news = append(news, hub.Plural(n, "tool")+" added")
+		news = append(news, core.Plural(n, "tool")+" added")
 	}
 
 	if n := len(r.Permissions); n > 0 {
-		news = append(news, "+"+hub.Plural(n, "permission"))
+		news = append(news, "+"+core.Plural(n, "permission"))
 	}
 
 	if leap := r.Change + app.Join(": ", strings.Join(news, ", ")); leap != "" {
@@ -359,8 +359,8 @@ func (o *outdatedOptions) sum(v *view, rows []aged, all int) {
 	case all == 0:
 		o.IO.Notef("No servers (%s).\n", v.where())
 	case old == 0:
-		o.IO.Notef("%s %s up to date.\n", hub.Plural(all, "server"), are(all))
+		o.IO.Notef("%s %s up to date.\n", core.Plural(all, "server"), are(all))
 	default:
-		o.IO.Notef("%d of %s %s outdated.%s\n", old, hub.Plural(all, "server"), are(old), do)
+		o.IO.Notef("%d of %s %s outdated.%s\n", old, core.Plural(all, "server"), are(old), do)
 	}
 }

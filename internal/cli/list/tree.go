@@ -7,7 +7,7 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 )
@@ -30,11 +30,11 @@ type branch struct {
 // tree returns the servers in mcp.json with their dependencies, and then those that nothing requires. It expands each
 // server only once, so cycles end, and the tree is never longer than the lockfile.
 func (v *view) tree() []branch {
-	shown := map[hub.Name]bool{}
+	shown := map[core.Name]bool{}
 
-	var grow func(name hub.Name, rng string) branch
+	var grow func(name core.Name, rng string) branch
 
-	grow = func(name hub.Name, rng string) branch {
+	grow = func(name core.Name, rng string) branch {
 		b := branch{Name: name.String(), Server: v.alias(name), Range: rng, Again: shown[name], Dependencies: []branch{}}
 
 		e := v.lock.Servers[name]

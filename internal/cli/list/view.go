@@ -9,7 +9,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 )
@@ -19,16 +19,16 @@ type view struct {
 	install.Project
 	scope        *workspaces.Selection
 	lock         *install.Lockfile
-	direct       map[hub.Name]requirement   // the first if there are several
-	requirements map[hub.Name][]requirement // all of them
-	members      map[hub.Name][]requirement // for workspace members, which run from their directories
-	overrides    map[hub.Name]string
+	direct       map[core.Name]requirement   // the first if there are several
+	requirements map[core.Name][]requirement // all of them
+	members      map[core.Name][]requirement // for workspace members, which run from their directories
+	overrides    map[core.Name]string
 	single       bool // one of several selected files
 }
 
 // requirement is a dependency in an mcp.json.
 type requirement struct {
-	of   hub.Name // the server behind an alias
+	of   core.Name // the server behind an alias
 	rng  string
 	dev  bool
 	line int
@@ -37,7 +37,7 @@ type requirement struct {
 
 // dependency is a dependency of a locked server.
 type dependency struct {
-	name hub.Name // its name in the project
+	name core.Name // its name in the project
 	rng  string
 }
 
@@ -56,14 +56,14 @@ func openView(a *app.App, picked *workspaces.MemberFlags, global bool) (*view, e
 }
 
 func newView(scope *workspaces.Selection, on []*workspaces.Part, lock *install.Lockfile) *view {
-	v := &view{Project: on[0].Project, scope: scope, lock: lock, direct: map[hub.Name]requirement{}, requirements: map[hub.Name][]requirement{}, members: map[hub.Name][]requirement{}}
+	v := &view{Project: on[0].Project, scope: scope, lock: lock, direct: map[core.Name]requirement{}, requirements: map[core.Name][]requirement{}, members: map[core.Name][]requirement{}}
 	v.overrides, _ = scope.Overrides()
 
 	for _, part := range on {
 		lines := app.DependencyLines(part.Text)
-		own := map[hub.Name]requirement{}
+		own := map[core.Name]requirement{}
 		add := func(deps map[string]string, dev bool) {
-			specs, _ := hub.ParseSpecs(deps) // commands that change the file report invalid specs
+			specs, _ := core.ParseSpecs(deps) // commands that change the file report invalid specs
 			for n, s := range specs {
 				own[n] = requirement{s.Name, s.Range, dev, lines[n], part}
 			}
@@ -72,7 +72,7 @@ func newView(scope *workspaces.Selection, on []*workspaces.Part, lock *install.L
 		add(part.Manifest.Dependencies, false) // wins if both have the server
 
 		for n, w := range own {
-			if _, local := hub.LocalRange(w.rng); local { // it is linked, and has no version
+			if _, local := core.LocalRange(w.rng); local { // it is linked, and has no version
 				v.members[n] = append(v.members[n], w)
 				continue
 			}
@@ -128,7 +128,7 @@ func (v *view) member() string {
 }
 
 // askers returns the workspace members that depend on a server, by directory and by name.
-func (v *view) askers(name hub.Name) (dirs, names []string) {
+func (v *view) askers(name core.Name) (dirs, names []string) {
 	for _, w := range v.requirements[name] {
 		if w.part.Member != "" {
 			dirs, names = append(dirs, w.part.Member), append(names, w.part.String())
@@ -139,11 +139,11 @@ func (v *view) askers(name hub.Name) (dirs, names []string) {
 }
 
 // dependencies returns the dependencies of a locked server, sorted by name.
-func (v *view) dependencies(name hub.Name) []dependency {
+func (v *view) dependencies(name core.Name) []dependency {
 	var out []dependency
 
 	if e := v.lock.Servers[name]; e != nil {
-		specs, _ := hub.ParseSpecs(e.Dependencies) // invalid specs cannot be locked
+		specs, _ := core.ParseSpecs(e.Dependencies) // invalid specs cannot be locked
 		for n, s := range specs {
 			out = append(out, dependency{n, s.Range})
 		}
@@ -155,8 +155,8 @@ func (v *view) dependencies(name hub.Name) []dependency {
 }
 
 // reached returns the servers in mcp.json and everything that they depend on.
-func (v *view) reached() map[hub.Name]bool {
-	seen := map[hub.Name]bool{}
+func (v *view) reached() map[core.Name]bool {
+	seen := map[core.Name]bool{}
 
 	todo := slices.Collect(maps.Keys(v.direct))
 	for len(todo) > 0 {
@@ -177,7 +177,7 @@ func (v *view) reached() map[hub.Name]bool {
 }
 
 // requestedRanges returns the different ranges for a server in the mcp.json files.
-func (v *view) requestedRanges(name hub.Name) []string {
+func (v *view) requestedRanges(name core.Name) []string {
 	var out []string
 	for _, w := range v.requirements[name] {
 		if !slices.Contains(out, w.rng) {
@@ -190,7 +190,7 @@ func (v *view) requestedRanges(name hub.Name) []string {
 
 // ranges returns the ranges that apply to a server: the override, or those in mcp.json, or those of the servers that
 // depend on it.
-func (v *view) ranges(name hub.Name) []string {
+func (v *view) ranges(name core.Name) []string {
 	if rng := v.overrides[name]; rng != "" {
 		return []string{rng}
 	}
@@ -212,7 +212,7 @@ func (v *view) ranges(name hub.Name) []string {
 }
 
 // of returns the server behind a name in the project.
-func (v *view) of(name hub.Name) hub.Name {
+func (v *view) of(name core.Name) core.Name {
 	if e := v.lock.Servers[name]; e != nil {
 		return e.Of(name)
 	}
@@ -225,7 +225,7 @@ func (v *view) of(name hub.Name) hub.Name {
 }
 
 // spell returns a name for the text output. For an alias, it includes the server.
-func (v *view) spell(name hub.Name) string {
+func (v *view) spell(name core.Name) string {
 	if of := v.of(name); of != name {
 		return name.String() + " -> " + of.String()
 	}
@@ -234,7 +234,7 @@ func (v *view) spell(name hub.Name) string {
 }
 
 // alias returns the server behind an alias for JSON, or "" if the name is not an alias.
-func (v *view) alias(name hub.Name) string {
+func (v *view) alias(name core.Name) string {
 	if of := v.of(name); of != name {
 		return of.String()
 	}
@@ -271,23 +271,23 @@ func (v *view) locked(a *app.App, verb string, r app.Ref) error {
 	}
 
 	if _, ok := v.direct[r.Name]; ok {
-		return hub.Errorf(hub.NotFound, "%s is in mcp.json, but not installed", r.Name).WithHint("mcpm install%s", g)
+		return core.Errorf(core.NotFound, "%s is in mcp.json, but not installed", r.Name).WithHint("mcpm install%s", g)
 	}
 
 	if r.Name.IsAlias() && v.lock.Closest(r.Name) == "" {
 		return app.NoScope(string(r.Name))
 	}
 
-	e := hub.Errorf(hub.NotFound, "%s is not installed here", r.Name)
+	e := core.Errorf(core.NotFound, "%s is not installed here", r.Name)
 
 	if w, err := workspaces.Find(a); err == nil && w != nil && !v.Global {
 		for _, m := range w.Members {
 			if m.Name == r.Name {
 				if by := newView(v.scope, v.scope.All, v.lock).members[r.Name]; len(by) > 0 {
-					return hub.Errorf(hub.NotFound, "%s is a member of this workspace, in %s; %s requires it", r.Name, m.Dir, by[0].part).WithHint("mcpm %s%s %s", verb, by[0].part.Where(), r.Name)
+					return core.Errorf(core.NotFound, "%s is a member of this workspace, in %s; %s requires it", r.Name, m.Dir, by[0].part).WithHint("mcpm %s%s %s", verb, by[0].part.Where(), r.Name)
 				}
 
-				return hub.Errorf(hub.NotFound, "%s is a member of this workspace, in %s; no other member requires it", r.Name, m.Dir).WithHint("to list its dependencies: mcpm list -w %s", report.Quote(m.Dir))
+				return core.Errorf(core.NotFound, "%s is a member of this workspace, in %s; no other member requires it", r.Name, m.Dir).WithHint("to list its dependencies: mcpm list -w %s", report.Quote(m.Dir))
 			}
 		}
 	}
@@ -306,8 +306,8 @@ func (v *view) locked(a *app.App, verb string, r app.Ref) error {
 }
 
 // names returns all servers that are locked or in mcp.json.
-func (v *view) names() []hub.Name {
-	all := map[hub.Name]bool{}
+func (v *view) names() []core.Name {
+	all := map[core.Name]bool{}
 	for n := range v.direct {
 		all[n] = true
 	}

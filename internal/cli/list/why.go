@@ -9,7 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/spf13/cobra"
 )
@@ -106,7 +106,7 @@ func (o *whyOptions) run() error {
 	case len(chains) == 0:
 		o.IO.Notef("No longer required. The next mcpm install removes it.\n")
 	case !whole:
-		o.IO.Notef("Showing only the first %s.\n", hub.Plural(len(chains), "chain"))
+		o.IO.Notef("Showing only the first %s.\n", core.Plural(len(chains), "chain"))
 	}
 
 	return nil
@@ -119,7 +119,7 @@ func (o *whyOptions) named(v *view) (app.Ref, error) {
 		return r, nil
 	}
 
-	var fit []hub.Name
+	var fit []core.Name
 
 	for n := range v.members {
 		if strings.EqualFold(n.Base(), o.arg) {
@@ -135,7 +135,7 @@ func (o *whyOptions) named(v *view) (app.Ref, error) {
 }
 
 // member shows which members depend on a workspace member. It runs from its directory and is not locked.
-func (o *whyOptions) member(v *view, name hub.Name, by []requirement) {
+func (o *whyOptions) member(v *view, name core.Name, by []requirement) {
 	chains := [][]link{}
 	for _, w := range by {
 		chains = append(chains, []link{w.link(name)})
@@ -144,7 +144,7 @@ func (o *whyOptions) member(v *view, name hub.Name, by []requirement) {
 	dir := ""
 
 	for _, part := range v.scope.All {
-		if n, err := hub.ParseMirrorName(part.Manifest.Name); err == nil && n == by[0].of {
+		if n, err := core.ParseMirrorName(part.Manifest.Name); err == nil && n == by[0].of {
 			dir = part.Member
 		}
 	}
@@ -159,7 +159,7 @@ func (o *whyOptions) member(v *view, name hub.Name, by []requirement) {
 }
 
 // link returns the first step of a chain.
-func (w requirement) link(name hub.Name) link {
+func (w requirement) link(name core.Name) link {
 	return link{Needs: name.String(), Range: w.rng, Dev: w.dev, Line: w.line, Member: w.part.Member, part: w.part}
 }
 
@@ -204,15 +204,15 @@ func (o *whyOptions) tell(v *view, chains [][]link) {
 
 // chains returns the dependency chains from mcp.json to a server without cycles, sorted by name. whole is false if
 // there are more.
-func (v *view) chains(name hub.Name) (chains [][]link, whole bool) {
+func (v *view) chains(name core.Name) (chains [][]link, whole bool) {
 	chains = [][]link{}
 	toward := v.leading(name)
 	steps, full := 0, false
-	on := map[hub.Name]bool{}
+	on := map[core.Name]bool{}
 
-	var follow func(at hub.Name, path []link)
+	var follow func(at core.Name, path []link)
 
-	follow = func(at hub.Name, path []link) {
+	follow = func(at core.Name, path []link) {
 		steps++
 		if full = full || steps > maxSteps || len(chains) == maxChains; full {
 			return
@@ -250,8 +250,8 @@ func (v *view) chains(name hub.Name) (chains [][]link, whole bool) {
 }
 
 // leading returns a server and everything that depends on it.
-func (v *view) leading(name hub.Name) map[hub.Name]bool {
-	by := map[hub.Name][]hub.Name{}
+func (v *view) leading(name core.Name) map[core.Name]bool {
+	by := map[core.Name][]core.Name{}
 
 	for _, n := range v.lock.Names() {
 		for _, need := range v.dependencies(n) {
@@ -259,9 +259,9 @@ func (v *view) leading(name hub.Name) map[hub.Name]bool {
 		}
 	}
 
-	out := map[hub.Name]bool{}
+	out := map[core.Name]bool{}
 
-	todo := []hub.Name{name}
+	todo := []core.Name{name}
 	for len(todo) > 0 {
 		at := todo[len(todo)-1]
 		todo = todo[:len(todo)-1]

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/report"
@@ -140,7 +140,7 @@ func (o *options) install(ctx context.Context, r *mcp.CallToolRequest, in instal
 	case declined:
 		return nil, installed{Said: "the user declined; nothing was installed"}, nil
 	case r.Params.RequestState != state:
-		return nil, nil, hub.Errorf(hub.Conflict, "the server changed after the user agreed").WithHint("call install_server again to ask the user again")
+		return nil, nil, core.Errorf(core.Conflict, "the server changed after the user agreed").WithHint("call install_server again to ask the user again")
 	}
 
 	set, err := entered(fields, answer.Content)
@@ -157,7 +157,7 @@ func (o *options) install(ctx context.Context, r *mcp.CallToolRequest, in instal
 }
 
 // question returns the text above the form.
-func (o *options) question(in installIn, p *plan, name hub.Name, needed []launcher.Setting) string {
+func (o *options) question(in installIn, p *plan, name core.Name, needed []launcher.Setting) string {
 	text := "Install " + report.Clean(in.Name) + "?\n\n" + p.Changes
 	if p.Changes == noChanges {
 		text = name.String() + " is installed, but needs these values."
@@ -172,14 +172,14 @@ func (o *options) question(in installIn, p *plan, name hub.Name, needed []launch
 	}
 
 	if len(secrets) > 0 {
-		text += "\n\nDo not enter secrets here. Set " + hub.List(secrets) + " in a terminal: " + o.configCommand(name)
+		text += "\n\nDo not enter secrets here. Set " + core.List(secrets) + " in a terminal: " + o.configCommand(name)
 	}
 
 	return text
 }
 
 // apply installs a server and stores its values. set has flags of mcpm config. It returns the output of both.
-func (o *options) apply(ctx context.Context, in installIn, name hub.Name, set []string) (string, error) {
+func (o *options) apply(ctx context.Context, in installIn, name core.Name, set []string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, installTime)
 	defer cancel()
 

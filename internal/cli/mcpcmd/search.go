@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
@@ -29,14 +29,14 @@ type summary struct {
 	Notice    string `json:"notice,omitempty"`
 	Total     int64  `json:"total"`
 	Servers   []struct {
-		Name        string    `json:"name"`
-		Title       string    `json:"title,omitempty"`
-		Description string    `json:"description"`
-		Version     string    `json:"version"`
-		State       hub.State `json:"state"`
-		Packages    []string  `json:"packageTypes,omitempty"`
-		Tools       int       `json:"tools"`
-		Installs    int64     `json:"installs"`
+		Name        string     `json:"name"`
+		Title       string     `json:"title,omitempty"`
+		Description string     `json:"description"`
+		Version     string     `json:"version"`
+		State       core.State `json:"state"`
+		Packages    []string   `json:"packageTypes,omitempty"`
+		Tools       int        `json:"tools"`
+		Installs    int64      `json:"installs"`
 	} `json:"servers"`
 }
 
@@ -44,7 +44,7 @@ type summary struct {
 func (o *options) search(ctx context.Context, _ *mcp.CallToolRequest, in searchIn) (*mcp.CallToolResult, any, error) {
 	limit := cmp.Or(in.Limit, usualFound)
 	if limit < 1 || limit > maxFound {
-		return nil, nil, hub.Errorf(hub.Invalid, "limit is %d; it must be 1 to %d", limit, maxFound)
+		return nil, nil, core.Errorf(core.Invalid, "limit is %d; it must be 1 to %d", limit, maxFound)
 	}
 
 	all, err := o.read(ctx, "search", "--limit", strconv.Itoa(limit), "--", in.Query)

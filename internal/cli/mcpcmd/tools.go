@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
@@ -56,7 +56,7 @@ type compareIn struct {
 
 func (o *options) compare(ctx context.Context, r *mcp.CallToolRequest, in compareIn) (any, error) {
 	if len(in.Names) < 2 || len(in.Names) > maxTogether {
-		return nil, hub.Errorf(hub.Invalid, "cannot compare %d servers; use 2 to %d", len(in.Names), maxTogether)
+		return nil, core.Errorf(core.Invalid, "cannot compare %d servers; use 2 to %d", len(in.Names), maxTogether)
 	}
 
 	var all []any
@@ -88,11 +88,11 @@ func (o *options) read(ctx context.Context, verb string, args ...string) (json.R
 	}
 
 	if len(told.out) > maxAnswer {
-		return nil, hub.Errorf(hub.TooLarge, "the result has %d bytes; the limit is %d", len(told.out), maxAnswer)
+		return nil, core.Errorf(core.TooLarge, "the result has %d bytes; the limit is %d", len(told.out), maxAnswer)
 	}
 
 	if !json.Valid([]byte(told.out)) {
-		return nil, hub.Errorf(hub.Unavailable, "mcpm %s returned no result", verb)
+		return nil, core.Errorf(core.Unavailable, "mcpm %s returned no result", verb)
 	}
 
 	return json.RawMessage(told.out), nil

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/report"
@@ -21,7 +21,7 @@ const (
 )
 
 // needed returns the name of a server and the settings without which it cannot work.
-func (o *options) needed(ctx context.Context, in installIn, isInstalled bool) (hub.Name, []launcher.Setting, error) {
+func (o *options) needed(ctx context.Context, in installIn, isInstalled bool) (core.Name, []launcher.Setting, error) {
 	ref, err := app.ParseRef(in.Name)
 	if err != nil {
 		return "", nil, err
@@ -50,7 +50,7 @@ func (o *options) needed(ctx context.Context, in installIn, isInstalled bool) (h
 
 // lacking returns the needed settings of a manifest that have no value. m is nil for that of the installed server. A
 // server that cannot be read lacks nothing: its start reports the error.
-func (o *options) lacking(name hub.Name, m *manifest.Manifest) []launcher.Setting {
+func (o *options) lacking(name core.Name, m *manifest.Manifest) []launcher.Setting {
 	global := o.DirFlag == ""
 
 	p, err := o.Project(global)
@@ -126,7 +126,7 @@ func entered(fields []launcher.Setting, answers map[string]any) ([]string, error
 }
 
 // outcome returns the result for an installed server, with what it still needs.
-func (o *options) outcome(name hub.Name, said string) installed {
+func (o *options) outcome(name core.Name, said string) installed {
 	out := installed{Installed: true, Said: said}
 
 	for _, s := range o.lacking(name, nil) {
@@ -136,7 +136,7 @@ func (o *options) outcome(name hub.Name, said string) installed {
 	return out
 }
 
-func (o *options) configCommand(name hub.Name) string {
+func (o *options) configCommand(name core.Name) string {
 	return strings.Join(slices.Concat([]string{"mcpm", "config"}, o.scope(), []string{name.String()}), " ")
 }
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/installcmd"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/migrate"
 	"github.com/mcphub/mcphub/internal/values"
@@ -18,7 +18,7 @@ import (
 func (o *options) bring(ctx context.Context, p install.Project, mapped []*item) error {
 	var refs []app.Ref
 
-	given, args := map[hub.Name]map[string]string{}, map[hub.Name]string{}
+	given, args := map[core.Name]map[string]string{}, map[core.Name]string{}
 
 	for _, it := range mapped {
 		n := it.match.name
@@ -64,7 +64,7 @@ func (o *options) replace(ctx context.Context, reg *install.Registrar, p install
 	}
 
 	if reg.Command == "" {
-		return nil, hub.Errorf(hub.NotFound, "cannot determine the path of mcpm, which AI applications need").WithHint("use --no-hosts")
+		return nil, core.Errorf(core.NotFound, "cannot determine the path of mcpm, which AI applications need").WithHint("use --no-hosts")
 	}
 
 	if !o.yes {
@@ -76,8 +76,8 @@ func (o *options) replace(ctx context.Context, reg *install.Registrar, p install
 
 	var list []install.Adoption
 
-	in := map[hub.Name][]string{}
-	anywhere := map[hub.Name]bool{}
+	in := map[core.Name][]string{}
+	anywhere := map[core.Name]bool{}
 
 	for _, it := range mapped {
 		m := it.match
@@ -102,7 +102,7 @@ func (o *options) replace(ctx context.Context, reg *install.Registrar, p install
 				return nil, err
 			}
 		} else if !anywhere[n] {
-			reg.Narrow(p, []hub.Name{n}, ids)
+			reg.Narrow(p, []core.Name{n}, ids)
 		}
 	}
 
@@ -122,7 +122,7 @@ func (o *options) replace(ctx context.Context, reg *install.Registrar, p install
 }
 
 // here reports whether a server was installed before.
-func here(mapped []*item, n hub.Name) bool {
+func here(mapped []*item, n core.Name) bool {
 	return slices.ContainsFunc(mapped, func(it *item) bool { return it.match.name == n && it.match.here })
 }
 
@@ -145,9 +145,9 @@ func (o *options) mayReplace(ctx context.Context, mapped []*item) (bool, error) 
 	question := "  Add them to your AI applications? [y/N]"
 
 	if entries > 0 {
-		o.IO.Notef("  mcpm can now replace your entries in %s. It makes a backup of each file.\n", hub.List(in))
+		o.IO.Notef("  mcpm can now replace your entries in %s. It makes a backup of each file.\n", core.List(in))
 
-		question = fmt.Sprintf("  Replace %s? [y/N]", hub.Count(entries, "entry", "entries"))
+		question = fmt.Sprintf("  Replace %s? [y/N]", core.Count(entries, "entry", "entries"))
 	}
 
 	answer, err := o.IO.Choose(ctx, question, "ny")

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/migrate"
@@ -27,7 +27,7 @@ type source struct {
 	raw     map[string]json.RawMessage // its entries
 	why     string                     // why it is unreadable
 	servers []server
-	ours    []hub.Name // servers that already run through mcpm
+	ours    []core.Name // servers that already run through mcpm
 }
 
 // server is a server in a configuration file.
@@ -62,7 +62,7 @@ func (o *options) named(reg *install.Registrar, from string) ([]*source, error) 
 	if h, err := app.FindHost(from); err == nil {
 		found := o.ofHosts(reg, h.ID)
 		if len(found) == 0 {
-			return nil, hub.Errorf(hub.NotFound, "%s has no configuration file on this machine", h.Name).WithHint("mcpm hosts path %s", h.ID)
+			return nil, core.Errorf(core.NotFound, "%s has no configuration file on this machine", h.Name).WithHint("mcpm hosts path %s", h.ID)
 		}
 
 		return found, nil
@@ -75,7 +75,7 @@ func (o *options) named(reg *install.Registrar, from string) ([]*source, error) 
 
 		found := o.ofTools(reg, p.Tool)
 		if len(found) == 0 {
-			return nil, hub.Errorf(hub.NotFound, "no servers of %s found: %s does not exist", p.Tool, p.Path).WithHint("use --from FILE for a file in another place")
+			return nil, core.Errorf(core.NotFound, "no servers of %s found: %s does not exist", p.Tool, p.Path).WithHint("use --from FILE for a file in another place")
 		}
 
 		return found, nil
@@ -102,12 +102,12 @@ func (o *options) file(from string) ([]*source, error) {
 	}
 
 	if text == nil {
-		return nil, hub.Errorf(hub.NotFound, "--from %s is not a supported AI application, tool, or file", from).
+		return nil, core.Errorf(core.NotFound, "--from %s is not a supported AI application, tool, or file", from).
 			WithHint("tools: mcpm.sh, getmcpm, Docker, and ToolHive. For AI applications, run mcpm hosts list")
 	}
 
 	if text, err = input.Text(text); err != nil {
-		return nil, hub.Errorf(hub.Invalid, "%s %v", path, err).WithHint(input.SaveAsUTF8)
+		return nil, core.Errorf(core.Invalid, "%s %v", path, err).WithHint(input.SaveAsUTF8)
 	}
 
 	s := &source{Tool: filepath.Base(path), Path: path}
@@ -115,7 +115,7 @@ func (o *options) file(from string) ([]*source, error) {
 	if format := migrate.Detect(text); format != "" {
 		found, err := migrate.Read(format, text)
 		if err != nil {
-			return nil, hub.Errorf(hub.KindOf(err), "%s: %s", path, err.Error())
+			return nil, core.Errorf(core.KindOf(err), "%s: %s", path, err.Error())
 		}
 
 		s.take(found)
@@ -133,7 +133,7 @@ func (o *options) file(from string) ([]*source, error) {
 
 		found, err := migrate.FromHost(h, text)
 		if err != nil {
-			return nil, hub.Errorf(hub.KindOf(err), "%s: %s", path, err.Error())
+			return nil, core.Errorf(core.KindOf(err), "%s: %s", path, err.Error())
 		}
 
 		s.take(found)
@@ -145,14 +145,14 @@ func (o *options) file(from string) ([]*source, error) {
 		return nil, err
 	}
 
-	return nil, hub.Errorf(hub.Invalid, "%s contains no servers in a supported format", path).
+	return nil, core.Errorf(core.Invalid, "%s contains no servers in a supported format", path).
 		WithHint("supported: files of AI applications, servers.json of mcpm.sh, mcpm.yaml, Docker profiles, and ToolHive run configurations")
 }
 
 // take adds the servers that don't run through mcpm yet.
 func (s *source) take(found []migrate.Server) {
 	for _, f := range found {
-		if n, err := hub.ParseMirrorName(f.Identifier); f.Ours {
+		if n, err := core.ParseMirrorName(f.Identifier); f.Ours {
 			if err == nil {
 				s.ours = append(s.ours, n)
 			}

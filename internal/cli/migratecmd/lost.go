@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/onhub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/migrate"
 )
 
@@ -23,7 +23,7 @@ func (o *options) lost(it *item, k *onhub.Known, key string) (notes []string) {
 	}
 
 	if gone := slices.DeleteFunc(slices.Clone(it.Unread), func(name string) bool { return kept[name] != nil }); len(gone) > 0 {
-		notes = append(notes, "not imported: "+hub.List(gone))
+		notes = append(notes, "not imported: "+core.List(gone))
 	}
 
 	for _, name := range []string{"envFile", "env_keys", "env_vars"} {
@@ -40,9 +40,9 @@ func (o *options) lost(it *item, k *onhub.Known, key string) (notes []string) {
 	switch {
 	case len(unknown) == 0:
 	case replaced && it.Kind != migrate.Remote:
-		notes = append(notes, "the server does not declare "+hub.List(unknown)+"; to pass it into the sandbox: mcpm allow"+o.g()+" "+k.Name.String()+" env="+strings.Join(unknown, " env="))
+		notes = append(notes, "the server does not declare "+core.List(unknown)+"; to pass it into the sandbox: mcpm allow"+o.g()+" "+k.Name.String()+" env="+strings.Join(unknown, " env="))
 	case it.Kind != migrate.Remote || len(it.match.fit.Needs) == 0: // a header may have a setting with another name
-		notes = append(notes, "not imported, because the server does not declare it: "+hub.List(unknown))
+		notes = append(notes, "not imported, because the server does not declare it: "+core.List(unknown))
 	}
 
 	return notes

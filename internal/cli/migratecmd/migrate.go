@@ -9,7 +9,7 @@ import (
 	"fmt"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/spf13/cobra"
@@ -38,7 +38,7 @@ func New(a *app.App) *cobra.Command {
 		Example: "  mcpm migrate --dry-run\n  mcpm migrate --from cursor\n  mcpm migrate -g --from mcpm.sh --yes\n  mcpm migrate --from profile.yaml",
 		Args: func(c *cobra.Command, args []string) error {
 			err := app.Args(0, 0, "no argument")(c, args)
-			if e := (*hub.Error)(nil); len(args) == 1 && errors.As(err, &e) {
+			if e := (*core.Error)(nil); len(args) == 1 && errors.As(err, &e) {
 				return e.WithHint("mcpm migrate --from %s", report.Quote(args[0]))
 			}
 
@@ -93,7 +93,7 @@ func (o *options) run(ctx context.Context) error {
 			o.answer(items, nil, false)
 		}
 
-		return app.Usage("importing %s needs confirmation", hub.Plural(len(names(mapped)), "server")).
+		return app.Usage("importing %s needs confirmation", core.Plural(len(names(mapped)), "server")).
 			WithHint("review the changes, and run again with --yes")
 	}
 
@@ -136,7 +136,7 @@ func (o *options) finish(items []*item, changes []install.Change, done bool) err
 		o.IO.Notef("No servers left to import. No changes were made.\n")
 	default:
 		o.told(items, changes)
-		o.IO.Notef("Imported %s. To list them, run mcpm list%s.\n", hub.Plural(mapped, "server"), o.g())
+		o.IO.Notef("Imported %s. To list them, run mcpm list%s.\n", core.Plural(mapped, "server"), o.g())
 	}
 
 	return nil
@@ -155,9 +155,9 @@ type item struct {
 	*source
 	server
 	match *match
-	why   string     // why it is skipped
-	near  []hub.Name // servers with similar names, only for the hint
-	left  bool       // deselected by the user
+	why   string      // why it is skipped
+	near  []core.Name // servers with similar names, only for the hint
+	left  bool        // deselected by the user
 }
 
 // chosen returns the items to import. It skips installed ones without an entry to replace.
@@ -174,10 +174,10 @@ func chosen(items []*item) []*item {
 }
 
 // names returns the matches without duplicates.
-func names(items []*item) []hub.Name {
-	seen := map[hub.Name]bool{}
+func names(items []*item) []core.Name {
+	seen := map[core.Name]bool{}
 
-	var out []hub.Name
+	var out []core.Name
 
 	for _, it := range items {
 		if !seen[it.match.name] {

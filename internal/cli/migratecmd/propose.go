@@ -10,7 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/installcmd"
 	"github.com/mcphub/mcphub/internal/cli/onhub"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/report"
@@ -19,7 +19,7 @@ import (
 
 // match is the server on the hub that replaces an old one.
 type match struct {
-	name    hub.Name
+	name    core.Name
 	version string
 	asks    *manifest.Manifest // its permissions if it runs locally, nil for a remote server
 	ref     app.Ref
@@ -149,7 +149,7 @@ func (o *options) fitIn(it *item, m *match, k *onhub.Known) error {
 
 	f, why := onhub.FitTo(k.Manifest, key, it.Server)
 	if why != "" {
-		it.why, it.near = why, []hub.Name{k.Name}
+		it.why, it.near = why, []core.Name{k.Name}
 		return nil
 	}
 
@@ -172,7 +172,7 @@ func (o *options) fitIn(it *item, m *match, k *onhub.Known) error {
 			what, words = fmt.Sprintf("it uses the entry %q of its server; the default is %q", report.Clean(key), report.Clean(usual)), " --entry "+report.Clean(key)
 		}
 
-		it.why, it.near = what+", which mcpm can only store in the file of an AI application; use mcpm run "+m.name.String()+words, []hub.Name{k.Name}
+		it.why, it.near = what+", which mcpm can only store in the file of an AI application; use mcpm run "+m.name.String()+words, []core.Name{k.Name}
 
 		return nil
 	}
@@ -198,8 +198,8 @@ func (it *item) what() string {
 // settle resolves conflicts between matches, because a server can only have one version and one set of values in a
 // project, and one entry in a file.
 func (o *options) settle(ctx context.Context, p install.Project, items []*item) error {
-	values := map[hub.Name]map[string]string{}
-	versions := map[hub.Name]string{}
+	values := map[core.Name]map[string]string{}
+	versions := map[core.Name]string{}
 	entries := map[string]bool{}
 
 	for _, it := range items {
@@ -253,7 +253,7 @@ func (o *options) settle(ctx context.Context, p install.Project, items []*item) 
 
 // refuse removes a match.
 func (it *item) refuse(why string) {
-	it.near, it.why, it.match = []hub.Name{it.match.name}, why, nil
+	it.near, it.why, it.match = []core.Name{it.match.name}, why, nil
 }
 
 // differs returns a name whose value differs in b, or "".

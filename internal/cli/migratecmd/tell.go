@@ -9,7 +9,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/hostcmd"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/migrate"
 	"github.com/mcphub/mcphub/internal/report"
@@ -40,7 +40,7 @@ func (o *options) tell(sources []*source, items []*item) {
 	}
 
 	if mapped+unmapped > 0 {
-		o.IO.Notef("Found %s: %d with a match on the hub, %d without.\n", hub.Plural(mapped+unmapped, "server"), mapped, unmapped)
+		o.IO.Notef("Found %s: %d with a match on the hub, %d without.\n", core.Plural(mapped+unmapped, "server"), mapped, unmapped)
 	}
 }
 
@@ -77,11 +77,11 @@ func (o *options) tellMapped(it *item) {
 	}
 
 	if len(it.Groups) > 0 {
-		facts = append(facts, "its groups are not imported: "+hub.List(it.Groups))
+		facts = append(facts, "its groups are not imported: "+core.List(it.Groups))
 	}
 
 	if kept := slices.Sorted(maps.Keys(m.fit.Values)); len(kept) > 0 {
-		facts = append(facts, "moves to mcpm config: "+hub.List(kept))
+		facts = append(facts, "moves to mcpm config: "+core.List(kept))
 	}
 
 	if len(m.fit.Args) > 0 {
@@ -104,7 +104,7 @@ func (o *options) tellMapped(it *item) {
 	}
 
 	if len(m.fit.Needs) > 0 {
-		facts = append(facts, "needs "+hub.List(m.fit.Needs)+", which is not in this file: mcpm config"+o.g()+" "+m.name.String())
+		facts = append(facts, "needs "+core.List(m.fit.Needs)+", which is not in this file: mcpm config"+o.g()+" "+m.name.String())
 	}
 
 	for _, f := range facts {
@@ -116,11 +116,11 @@ func (o *options) tellUnmapped(it *item) {
 	o.IO.Printf("  %s %s\n    %s\n", o.IO.Yellow("!"), app.Short(it.Key), o.IO.Wrap(report.Clean(it.why), 4))
 
 	if len(it.near) > 0 {
-		o.IO.Printf("    %s\n", o.IO.Dim(o.IO.Wrap("see "+hub.List(spell(it.near))+": mcpm info "+it.near[0].String(), 4)))
+		o.IO.Printf("    %s\n", o.IO.Dim(o.IO.Wrap("see "+core.List(spell(it.near))+": mcpm info "+it.near[0].String(), 4)))
 	}
 }
 
-func spell(names []hub.Name) []string {
+func spell(names []core.Name) []string {
 	out := []string{}
 	for _, n := range names {
 		out = append(out, n.String())
@@ -136,7 +136,7 @@ func (o *options) told(items []*item, changes []install.Change) {
 	for _, c := range changes {
 		if c.Action == "failed" {
 			text := c.Err.Error()
-			if e := (*hub.Error)(nil); errors.As(c.Err, &e) && e.Hint != "" {
+			if e := (*core.Error)(nil); errors.As(c.Err, &e) && e.Hint != "" {
 				text += "; " + e.Hint
 			}
 
@@ -157,13 +157,13 @@ func (o *options) told(items []*item, changes []install.Change) {
 
 	for _, say := range []struct{ action, text string }{{"replaced", "replaced in"}, {"added", "added to"}, {"updated", "updated in"}} {
 		if len(by[say.action]) > 0 {
-			o.IO.Notef("  %s %s\n", say.text, hub.List(by[say.action]))
+			o.IO.Notef("  %s %s\n", say.text, core.List(by[say.action]))
 		}
 	}
 
 	for _, it := range items {
 		if it.match != nil && !it.left && len(it.match.fit.Needs) > 0 {
-			o.IO.Warnf("%s needs %s: mcpm config%s %s", it.match.name, hub.List(it.match.fit.Needs), o.g(), it.match.name)
+			o.IO.Warnf("%s needs %s: mcpm config%s %s", it.match.name, core.List(it.match.fit.Needs), o.g(), it.match.name)
 		}
 	}
 

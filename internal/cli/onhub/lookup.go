@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -19,7 +19,7 @@ import (
 
 // Known is a server of the hub with its latest version.
 type Known struct {
-	Name     hub.Name
+	Name     core.Name
 	Version  string
 	Manifest *manifest.Manifest
 }
@@ -29,24 +29,24 @@ type Known struct {
 type Lookup struct {
 	*app.App
 	settings *install.Settings
-	servers  map[hub.Name]*Known // nil for unreadable ones
-	searched map[string][]hub.Name
+	servers  map[core.Name]*Known // nil for unreadable ones
+	searched map[string][]core.Name
 	noticed  bool // it warned about incomplete search results
 }
 
 // New returns a lookup that has not asked anything yet.
 func New(a *app.App) (*Lookup, error) {
 	s, err := a.Settings()
-	return &Lookup{App: a, settings: s, servers: map[hub.Name]*Known{}, searched: map[string][]hub.Name{}}, err
+	return &Lookup{App: a, settings: s, servers: map[core.Name]*Known{}, searched: map[string][]core.Name{}}, err
 }
 
 // maxHits is the number of search results that are compared.
 const maxHits = 20
 
 // Find returns the servers that run the same program or use the same address, and those with similar names.
-func (l *Lookup) Find(ctx context.Context, s migrate.Server) (same []*Known, near []hub.Name, err error) {
+func (l *Lookup) Find(ctx context.Context, s migrate.Server) (same []*Known, near []core.Name, err error) {
 	if s.Kind == migrate.Name {
-		n, err := hub.ParseMirrorName(s.Identifier)
+		n, err := core.ParseMirrorName(s.Identifier)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -141,7 +141,7 @@ func words(s migrate.Server) []string {
 var common = []string{"mcp", "server", "servers", "sse", "api", "http", "https", "www", "com", "org", "net", "github", "docker", "ghcr", "remote", "proxy", "client", "tools", "latest", "smithery"}
 
 // similar reports whether a server's name contains a specific word.
-func similar(n hub.Name, s migrate.Server) bool {
+func similar(n core.Name, s migrate.Server) bool {
 	telling := func(text string) []string {
 		return slices.DeleteFunc(strings.Split(strings.ToLower(separators.ReplaceAllString(text, " ")), " "), func(w string) bool {
 			return len(w) < 3 || slices.Contains(common, w)
@@ -153,7 +153,7 @@ func similar(n hub.Name, s migrate.Server) bool {
 }
 
 // search searches all configured hubs: the default one and those of scopes.
-func (l *Lookup) search(ctx context.Context, text string) ([]hub.Name, error) {
+func (l *Lookup) search(ctx context.Context, text string) ([]core.Name, error) {
 	if hits, ok := l.searched[text]; ok {
 		return hits, nil
 	}
@@ -165,7 +165,7 @@ func (l *Lookup) search(ctx context.Context, text string) ([]hub.Name, error) {
 		}
 	}
 
-	var out []hub.Name
+	var out []core.Name
 
 	for _, r := range registries {
 		c, err := l.ClientAt(r)
@@ -184,7 +184,7 @@ func (l *Lookup) search(ctx context.Context, text string) ([]hub.Name, error) {
 		}
 
 		for _, hit := range res.Servers[:min(len(res.Servers), maxHits)] { // the hub was asked for no more
-			n, err := hub.ParseMirrorName(hit.Name)
+			n, err := core.ParseMirrorName(hit.Name)
 			if err == nil && l.settings.RegistryFor(n) == r { // the scope has its own hub
 				out = append(out, n)
 			}
@@ -197,7 +197,7 @@ func (l *Lookup) search(ctx context.Context, text string) ([]hub.Name, error) {
 }
 
 // server returns the latest version of a server, or nil if there is none.
-func (l *Lookup) server(ctx context.Context, n hub.Name) (*Known, error) {
+func (l *Lookup) server(ctx context.Context, n core.Name) (*Known, error) {
 	if k, ok := l.servers[n]; ok {
 		return k, nil
 	}
@@ -208,7 +208,7 @@ func (l *Lookup) server(ctx context.Context, n hub.Name) (*Known, error) {
 	}
 
 	d, err := c.Server(ctx, string(n))
-	if hub.KindOf(err) == hub.NotFound || hub.KindOf(err) == hub.Gone {
+	if core.KindOf(err) == core.NotFound || core.KindOf(err) == core.Gone {
 		l.servers[n] = nil
 		return nil, nil
 	}
@@ -223,15 +223,15 @@ func (l *Lookup) server(ctx context.Context, n hub.Name) (*Known, error) {
 }
 
 // Exact returns the version of a server that has the exact package version, or nil.
-func (l *Lookup) Exact(ctx context.Context, n hub.Name, s migrate.Server) (*Known, error) {
+func (l *Lookup) Exact(ctx context.Context, n core.Name, s migrate.Server) (*Known, error) {
 	c, err := l.ClientFor(n)
 	if err != nil {
 		return nil, err
 	}
 
 	d, err := c.Version(ctx, string(n), s.Version, "")
-	switch hub.KindOf(err) {
-	case hub.NotFound, hub.Gone, hub.Invalid:
+	switch core.KindOf(err) {
+	case core.NotFound, core.Gone, core.Invalid:
 		return nil, nil
 	}
 
@@ -240,15 +240,15 @@ func (l *Lookup) Exact(ctx context.Context, n hub.Name, s migrate.Server) (*Know
 	}
 
 	k := readVersion(n, d)
-	if k == nil || d.State == hub.Yanked || PackageVersion(k.Manifest, s) != s.Version {
+	if k == nil || d.State == core.Yanked || PackageVersion(k.Manifest, s) != s.Version {
 		return nil, nil
 	}
 
 	return k, nil
 }
 
-func readVersion(n hub.Name, d *wire.VersionDetail) *Known {
-	if d == nil || d.State != hub.Published && d.State != hub.Deprecated {
+func readVersion(n core.Name, d *wire.VersionDetail) *Known {
+	if d == nil || d.State != core.Published && d.State != core.Deprecated {
 		return nil
 	}
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/term"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/report"
@@ -148,7 +148,7 @@ func SourceOf(registry, publisher, origin string) string {
 			return "imported by " + registry
 		}
 
-		return hub.CopiedFrom(origin) + " by " + registry
+		return core.CopiedFrom(origin) + " by " + registry
 	}
 
 	return "published" + app.Join(" by ", publisher) + " on " + registry

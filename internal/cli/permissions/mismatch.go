@@ -6,30 +6,30 @@ import (
 	"fmt"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Mismatch is a difference between a server and its manifest.
 type Mismatch struct {
-	Type hub.CapabilityType `json:"type"`
-	Name string             `json:"name"`
-	What string             `json:"what"` // missing, undeclared, title, description, schema, uri
-	Text string             `json:"text"`
+	Type core.CapabilityType `json:"type"`
+	Name string              `json:"name"`
+	What string              `json:"what"` // missing, undeclared, title, description, schema, uri
+	Text string              `json:"text"`
 }
 
 // Mismatches returns the differences between declared and actual capabilities, declared ones first. Fields that the
 // manifest omits can have any value, and an empty manifest matches everything.
-func Mismatches(declared, offered []hub.Capability) []Mismatch {
+func Mismatches(declared, offered []core.Capability) []Mismatch {
 	if len(declared) == 0 {
 		return []Mismatch{}
 	}
 
 	type key struct {
-		kind hub.CapabilityType
+		kind core.CapabilityType
 		name string
 	}
 
-	has := map[key]hub.Capability{}
+	has := map[key]core.Capability{}
 	for _, c := range offered {
 		has[key{c.Type, c.Name}] = c
 	}
@@ -75,13 +75,13 @@ func Mismatches(declared, offered []hub.Capability) []Mismatch {
 
 // differs reports whether a text differs from the declared one. An omitted text matches everything, unless the tool is
 // declared with its schema, because the guard of users then compares the complete definition.
-func differs(declared hub.Capability, said, is string) bool {
-	whole := declared.Type == hub.Tool && len(declared.Schema) > 0
+func differs(declared core.Capability, said, is string) bool {
+	whole := declared.Type == core.Tool && len(declared.Schema) > 0
 	return said != is && (said != "" || whole)
 }
 
 // Same reports whether the complete declaration of a capability is correct.
-func Same(declared, offered hub.Capability) bool {
+func Same(declared, offered core.Capability) bool {
 	declared.Type = offered.Type
 	a, errA := json.Marshal(declared)
 	b, errB := json.Marshal(offered)

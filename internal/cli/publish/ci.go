@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/certs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/wire"
 )
 
@@ -44,8 +44,8 @@ func (o *publishOptions) asJob(ctx context.Context, c *wire.Client, p *parcel) (
 	}
 
 	p.job, err = c.ExchangeIdentity(ctx, wire.IdentityExchange{Server: p.name.String(), IDToken: identity})
-	if hub.KindOf(err) == hub.NotFound {
-		return nil, hub.Errorf(hub.Unauthenticated, "the hub at %s does not support trusted publishing", c.Base()).WithHint("set MCPM_TOKEN to an API key")
+	if core.KindOf(err) == core.NotFound {
+		return nil, core.Errorf(core.Unauthenticated, "the hub at %s does not support trusted publishing", c.Base()).WithHint("set MCPM_TOKEN to an API key")
 	}
 
 	if err != nil {
@@ -67,7 +67,7 @@ func (o *publishOptions) identityToken(ctx context.Context, audience string) (st
 	}
 
 	if have := audienceOf(token); !strings.EqualFold(strings.TrimSuffix(have, "/"), audience) {
-		return "", hub.Errorf(hub.Unauthenticated, "%s has the audience %.200q, but the hub is %s", idTokenVariable, have, audience).
+		return "", core.Errorf(core.Unauthenticated, "%s has the audience %.200q, but the hub is %s", idTokenVariable, have, audience).
 			WithHint("request the token with aud: %s", audience)
 	}
 
@@ -97,7 +97,7 @@ func audienceOf(token string) string {
 
 // actionsToken asks GitHub Actions for an identity token.
 func (o *publishOptions) actionsToken(ctx context.Context, audience string) (string, error) {
-	failed := hub.Errorf(hub.Unauthenticated, "cannot get an identity token from GitHub Actions").WithHint("give the job the permission id-token: write")
+	failed := core.Errorf(core.Unauthenticated, "cannot get an identity token from GitHub Actions").WithHint("give the job the permission id-token: write")
 
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/bundle"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -121,9 +121,9 @@ func (o *initOptions) takeOver(m *manifest.Manifest) {
 		"repository": func(m *manifest.Manifest) { m.Repository = about.Repository },
 	}
 
-	keywords, more := hub.First(about.Keywords, manifest.MaxKeywords)
+	keywords, more := core.First(about.Keywords, manifest.MaxKeywords)
 	if changes["keywords"] = func(m *manifest.Manifest) { m.Keywords = keywords }; more > 0 {
-		o.IO.Warnf("left out %s of %s, because mcp.json allows %d", hub.Plural(more, "keyword"), o.found.File, manifest.MaxKeywords)
+		o.IO.Warnf("left out %s of %s, because mcp.json allows %d", core.Plural(more, "keyword"), o.found.File, manifest.MaxKeywords)
 	}
 
 	if icon := project.Icon(o.Dir); icon != "" {
@@ -143,7 +143,7 @@ func (o *initOptions) takeOver(m *manifest.Manifest) {
 	m.Servers["default"] = spec
 
 	problems := func(m *manifest.Manifest) int {
-		return len(slices.DeleteFunc(m.Validate(manifest.ForPublish), func(i hub.Issue) bool { return i.Severity != hub.SeverityError }))
+		return len(slices.DeleteFunc(m.Validate(manifest.ForPublish), func(i core.Issue) bool { return i.Severity != core.SeverityError }))
 	}
 
 	for _, field := range slices.Sorted(maps.Keys(changes)) {

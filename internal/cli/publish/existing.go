@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -51,12 +51,12 @@ func mergeInto(old []byte, m *manifest.Manifest) ([]byte, error) {
 func prepend(old, text []byte) ([]byte, error) {
 	old, err := input.Text(old)
 	if err != nil {
-		return nil, hub.Errorf(hub.Malformed, "%s %v", install.ManifestFile, err)
+		return nil, core.Errorf(core.Malformed, "%s %v", install.ManifestFile, err)
 	}
 
 	root, err := input.JSON(old)
 	if err != nil {
-		return nil, hub.Errorf(hub.Malformed, "%v", err)
+		return nil, core.Errorf(core.Malformed, "%v", err)
 	}
 
 	members := bytes.TrimSuffix(bytes.TrimPrefix(text, []byte("{")), []byte("\n}\n"))

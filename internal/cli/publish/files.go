@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/bundle"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest/missing"
 	"github.com/mcphub/mcphub/internal/project"
@@ -117,14 +117,14 @@ func (o *publishOptions) secretAllowed(file string) bool {
 
 // haveSecrets refuses files that look like secrets.
 func haveSecrets(secrets []bundle.Secret) error {
-	e := install.Refused("%s in the files to publish", hub.Plural(len(secrets), "secret"))
+	e := install.Refused("%s in the files to publish", core.Plural(len(secrets), "secret"))
 	for _, s := range secrets {
 		at := s.File
 		if s.Line > 0 {
 			at = fmt.Sprintf("%s line %d", s.File, s.Line)
 		}
 
-		e.Issues = append(e.Issues, hub.Issue{Message: fmt.Sprintf("%s: %s %s", at, s.Rule, s.Redacted)})
+		e.Issues = append(e.Issues, core.Issue{Message: fmt.Sprintf("%s: %s %s", at, s.Rule, s.Redacted)})
 	}
 
 	return e.WithHint("add the files to .mcpmignore; for a file that has no secret: mcpm publish --allow-secret FILE")

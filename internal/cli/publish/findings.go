@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/wire"
 )
@@ -23,7 +23,7 @@ func (o *publishOptions) tellScan(ctx context.Context, c *wire.Client, p *parcel
 
 	s, err := c.Security(ctx, string(p.name), p.manifest.Version)
 	if err != nil {
-		if hub.KindOf(err) != hub.NotFound { // older hubs do not scan
+		if core.KindOf(err) != core.NotFound { // older hubs do not scan
 			o.IO.Warnf("could not get the result of the scan: %v; to see it, run mcpm info %s", err, p.name)
 		}
 

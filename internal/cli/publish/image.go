@@ -10,7 +10,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/bundle"
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages/images"
 	"github.com/mcphub/mcphub/internal/report"
@@ -33,7 +33,7 @@ func imageEntry(m *manifest.Manifest) (string, bool, error) {
 	}
 
 	if len(keys) > 1 {
-		return "", false, app.Usage("\"runtime\": \"docker\" supports one command, but mcp.json has %s", hub.List(keys)).
+		return "", false, app.Usage("\"runtime\": \"docker\" supports one command, but mcp.json has %s", core.List(keys)).
 			WithHint("remove all but one")
 	}
 
@@ -100,7 +100,7 @@ func (o *publishOptions) make(ctx context.Context, p *parcel, r images.Recipe) (
 
 	client, err := o.Packages().Engine()
 	if err != nil {
-		return hub.Errorf(hub.Unavailable, "the Dockerfile needs a container engine: %v", err).
+		return core.Errorf(core.Unavailable, "the Dockerfile needs a container engine: %v", err).
 			WithHint("start Docker or Podman, or ignore the Dockerfile: mcpm publish --assemble").WithCause(err)
 	}
 	defer client.Close()

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -105,7 +105,7 @@ func (o *initOptions) run(ctx context.Context) error {
 	}
 
 	if served && !o.force && !o.dryRun {
-		return hub.Errorf(hub.Exists, "%s already exists", p.Manifest()).
+		return core.Errorf(core.Exists, "%s already exists", p.Manifest()).
 			WithHint("to replace it: mcpm init --force; to update its tools: mcpm init --probe")
 	}
 
@@ -163,13 +163,13 @@ func (o *initOptions) write(p install.Project, old []byte, m *manifest.Manifest)
 	}
 
 	if err := checkManifestText(text); err != nil {
-		var e *hub.Error
+		var e *core.Error
 		if errors.As(err, &e) { // the file does not exist yet, so it has no lines
 			for i := range e.Issues {
 				e.Issues[i].Line = 0
 			}
 
-			return hub.Errorf(e.Kind, "the mcp.json would be invalid and was not created").WithIssues(e.Issues).WithHint("use other values; see mcpm init --help")
+			return core.Errorf(e.Kind, "the mcp.json would be invalid and was not created").WithIssues(e.Issues).WithHint("use other values; see mcpm init --help")
 		}
 
 		return err
@@ -339,20 +339,20 @@ func checkManifestText(text []byte) error {
 }
 
 // findErrors combines the errors in a manifest into one.
-func findErrors(issues []hub.Issue) error {
-	if !hub.HasErrors(issues) {
+func findErrors(issues []core.Issue) error {
+	if !core.HasErrors(issues) {
 		return nil
 	}
 
-	var bad []hub.Issue
+	var bad []core.Issue
 
 	for _, i := range issues {
-		if i.Severity == hub.SeverityError {
+		if i.Severity == core.SeverityError {
 			bad = append(bad, i)
 		}
 	}
 
-	return app.Usage("mcp.json has %s", hub.Plural(len(bad), "error")).WithIssues(bad).WithHint("correct the file and try again")
+	return app.Usage("mcp.json has %s", core.Plural(len(bad), "error")).WithIssues(bad).WithHint("correct the file and try again")
 }
 
 // splitCommand splits a command at spaces, except inside quotes. It uses no shell.

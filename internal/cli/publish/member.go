@@ -6,7 +6,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest/workspace"
 )
@@ -45,20 +45,20 @@ func (o *initOptions) member() error {
 
 	rel = filepath.ToSlash(rel)
 	if m == nil || !workspace.Matches(m.Workspaces, rel) {
-		return hub.Errorf(hub.Invalid, "%s does not match \"workspaces\" in %s", rel, w.Root.Manifest()).
+		return core.Errorf(core.Invalid, "%s does not match \"workspaces\" in %s", rel, w.Root.Manifest()).
 			WithHint("use another directory, or add %q to \"workspaces\"", rel)
 	}
 
 	root, err := os.OpenRoot(w.Root.Dir) // links cannot lead out of it
 	if err != nil {
-		return hub.Errorf(hub.NotFound, "%v", err)
+		return core.Errorf(core.NotFound, "%v", err)
 	}
 	defer root.Close()
 
 	if info, err := root.Stat(rel); err == nil && !info.IsDir() {
-		return hub.Errorf(hub.Exists, "%s is a file", rel).WithHint("use another directory")
+		return core.Errorf(core.Exists, "%s is a file", rel).WithHint("use another directory")
 	} else if err != nil && !os.IsNotExist(err) {
-		return hub.Errorf(hub.Invalid, "%s cannot be used: %v", rel, err)
+		return core.Errorf(core.Invalid, "%s cannot be used: %v", rel, err)
 	}
 
 	o.Dir = filepath.Join(w.Root.Dir, filepath.FromSlash(rel))

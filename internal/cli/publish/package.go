@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/snippet"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -53,7 +53,7 @@ func (o *initOptions) useLatest(ctx context.Context, p *model.Package) error {
 		return nil
 	}
 
-	offer, err := o.Packages().Offer(ctx, hub.Name(p.RegistryType+":"+p.Identifier))
+	offer, err := o.Packages().Offer(ctx, core.Name(p.RegistryType+":"+p.Identifier))
 	if err == nil {
 		p.Version = offer.DistTags["latest"]
 	}

@@ -7,8 +7,8 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/permissions"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -19,7 +19,7 @@ import (
 
 // ask starts the server, and adds its capabilities to the manifest.
 func (o *initOptions) ask(ctx context.Context, p install.Project, m *manifest.Manifest) error {
-	name, err := hub.ParseName(m.Name)
+	name, err := core.ParseName(m.Name)
 	if err != nil {
 		return err
 	}
@@ -41,7 +41,7 @@ func (o *initOptions) ask(ctx context.Context, p install.Project, m *manifest.Ma
 }
 
 // inspect starts the server, and returns the entry that was started and its capabilities.
-func (o *initOptions) inspect(ctx context.Context, p install.Project, name hub.Name, m *manifest.Manifest) (key string, r *gateway.Report, err error) {
+func (o *initOptions) inspect(ctx context.Context, p install.Project, name core.Name, m *manifest.Manifest) (key string, r *gateway.Report, err error) {
 	options, err := o.prepare(ctx, p, m)
 	if err != nil {
 		return "", nil, err
@@ -58,7 +58,7 @@ func (o *initOptions) inspect(ctx context.Context, p install.Project, name hub.N
 			names, set = append(names, x.Name), append(set, x.Name+"=...")
 		}
 
-		e := app.Usage("the server needs %s to start", hub.List(names))
+		e := app.Usage("the server needs %s to start", core.List(names))
 		if !fromEnvironment(names, values.InputsOf(m, l.Spec)) {
 			return "", nil, e.WithHint("%s", launcher.HowToGive(p, name, m, l.Spec, names))
 		}
@@ -121,14 +121,14 @@ func fromEnvironment(names []string, inputs []values.Input) bool {
 func (o *initOptions) told(p install.Project, m *manifest.Manifest) {
 	o.IO.Printf("%s %s\n", o.IO.Green("+"), p.Manifest())
 
-	counts := map[hub.CapabilityType]int{}
+	counts := map[core.CapabilityType]int{}
 	for _, c := range manifest.CapabilitiesOf(m) {
 		counts[c.Type]++
 	}
 
 	if len(counts) > 0 {
-		o.IO.Notef("Added %s, %s, and %s.\n", hub.Plural(counts[hub.Tool], "tool"),
-			hub.Plural(counts[hub.Resource], "resource"), hub.Plural(counts[hub.Prompt], "prompt"))
+		o.IO.Notef("Added %s, %s, and %s.\n", core.Plural(counts[core.Tool], "tool"),
+			core.Plural(counts[core.Resource], "resource"), core.Plural(counts[core.Prompt], "prompt"))
 	}
 
 	var values []string
@@ -149,7 +149,7 @@ func (o *initOptions) told(p install.Project, m *manifest.Manifest) {
 			where += ` and "environmentVariables"`
 		}
 
-		o.IO.Notef("Users must set %s. To add descriptions, or change which values are required or secret, edit %s in the file.\n", hub.List(values), where)
+		o.IO.Notef("Users must set %s. To add descriptions, or change which values are required or secret, edit %s in the file.\n", core.List(values), where)
 	}
 
 	if m.Permissions != nil && o.described == nil {

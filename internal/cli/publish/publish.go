@@ -12,10 +12,10 @@ import (
 	"github.com/mcphub/mcphub/internal/bundle"
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
 	"github.com/mcphub/mcphub/internal/install"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages/images"
 	"github.com/mcphub/mcphub/internal/project"
@@ -83,17 +83,17 @@ func NewPublish(a *app.App) *cobra.Command {
 // parcel is a version to publish.
 type parcel struct {
 	project   install.Project
-	name      hub.Name
+	name      core.Name
 	manifest  *manifest.Manifest
 	canonical []byte
 	replaced  []byte // the published mcp.json, if it differs from the local one
 	files     []bundle.File
 	archive   *os.File // the bundle, or nil
-	bundle    hub.Bundle
+	bundle    core.Bundle
 	packer    *project.Packer
 	packages  int                // locked dependencies
 	installed *project.Installed // for the test, or nil
-	warnings  []hub.Issue
+	warnings  []core.Issue
 	job       *wire.JobToken // from trusted publishing, or nil
 	there     bool           // the hub already has this version
 
@@ -115,7 +115,7 @@ func (p *parcel) close() {
 
 // run publishes the server in this directory, or the selected workspace members. It stops at the first error.
 func (o *publishOptions) run(ctx context.Context) error {
-	if o.access != "" && !slices.Contains(hub.Visibilities, hub.Visibility(o.access)) {
+	if o.access != "" && !slices.Contains(core.Visibilities, core.Visibility(o.access)) {
 		return app.Usage("%q is not a visibility", o.access).WithHint("use --access public, internal or private")
 	}
 
@@ -202,7 +202,7 @@ func (o *publishOptions) one(ctx context.Context) error {
 		return err
 	}
 
-	if err := o.conclude(ctx, c, p, pub); err != nil || pub.State == hub.InReview || p.job != nil {
+	if err := o.conclude(ctx, c, p, pub); err != nil || pub.State == core.InReview || p.job != nil {
 		return err // the hub sets the tag of the upload
 	}
 
@@ -238,15 +238,15 @@ func (o *publishOptions) prepare(ctx context.Context, p *parcel) (err error) {
 	}
 
 	if p.packages > 0 {
-		o.step("dependencies", "%s, locked", hub.Plural(p.packages, "package"))
+		o.step("dependencies", "%s, locked", core.Plural(p.packages, "package"))
 	}
 
 	if p.archive != nil {
-		o.step("bundle", "%s, %s, %s", hub.Plural(len(p.files), "file"), size(p.bundle.Size), p.bundle.Integrity[:20]+"...")
+		o.step("bundle", "%s, %s, %s", core.Plural(len(p.files), "file"), size(p.bundle.Size), p.bundle.Integrity[:20]+"...")
 	}
 
 	if p.image != nil {
-		o.step("image", "%s, %s, %s", hub.Plural(len(p.files), "file"), strings.Join(p.image.Platforms, " and "), p.image.Digest[:19]+"...")
+		o.step("image", "%s, %s, %s", core.Plural(len(p.files), "file"), strings.Join(p.image.Platforms, " and "), p.image.Digest[:19]+"...")
 	} else if p.reference != "" {
 		o.step("image", "%s", p.reference)
 	}
@@ -264,7 +264,7 @@ func (o *publishOptions) prepare(ctx context.Context, p *parcel) (err error) {
 	}
 
 	if !p.manifest.HasCommand() {
-		o.step("page", "%s, %s", hub.Plural(len(p.files), "file"), size(p.bundle.Size))
+		o.step("page", "%s, %s", core.Plural(len(p.files), "file"), size(p.bundle.Size))
 	}
 
 	return project.CheckIcons(p.manifest, p.files)
@@ -288,7 +288,7 @@ func (o *publishOptions) read() (*parcel, error) {
 	}
 
 	if text == nil {
-		return nil, hub.Errorf(hub.NotFound, "no mcp.json found in %s or its parent directories", o.Dir).WithHint("mcpm init")
+		return nil, core.Errorf(core.NotFound, "no mcp.json found in %s or its parent directories", o.Dir).WithHint("mcpm init")
 	}
 
 	written := text
@@ -317,7 +317,7 @@ func (o *publishOptions) read() (*parcel, error) {
 	}
 
 	for _, i := range issues {
-		if i.Severity == hub.SeverityWarning {
+		if i.Severity == core.SeverityWarning {
 			p.warnings = append(p.warnings, i)
 
 			line := ""
@@ -329,7 +329,7 @@ func (o *publishOptions) read() (*parcel, error) {
 		}
 	}
 
-	if p.name, err = hub.ParseName(m.Name); err != nil {
+	if p.name, err = core.ParseName(m.Name); err != nil {
 		return nil, err
 	}
 
@@ -339,12 +339,12 @@ func (o *publishOptions) read() (*parcel, error) {
 	return p, o.checkTag(p)
 }
 
-func countWarnings(w []hub.Issue) string {
+func countWarnings(w []core.Issue) string {
 	if len(w) == 0 {
 		return ""
 	}
 
-	return ", " + hub.Plural(len(w), "warning")
+	return ", " + core.Plural(len(w), "warning")
 }
 
 func size(n int64) string {

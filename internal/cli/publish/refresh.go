@@ -7,7 +7,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/permissions"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/edit"
@@ -28,11 +28,11 @@ func (o *initOptions) refresh(ctx context.Context, p install.Project, text []byt
 	}
 
 	if len(m.Servers) == 0 {
-		return hub.Errorf(hub.NotFound, "%s does not define how to start the server", p.Manifest()).
+		return core.Errorf(core.NotFound, "%s does not define how to start the server", p.Manifest()).
 			WithHint("add it under \"servers\", or create a new file: mcpm init --force")
 	}
 
-	name, _ := hub.ParseMirrorName(m.Name) // the name is optional here
+	name, _ := core.ParseMirrorName(m.Name) // the name is optional here
 
 	key, r, err := o.inspect(ctx, p, name, m)
 	if err != nil {
@@ -87,7 +87,7 @@ func declare(text []byte, key string, was, is *manifest.Capabilities) ([]byte, e
 
 	for _, l := range []struct {
 		name    string
-		was, is []hub.Capability
+		was, is []core.Capability
 	}{{"tools", was.Tools, is.Tools}, {"resources", was.Resources, is.Resources}, {"prompts", was.Prompts, is.Prompts}} {
 		if len(l.was)+len(l.is) == 0 {
 			continue
@@ -96,7 +96,7 @@ func declare(text []byte, key string, was, is *manifest.Capabilities) ([]byte, e
 		items := make([]edit.Item, len(l.is))
 		for i, c := range l.is {
 			items[i] = edit.Item{Name: c.Name, Value: c}
-			if slices.ContainsFunc(l.was, func(d hub.Capability) bool { return permissions.Same(d, c) }) {
+			if slices.ContainsFunc(l.was, func(d core.Capability) bool { return permissions.Same(d, c) }) {
 				items[i].Value = nil
 			}
 		}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/permissions"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/project"
 	"github.com/mcphub/mcphub/internal/report"
@@ -28,7 +28,7 @@ func (o *publishOptions) compareVersions(p *parcel) {
 
 // checkWithHub refuses a version that needs servers that its users could not install, and shows what changed.
 func (o *publishOptions) checkWithHub(ctx context.Context, c *wire.Client, p *parcel) error {
-	specs, _ := hub.ParseSpecs(p.manifest.Dependencies) // validated with the manifest
+	specs, _ := core.ParseSpecs(p.manifest.Dependencies) // validated with the manifest
 
 	for _, spec := range specs {
 		rng, err := resolve.ParseRange(spec.Range)
@@ -37,8 +37,8 @@ func (o *publishOptions) checkWithHub(ctx context.Context, c *wire.Client, p *pa
 		}
 
 		offer, err := o.Versions(nil).Offer(ctx, spec.Name)
-		if hub.KindOf(err) == hub.NotFound || err == nil && len(resolve.Matching(offer, rng)) == 0 {
-			return app.No(hub.Errorf(hub.Invalid, "%s needs %s %s, which the hub does not have", p.name, spec.Name, spec.Range).
+		if core.KindOf(err) == core.NotFound || err == nil && len(resolve.Matching(offer, rng)) == 0 {
+			return app.No(core.Errorf(core.Invalid, "%s needs %s %s, which the hub does not have", p.name, spec.Name, spec.Range).
 				WithHint("publish it first, or correct \"dependencies\" in mcp.json"))
 		}
 	}
@@ -69,7 +69,7 @@ func (o *publishOptions) since(ctx context.Context, c *wire.Client, p *parcel) {
 	kept := manifest.CapabilitiesOf(p.manifest)
 
 	for _, c := range manifest.CapabilitiesOf(old) {
-		if len(removed) < 5 && !slices.ContainsFunc(kept, func(now hub.Capability) bool { return now.Type == c.Type && now.Name == c.Name }) {
+		if len(removed) < 5 && !slices.ContainsFunc(kept, func(now core.Capability) bool { return now.Type == c.Type && now.Name == c.Name }) {
 			removed = append(removed, "the "+string(c.Type)+" "+c.Name)
 		}
 	}
@@ -99,6 +99,6 @@ func (o *publishOptions) since(ctx context.Context, c *wire.Client, p *parcel) {
 	o.step("since "+was, "%s (suggested: %s version)", strings.Join(parts, ", "), fits)
 
 	if rng, err := resolve.ParseRange("^" + was); err == nil && removed != nil && rng.Fits(p.manifest.Version, nil) {
-		o.IO.Warnf("%s removes %s, but projects with ^%s get it as a compatible update; consider a new major version", p.manifest.Version, report.Clean(hub.List(removed)), was)
+		o.IO.Warnf("%s removes %s, but projects with ^%s get it as a compatible update; consider a new major version", p.manifest.Version, report.Clean(core.List(removed)), was)
 	}
 }

@@ -9,8 +9,8 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/permissions"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/project"
@@ -22,7 +22,7 @@ import (
 // at all, it is published with a warning. It skips remote servers that declare no tools, because there is nothing to start
 // or compare.
 func (o *publishOptions) tools(ctx context.Context, p *parcel, m *manifest.Manifest) error {
-	declared := slices.ContainsFunc(manifest.CapabilitiesOf(m), func(c hub.Capability) bool { return c.Type == hub.Tool })
+	declared := slices.ContainsFunc(manifest.CapabilitiesOf(m), func(c core.Capability) bool { return c.Type == core.Tool })
 	if o.noTest || !declared && len(permissions.Remote(m)) > 0 {
 		return nil
 	}
@@ -33,8 +33,8 @@ func (o *publishOptions) tools(ctx context.Context, p *parcel, m *manifest.Manif
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case r.refused != nil:
-		return app.No(hub.Errorf(hub.Invalid, "the server starts with your rights, but not in the sandbox of its users").
-			WithIssues([]hub.Issue{{Message: report.Clean(reason(r.refused))}}).
+		return app.No(core.Errorf(core.Invalid, "the server starts with your rights, but not in the sandbox of its users").
+			WithIssues([]core.Issue{{Message: report.Clean(reason(r.refused))}}).
 			WithHint("add what it needs to \"permissions\" in mcp.json; to find out what: mcpm link . && mcpm run --learn %s", p.name))
 	case err != nil && declared:
 		o.IO.Warnf("the tools were not compared with mcp.json, because the server did not start: %s", reason(err))
@@ -50,7 +50,7 @@ func (o *publishOptions) tools(ctx context.Context, p *parcel, m *manifest.Manif
 			in = " -C " + report.Quote(p.project.Dir)
 		}
 
-		return app.No(hub.Errorf(hub.Invalid, "the tools of the server do not match mcp.json; the guard would block them").
+		return app.No(core.Errorf(core.Invalid, "the tools of the server do not match mcp.json; the guard would block them").
 			WithIssues(r.wrong).WithHint("to update mcp.json: mcpm init --probe%s; to skip this check: mcpm publish --no-test", in))
 	}
 
@@ -59,9 +59,9 @@ func (o *publishOptions) tools(ctx context.Context, p *parcel, m *manifest.Manif
 
 // tested is the result of a start.
 type tested struct {
-	wrong   []hub.Issue // differences between its tools and mcp.json
-	where   string      // " in the sandbox", or ""
-	refused error       // of the start in the sandbox, if only that failed
+	wrong   []core.Issue // differences between its tools and mcp.json
+	where   string       // " in the sandbox", or ""
+	refused error        // of the start in the sandbox, if only that failed
 }
 
 // test installs the packed server and starts it.
@@ -105,7 +105,7 @@ func (o *publishOptions) test(ctx context.Context, p *parcel, m *manifest.Manife
 		return r, err
 	}
 
-	if hub.KindOf(confined) == hub.Unavailable {
+	if core.KindOf(confined) == core.Unavailable {
 		r.refused = confined
 	} else { // this machine lacks the sandbox, or a permitted path
 		o.IO.Warnf("the server was tested without the sandbox: %s", reason(confined))
@@ -117,7 +117,7 @@ func (o *publishOptions) test(ctx context.Context, p *parcel, m *manifest.Manife
 // reason returns an error on one line, with the first line of the server's output if it exited.
 func reason(err error) string {
 	text := err.Error()
-	if e := (*hub.Error)(nil); errors.As(err, &e) && len(e.Issues) > 0 {
+	if e := (*core.Error)(nil); errors.As(err, &e) && len(e.Issues) > 0 {
 		first := e.Issues[0].Message
 		if cause := e.Err; (cause == nil || cause.Error() != first) && !strings.Contains(text, first) { // the server's own words
 			text += " (" + first + ")"
@@ -128,7 +128,7 @@ func reason(err error) string {
 }
 
 // compare starts the server and returns the differences between its tools and mcp.json.
-func (o *publishOptions) compare(ctx context.Context, p *parcel, m *manifest.Manifest, options launcher.Options) ([]hub.Issue, error) {
+func (o *publishOptions) compare(ctx context.Context, p *parcel, m *manifest.Manifest, options launcher.Options) ([]core.Issue, error) {
 	ctx, cancel := context.WithTimeout(ctx, launcher.StartTime)
 	defer cancel()
 
@@ -145,7 +145,7 @@ func (o *publishOptions) compare(ctx context.Context, p *parcel, m *manifest.Man
 			names = append(names, x.Name)
 		}
 
-		return nil, app.Usage("it needs %s", hub.List(names))
+		return nil, app.Usage("it needs %s", core.List(names))
 	}
 
 	r, err := gateway.Inspect(ctx, l.Server, o.HTTP, "mcpm", app.Version)
@@ -153,11 +153,11 @@ func (o *publishOptions) compare(ctx context.Context, p *parcel, m *manifest.Man
 		return nil, (&launcher.Installed{Bundle: p.project.Dir, Packed: options.Packed}).StartError(l.Server, err)
 	}
 
-	var wrong []hub.Issue
+	var wrong []core.Issue
 
 	for _, d := range permissions.Mismatches(manifest.CapabilitiesOf(&manifest.Manifest{Servers: map[string]manifest.ServerSpec{l.Key: l.Spec}}), r.Capabilities) {
-		if d.Type == hub.Tool {
-			wrong = append(wrong, hub.Issue{Severity: hub.SeverityError, Message: d.Name + ": " + d.Text})
+		if d.Type == core.Tool {
+			wrong = append(wrong, core.Issue{Severity: core.SeverityError, Message: d.Name + ": " + d.Text})
 		}
 	}
 

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/scan"
@@ -29,7 +29,7 @@ func (o *publishOptions) upload(ctx context.Context, c *wire.Client, p *parcel) 
 
 	sum := sha256.Sum256([]byte(content))
 
-	u := wire.Upload{Name: string(p.name), Manifest: p.canonical, Key: hex.EncodeToString(sum[:16]), Stage: o.stage, Visibility: hub.Visibility(o.access)}
+	u := wire.Upload{Name: string(p.name), Manifest: p.canonical, Key: hex.EncodeToString(sum[:16]), Stage: o.stage, Visibility: core.Visibility(o.access)}
 	if o.tag != "latest" {
 		u.Tag = o.tag
 	}
@@ -48,11 +48,11 @@ func (o *publishOptions) upload(ctx context.Context, c *wire.Client, p *parcel) 
 	}
 
 	pub, err := c.Publish(ctx, u)
-	if hub.KindOf(err) == hub.Unauthenticated {
-		return nil, hub.Errorf(hub.Unauthenticated, "sign in to %s to publish", c.Base()).WithHint("mcpm login").WithCause(err)
+	if core.KindOf(err) == core.Unauthenticated {
+		return nil, core.Errorf(core.Unauthenticated, "sign in to %s to publish", c.Base()).WithHint("mcpm login").WithCause(err)
 	}
 
-	if err == nil && pub.State == hub.InReview { // this can be the stored answer to an earlier upload
+	if err == nil && pub.State == core.InReview { // this can be the stored answer to an earlier upload
 		return c.Publication(ctx, string(p.name), p.manifest.Version)
 	}
 
@@ -66,21 +66,21 @@ func (o *publishOptions) checkSupport(ctx context.Context, c *wire.Client) error
 	switch {
 	case o.stage:
 		flag = "--stage"
-	case o.access == "" || o.access == string(hub.Public):
+	case o.access == "" || o.access == string(core.Public):
 		return nil
 	}
 
 	has, err := c.Publishing(ctx)
-	if hub.KindOf(err) == hub.NotFound || err == nil && (!has.Staging || o.access != "" && !slices.Contains(has.Visibilities, hub.Visibility(o.access))) {
-		return app.No(hub.Errorf(hub.Conflict, "the hub at %s does not support %s, so nothing was uploaded", c.Base(), flag).WithHint("ask its operator to update mcphub"))
+	if core.KindOf(err) == core.NotFound || err == nil && (!has.Staging || o.access != "" && !slices.Contains(has.Visibilities, core.Visibility(o.access))) {
+		return app.No(core.Errorf(core.Conflict, "the hub at %s does not support %s, so nothing was uploaded", c.Base(), flag).WithHint("ask its operator to update mcphub"))
 	}
 
 	return err
 }
 
 // stageWords are the labels of the stages.
-var stageWords = map[hub.State]string{
-	hub.Submitted: "uploading", hub.Validating: "validating", hub.Scanning: "scanning", hub.InReview: "review",
+var stageWords = map[core.State]string{
+	core.Submitted: "uploading", core.Validating: "validating", core.Scanning: "scanning", core.InReview: "review",
 }
 
 // follow prints each stage when it ends, until the version is published, rejected, or in review.
@@ -107,7 +107,7 @@ func (o *publishOptions) follow(ctx context.Context, c *wire.Client, p *parcel, 
 		}
 
 		if time.Now().After(deadline) {
-			return nil, hub.Errorf(hub.Unavailable, "%s %s is still %s after %s", p.name, p.manifest.Version, app.StateWord(pub.State), o.timeout).
+			return nil, core.Errorf(core.Unavailable, "%s %s is still %s after %s", p.name, p.manifest.Version, app.StateWord(pub.State), o.timeout).
 				WithHint("the hub continues the checks; to follow them, run mcpm publish again. If it has no worker, %s/readyz says so", c.Base())
 		}
 
@@ -132,8 +132,8 @@ func (o *publishOptions) conclude(ctx context.Context, c *wire.Client, p *parcel
 		o.published = append(o.published, publishedJSON{pub, security})
 	}
 
-	if pub.State == hub.Rejected {
-		return app.No(hub.Errorf(hub.Invalid, "%s %s was rejected: %s", p.name, p.manifest.Version, cmp.Or(pub.Message, "no reason given")).
+	if pub.State == core.Rejected {
+		return app.No(core.Errorf(core.Invalid, "%s %s was rejected: %s", p.name, p.manifest.Version, cmp.Or(pub.Message, "no reason given")).
 			WithHint("correct the problem and publish again; a rejected version does not use up its number"))
 	}
 

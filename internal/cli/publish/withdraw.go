@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/resolve"
@@ -43,7 +43,7 @@ func (o *withdrawOptions) said(words []string) error {
 }
 
 // withdraw changes the state of versions after the user agrees.
-func (o *withdrawOptions) withdraw(ctx context.Context, name hub.Name, versions []string, verb, effect string) error {
+func (o *withdrawOptions) withdraw(ctx context.Context, name core.Name, versions []string, verb, effect string) error {
 	c, err := o.ClientFor(name)
 	if err != nil {
 		return err
@@ -100,7 +100,7 @@ func (o *withdrawOptions) withdraw(ctx context.Context, name hub.Name, versions 
 }
 
 // restore publishes the versions in a range again that are in a state. It harms no user, so it does not ask.
-func (o *withdrawOptions) restore(ctx context.Context, r app.Ref, from hub.State) error {
+func (o *withdrawOptions) restore(ctx context.Context, r app.Ref, from core.State) error {
 	c, err := o.ClientFor(r.Name)
 	if err != nil {
 		return err
@@ -118,7 +118,7 @@ func (o *withdrawOptions) restore(ctx context.Context, r app.Ref, from hub.State
 			continue
 		}
 
-		got := &wire.Version{Name: r.Name.String(), Version: v.Version, State: hub.Published}
+		got := &wire.Version{Name: r.Name.String(), Version: v.Version, State: core.Published}
 		if !o.dryRun {
 			if got, err = c.Restore(ctx, string(r.Name), v.Version); err != nil {
 				return err
@@ -129,14 +129,14 @@ func (o *withdrawOptions) restore(ctx context.Context, r app.Ref, from hub.State
 	}
 
 	if len(done) == 0 {
-		return hub.Errorf(hub.NotFound, "no %s version of %s matches %q", from, r.Name, r.Rng.String()).WithHint("mcpm info %s --versions", r.Name)
+		return core.Errorf(core.NotFound, "no %s version of %s matches %q", from, r.Name, r.Rng.String()).WithHint("mcpm info %s --versions", r.Name)
 	}
 
 	return o.tell(r.Name, done)
 }
 
 // tell prints the versions in their new state.
-func (o *withdrawOptions) tell(name hub.Name, done []*wire.Version) error {
+func (o *withdrawOptions) tell(name core.Name, done []*wire.Version) error {
 	if o.JSON {
 		app.PrintJSON(o.IO, map[string]any{"dryRun": o.dryRun, "versions": done})
 		return nil
@@ -189,7 +189,7 @@ func (o *withdrawOptions) deprecate(ctx context.Context) error {
 	}
 
 	if o.undo {
-		return o.restore(ctx, r, hub.Deprecated)
+		return o.restore(ctx, r, core.Deprecated)
 	}
 
 	if o.Message == "" {
@@ -197,7 +197,7 @@ func (o *withdrawOptions) deprecate(ctx context.Context) error {
 	}
 
 	if o.Replacement != "" {
-		n, err := hub.ParseMirrorName(input.Pasted(o.Replacement))
+		n, err := core.ParseMirrorName(input.Pasted(o.Replacement))
 		if err != nil {
 			return err
 		}
@@ -222,7 +222,7 @@ func (o *withdrawOptions) matching(ctx context.Context, r app.Ref) ([]string, er
 
 	versions := resolve.Matching(offer, r.Rng)
 	if len(versions) == 0 {
-		return nil, hub.Errorf(hub.NotFound, "no published version of %s matches %q", r.Name, r.Rng.String()).
+		return nil, core.Errorf(core.NotFound, "no published version of %s matches %q", r.Name, r.Rng.String()).
 			WithHint("mcpm info %s --versions", r.Name)
 	}
 
@@ -249,7 +249,7 @@ func NewYank(a *app.App) *cobra.Command {
 
 			if o.undo {
 				r, _ := app.ParseRef(args[0]) // parsed above
-				return o.restore(c.Context(), r, hub.Yanked)
+				return o.restore(c.Context(), r, core.Yanked)
 			}
 
 			o.Yank = true

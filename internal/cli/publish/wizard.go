@@ -6,7 +6,7 @@ import (
 
 	"charm.land/huh/v2"
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // wizard asks for the values, with guesses as defaults.
@@ -44,9 +44,9 @@ func (o *initOptions) wizard(ctx context.Context) error {
 	form := huh.NewForm(
 		huh.NewGroup(
 			huh.NewInput().Title("Name").Description("@scope/name; the scope is your account name").Value(&o.name).
-				Validate(func(s string) error { _, err := hub.ParseName(s); return err }),
+				Validate(func(s string) error { _, err := core.ParseName(s); return err }),
 			huh.NewInput().Title("Version").Value(&o.version).
-				Validate(func(s string) error { _, err := hub.ParseVersion(s); return err }),
+				Validate(func(s string) error { _, err := core.ParseVersion(s); return err }),
 			huh.NewInput().Title("Description").Description("what the server does, in one sentence").Value(&o.description),
 			huh.NewInput().Title("License").Description("an SPDX identifier such as MIT (optional)").Value(&o.license),
 		),

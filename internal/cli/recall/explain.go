@@ -13,8 +13,8 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/guardcmd"
 	"github.com/mcphub/mcphub/internal/cli/permissions"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/guard/audit"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
@@ -23,7 +23,7 @@ import (
 func Count(findings []local.Finding) string {
 	var parts []string
 
-	for _, risk := range slices.Backward(hub.Risks) {
+	for _, risk := range slices.Backward(core.Risks) {
 		n := 0
 
 		for i := range findings {
@@ -64,10 +64,10 @@ func Why(f *local.Finding) string {
 
 // Explain returns the error about a recalled server: why it must not run, what it had access to on this machine, and what to do.
 func Explain(a *app.App, in *launcher.Installed, recalls []local.Finding) error {
-	e := hub.Errorf(app.RecalledKind, "%s %s was recalled: %s", in.Name, in.Version(), Why(&recalls[0]))
+	e := core.Errorf(app.RecalledKind, "%s %s was recalled: %s", in.Name, in.Version(), Why(&recalls[0]))
 
 	add := func(label, text string) {
-		e.Issues = append(e.Issues, hub.Issue{Message: fmt.Sprintf("%-12s %s", label, text)})
+		e.Issues = append(e.Issues, core.Issue{Message: fmt.Sprintf("%-12s %s", label, text)})
 	}
 
 	for i := 1; i < min(len(recalls), 4); i++ {
@@ -223,6 +223,6 @@ func activity(a *app.App, in *launcher.Installed) string {
 
 	const minute = "2006-01-02 15:04"
 
-	return fmt.Sprintf("%s from %s to %s, %d refused%s", hub.Plural(calls, "call"), first.Local().Format(minute), last.Local().Format(minute), refused,
-		app.Join(": ", hub.Some(most, 5)))
+	return fmt.Sprintf("%s from %s to %s, %d refused%s", core.Plural(calls, "call"), first.Local().Format(minute), last.Local().Format(minute), refused,
+		app.Join(": ", core.Some(most, 5)))
 }

@@ -9,12 +9,12 @@ import (
 
 	"github.com/mcphub/mcphub/internal/advisory/local"
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 )
 
 // Servers are entries of a lockfile by their names in it.
-type Servers = map[hub.Name]*install.Locked
+type Servers = map[core.Name]*install.Locked
 
 // Known is what the hubs say about locked servers.
 type Known struct {
@@ -103,12 +103,12 @@ func (k *Known) Refuse(hint string) error {
 		return nil
 	}
 
-	issues := []hub.Issue{{Message: "details      " + recalls[0].Page()}}
+	issues := []core.Issue{{Message: "details      " + recalls[0].Page()}}
 	for i := range recalls[1:] {
-		issues = append(issues, hub.Issue{Message: "also         " + Sentence(&recalls[1+i])})
+		issues = append(issues, core.Issue{Message: "also         " + Sentence(&recalls[1+i])})
 	}
 
-	return hub.Errorf(app.RecalledKind, "%s", Sentence(&recalls[0])).WithIssues(issues).WithHint("%s", hint)
+	return core.Errorf(app.RecalledKind, "%s", Sentence(&recalls[0])).WithIssues(issues).WithHint("%s", hint)
 }
 
 // Admit is Look for a command that must not go on with a recalled server. It warns if recalls may be missing.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/advisory/local"
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/report"
 )
@@ -239,7 +239,7 @@ func (g *Gate) start(kept local.Kept) bool {
 		err := r.Refresh(ctx)
 
 		_ = kept.Change(func(s *local.State) error { // otherwise it is asked again soon
-			s.Answered, s.Slow = err == nil || hub.KindOf(err) == hub.NotFound, ctx.Err() != nil || time.Since(began) > startWait
+			s.Answered, s.Slow = err == nil || core.KindOf(err) == core.NotFound, ctx.Err() != nil || time.Since(began) > startWait
 			return nil
 		})
 	})
@@ -271,7 +271,7 @@ func (g *Gate) Watch(in *launcher.Installed, stop func(error)) {
 	g.work.Go(func() {
 		seen := ""
 
-		for pause := startWait; hub.Sleep(g.ctx, pause) == nil; pause = WatchEvery {
+		for pause := startWait; core.Sleep(g.ctx, pause) == nil; pause = WatchEvery {
 			stamp := g.Stamp()
 			if stamp == seen {
 				continue

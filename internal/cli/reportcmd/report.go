@@ -8,7 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/bundle"
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/wire"
 	"github.com/spf13/cobra"
@@ -41,7 +41,7 @@ func send(ctx context.Context, a *app.App, arg, message, abuse string) error {
 		return install.Refused("the message seems to contain a secret").WithHint("remove it, and send the report again")
 	}
 
-	name, r := ref.Name, wire.NewReport{Kind: string(hub.ReportProblem), Message: message, Platform: runtime.GOOS + "/" + runtime.GOARCH}
+	name, r := ref.Name, wire.NewReport{Kind: string(core.ReportProblem), Message: message, Platform: runtime.GOOS + "/" + runtime.GOARCH}
 
 	if in, err := a.Launcher().Find(name, false); err == nil && in.Locked != nil {
 		name, r.Version = in.Locked.Of(name), in.Locked.Version

@@ -6,7 +6,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/recall"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // refuseRecalls fails if a rollback would bring back a recalled version or package. What stays as it is does not count.
@@ -14,7 +14,7 @@ func (b *back) refuseRecalls(ctx context.Context, a *app.App) error {
 	changed := recall.Servers{}
 
 	for name, e := range b.lock.Servers {
-		if now := b.now.Servers[name]; now == nil || now.Version != e.Version || !bytes.Equal(hub.JSON(now.Artifacts), hub.JSON(e.Artifacts)) {
+		if now := b.now.Servers[name]; now == nil || now.Version != e.Version || !bytes.Equal(core.JSON(now.Artifacts), core.JSON(e.Artifacts)) {
 			changed[name] = e
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/install/history"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -18,9 +18,9 @@ import (
 type restored struct {
 	project install.Project
 	files   history.Member
-	direct  []hub.Name            // the servers in it
-	local   map[hub.Name]hub.Spec // the workspace members in it
-	name    hub.Name              // its own
+	direct  []core.Name             // the servers in it
+	local   map[core.Name]core.Spec // the workspace members in it
+	name    core.Name               // its own
 }
 
 // read reads the mcp.json files of a generation. Members that were added later stay as they are.
@@ -30,13 +30,13 @@ func (b *back) read() error {
 		if files.Manifest != nil {
 			m, _, err := manifest.Parse([]byte(*files.Manifest))
 			if err != nil {
-				return hub.Errorf(hub.KindOf(err), "cannot restore the mcp.json of generation %d: %v", b.to.Number, err)
+				return core.Errorf(core.KindOf(err), "cannot restore the mcp.json of generation %d: %v", b.to.Number, err)
 			}
 
-			deps, _ := hub.ParseSpecs(m.DevDependencies, m.Dependencies) // invalid specs were never installed
-			deps, r.local = workspace.Split(deps)                        // members are linked
+			deps, _ := core.ParseSpecs(m.DevDependencies, m.Dependencies) // invalid specs were never installed
+			deps, r.local = workspace.Split(deps)                         // members are linked
 			r.direct = slices.SortedFunc(maps.Keys(deps), app.CompareNames)
-			r.name, _ = hub.ParseMirrorName(m.Name) // without a name, it cannot be a dependency
+			r.name, _ = core.ParseMirrorName(m.Name) // without a name, it cannot be a dependency
 		}
 
 		b.parts = append(b.parts, r)
@@ -48,7 +48,7 @@ func (b *back) read() error {
 	}
 	for _, dir := range slices.Sorted(maps.Keys(b.to.Members)) {
 		if !filepath.IsLocal(filepath.FromSlash(dir)) {
-			return hub.Errorf(hub.Integrity, "cannot restore generation %d: %.80q is not a member", b.to.Number, dir)
+			return core.Errorf(core.Integrity, "cannot restore generation %d: %.80q is not a member", b.to.Number, dir)
 		}
 
 		p := install.Project{Dir: filepath.Join(b.project.Dir, filepath.FromSlash(dir)), Root: b.project.Dir}
@@ -84,7 +84,7 @@ func (b *back) files() []file {
 func (f file) write() error {
 	if f.text == nil {
 		if err := os.Remove(f.path); err != nil && !os.IsNotExist(err) { // its content is in the history now
-			return hub.Errorf(hub.Forbidden, "%v", err)
+			return core.Errorf(core.Forbidden, "%v", err)
 		}
 
 		return nil
@@ -100,13 +100,13 @@ func (f file) write() error {
 // memberLink uses the member in dir as a server. If dir is "", it removes the link.
 type memberLink struct {
 	project install.Project
-	name    hub.Name
+	name    core.Name
 	dir     string
 }
 
 // links returns the links to remove and to add. Links from mcpm link stay.
 func (b *back) links() []memberLink {
-	dirs := map[hub.Name]string{}
+	dirs := map[core.Name]string{}
 
 	for _, r := range b.parts {
 		if r.name != "" {
@@ -123,7 +123,7 @@ func (b *back) links() []memberLink {
 		}
 
 		if m != nil {
-			now, _ := hub.ParseSpecs(m.DevDependencies, m.Dependencies) // invalid specs were never linked
+			now, _ := core.ParseSpecs(m.DevDependencies, m.Dependencies) // invalid specs were never linked
 
 			_, local := workspace.Split(now)
 			for _, id := range slices.SortedFunc(maps.Keys(local), app.CompareNames) {

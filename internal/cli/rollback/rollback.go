@@ -14,7 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/hostcmd"
 	"github.com/mcphub/mcphub/internal/cli/term"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/install/history"
 	"github.com/mcphub/mcphub/internal/install/projectlock"
@@ -180,14 +180,14 @@ type back struct {
 
 // change is a server that differs. A version is "" if the server is missing.
 type change struct {
-	name     hub.Name
+	name     core.Name
 	from, to string
 }
 
 // compare compares the current files with those of a generation, without changing them.
 func (o *rollbackOptions) compare(p install.Project, to *history.Generation) (*back, error) {
 	now, _, err := install.ReadLockfileSides(p.Lock())
-	if hub.KindOf(err) == hub.Invalid { // it is about to be replaced, and the history keeps it
+	if core.KindOf(err) == core.Invalid { // it is about to be replaced, and the history keeps it
 		now, err = install.NewLockfile(), nil
 	}
 
@@ -198,7 +198,7 @@ func (o *rollbackOptions) compare(p install.Project, to *history.Generation) (*b
 	b := &back{project: p, to: to, now: now, lock: install.NewLockfile()}
 	if to.Lock != nil {
 		if b.lock, _, err = install.ParseLockfileSides([]byte(*to.Lock)); err != nil {
-			return nil, hub.Errorf(hub.Integrity, "cannot restore the lockfile of generation %d: %v", to.Number, err)
+			return nil, core.Errorf(core.Integrity, "cannot restore the lockfile of generation %d: %v", to.Number, err)
 		}
 	}
 	if err := b.read(); err != nil {
@@ -341,11 +341,11 @@ func (b *back) done(last bool) string {
 
 	switch {
 	case !last:
-		return fmt.Sprintf("Restored generation %d (%s).", b.to.Number, hub.Plural(len(b.lock.Servers), "server"))
+		return fmt.Sprintf("Restored generation %d (%s).", b.to.Number, core.Plural(len(b.lock.Servers), "server"))
 	case len(changes) == 0:
 		return "Undid the last change to mcp.json and mcpm-lock.json."
 	case len(changes) > 1:
-		return fmt.Sprintf("Undid the last change to %s.", hub.Plural(len(changes), "server"))
+		return fmt.Sprintf("Undid the last change to %s.", core.Plural(len(changes), "server"))
 	}
 
 	switch c := changes[0]; {

@@ -17,8 +17,8 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/recall"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/spf13/cobra"
@@ -112,7 +112,7 @@ func (o *runOptions) run(ctx context.Context) error {
 	defer end(nil)
 
 	switch err := gate.Admit(in); {
-	case o.recalled && hub.KindOf(err) == app.RecalledKind:
+	case o.recalled && core.KindOf(err) == app.RecalledKind:
 		o.IO.Warnf("%v", err)
 	case err != nil:
 		return err
@@ -121,7 +121,7 @@ func (o *runOptions) run(ctx context.Context) error {
 	}
 
 	err = o.start(used, ctx, in)
-	if cause := context.Cause(used); hub.KindOf(cause) == app.RecalledKind {
+	if cause := context.Cause(used); core.KindOf(cause) == app.RecalledKind {
 		return cause
 	}
 

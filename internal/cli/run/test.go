@@ -12,8 +12,8 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/recall"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
 	"github.com/mcphub/mcphub/internal/cli/workspaces"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/launcher"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -160,7 +160,7 @@ func (o *testOptions) one(ctx context.Context) error {
 	bar.Done()
 
 	if err = in.StartError(l.Server, err); err != nil {
-		if hub.KindOf(err) == hub.Unavailable { // a negative test result
+		if core.KindOf(err) == core.Unavailable { // a negative test result
 			return app.No(err)
 		}
 
@@ -191,7 +191,7 @@ func (o *testOptions) show(ans testAnswer) {
 		return
 	}
 
-	counts := map[hub.CapabilityType]int{}
+	counts := map[core.CapabilityType]int{}
 	for _, c := range ans.Server.Capabilities {
 		counts[c.Type]++
 	}
@@ -199,7 +199,7 @@ func (o *testOptions) show(ans testAnswer) {
 	o.IO.Printf("%s\n", o.IO.Accent(report.Clean(strings.TrimSpace(ans.Name+" "+ans.Version))))
 	o.IO.Fact("server", "%s", strings.TrimSpace(ans.Server.Name+" "+ans.Server.Version))
 	o.IO.Fact("protocol", "%s, ready after %d ms", ans.Server.Protocol, ans.Millis)
-	o.IO.Fact("offers", "%s, %s, %s", hub.Plural(counts[hub.Tool], "tool"), hub.Plural(counts[hub.Resource], "resource"), hub.Plural(counts[hub.Prompt], "prompt"))
+	o.IO.Fact("offers", "%s, %s, %s", core.Plural(counts[core.Tool], "tool"), core.Plural(counts[core.Resource], "resource"), core.Plural(counts[core.Prompt], "prompt"))
 
 	for _, d := range ans.Differences {
 		mark := o.IO.Yellow("~")
@@ -220,7 +220,7 @@ func (o *testOptions) show(ans testAnswer) {
 	case ans.OK:
 		o.IO.Notef("The server matches its manifest.\n")
 	default:
-		o.IO.Notef("%s from the manifest.\n", hub.Plural(len(ans.Differences), "difference"))
+		o.IO.Notef("%s from the manifest.\n", core.Plural(len(ans.Differences), "difference"))
 	}
 }
 
@@ -258,11 +258,11 @@ func (o *testOptions) target(ctx context.Context) (*launcher.Installed, error) {
 	}
 
 	if m == nil || len(m.Servers) == 0 {
-		return nil, hub.Errorf(hub.NotFound, "this directory has no mcp.json that describes a server").
+		return nil, core.Errorf(core.NotFound, "this directory has no mcp.json that describes a server").
 			WithHint("to test an installed server: mcpm test NAME; to describe your own: mcpm init")
 	}
 
-	name, _ := hub.ParseMirrorName(m.Name) // unpublished projects can have no name
+	name, _ := core.ParseMirrorName(m.Name) // unpublished projects can have no name
 
 	in := &launcher.Installed{Name: name, Project: p, Manifest: m, Bundle: p.Dir}
 

@@ -13,7 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/recall"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/safehttp"
@@ -52,7 +52,7 @@ func New(a *app.App) *cobra.Command {
 }
 
 func (o *options) run(ctx context.Context, arg string) error {
-	level, err := hub.ParseRisk(o.level)
+	level, err := core.ParseRisk(o.level)
 	if err = cmp.Or(err, checks.Known(o.only)); err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func (o *options) run(ctx context.Context, arg string) error {
 
 	o.IO.Notef("Failed: the scan is incomplete: %s.\n", why)
 
-	return app.Silent(app.CodeOf(hub.Errorf(hub.Unavailable, "incomplete")))
+	return app.Silent(app.CodeOf(core.Errorf(core.Unavailable, "incomplete")))
 }
 
 func (o *options) show(r *scan.Report) error {
@@ -115,7 +115,7 @@ func (o *options) show(r *scan.Report) error {
 	case o.JSON:
 		app.PrintJSON(o.IO, scan.Scored{Report: r, Score: score})
 	default:
-		return r.Print(o.IO.Out, score, scan.Style{Wrap: o.IO.Wrap, Paint: func(r hub.Risk, text string) string {
+		return r.Print(o.IO.Out, score, scan.Style{Wrap: o.IO.Wrap, Paint: func(r core.Risk, text string) string {
 			return []func(string) string{o.IO.Dim, o.IO.Dim, o.IO.Yellow, o.IO.Red, o.IO.Red}[r.Rank()](text)
 		}})
 	}
@@ -135,10 +135,10 @@ func (o *options) subject(ctx context.Context, p *prepare.Preparer, arg string) 
 	}
 
 	if filepath.IsAbs(arg) || strings.HasPrefix(arg, ".") {
-		return nil, hub.Errorf(hub.NotFound, "%s is not a directory", arg)
+		return nil, core.Errorf(core.NotFound, "%s is not a directory", arg)
 	}
 
-	if hub.Name(arg).Unlisted() {
+	if core.Name(arg).Unlisted() {
 		ref, err := app.ParseAsked(arg)
 		if err != nil {
 			return nil, err
@@ -157,7 +157,7 @@ func (o *options) subject(ctx context.Context, p *prepare.Preparer, arg string) 
 	in, err := o.Launcher().Find(ref.Name, o.global)
 
 	switch {
-	case ref.Given || hub.KindOf(err) == hub.NotFound:
+	case ref.Given || core.KindOf(err) == core.NotFound:
 		return o.download(ctx, ref)
 	case err != nil:
 		return nil, err
@@ -177,7 +177,7 @@ func (o *options) download(ctx context.Context, ref app.Ref) (*prepare.Subject, 
 		return nil, err
 	}
 
-	if kind, _ := ref.Name.Package(); slices.Contains([]string{hub.NPMPackage, hub.PyPIPackage, hub.OCIPackage, hub.RemotePackage}, kind) {
+	if kind, _ := ref.Name.Package(); slices.Contains([]string{core.NPMPackage, core.PyPIPackage, core.OCIPackage, core.RemotePackage}, kind) {
 		m, err := manifest.Draft(ref.Name, version)
 		return &prepare.Subject{Manifest: m}, err
 	}

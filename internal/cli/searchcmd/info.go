@@ -11,7 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/permissions"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
 	"github.com/mcphub/mcphub/internal/cli/term"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages"
@@ -70,9 +70,9 @@ func (o *infoOptions) run(ctx context.Context) error {
 	}
 
 	s, err := c.Server(ctx, string(r.Name))
-	if hub.KindOf(err) == hub.Unavailable {
+	if core.KindOf(err) == core.Unavailable {
 		if in, e := o.Launcher().Find(r.Name, false); e == nil {
-			return hub.Errorf(hub.Unavailable, "%s", err.Error()).WithHint("for details of the installed version: mcpm info --offline %s", in.Name).WithCause(err)
+			return core.Errorf(core.Unavailable, "%s", err.Error()).WithHint("for details of the installed version: mcpm info --offline %s", in.Name).WithCause(err)
 		}
 	}
 
@@ -82,8 +82,8 @@ func (o *infoOptions) run(ctx context.Context) error {
 
 	if r.Given {
 		v, err := o.Versions(nil).Find(ctx, r.Name, r.Rng)
-		if hub.KindOf(err) == hub.Conflict { // there are no dependencies here, so it means that the version is missing
-			return hub.Errorf(hub.NotFound, "%s does not exist", o.arg).WithHint("mcpm info %s --versions", r.Name)
+		if core.KindOf(err) == core.Conflict { // there are no dependencies here, so it means that the version is missing
+			return core.Errorf(core.NotFound, "%s does not exist", o.arg).WithHint("mcpm info %s --versions", r.Name)
 		}
 
 		if err != nil {
@@ -111,7 +111,7 @@ func (o *infoOptions) run(ctx context.Context) error {
 		}{s, o.security})
 	case o.readme:
 		if s.LatestVersion == nil || s.LatestVersion.Readme == "" {
-			return hub.Errorf(hub.NotFound, "%s has no readme", r.Name)
+			return core.Errorf(core.NotFound, "%s has no readme", r.Name)
 		}
 
 		for line := range strings.Lines(s.LatestVersion.Readme) {
@@ -136,7 +136,7 @@ func describeVersion(s *wire.ServerDetail) {
 	s.Keywords, s.Categories, s.Icon = f.Keywords, f.Categories, f.Icon
 }
 
-func (o *infoOptions) listVersions(ctx context.Context, c *wire.Client, name hub.Name) error {
+func (o *infoOptions) listVersions(ctx context.Context, c *wire.Client, name core.Name) error {
 	list, err := c.Versions(ctx, string(name))
 	if err != nil {
 		return o.Versions(nil).NotFound(err, name)
@@ -194,7 +194,7 @@ func (o *infoOptions) show(s *wire.ServerDetail, registry string) {
 	o.about(s.Title, name, s.Description)
 
 	if v := s.LatestVersion; v != nil {
-		if v.State != hub.Published {
+		if v.State != core.Published {
 			o.IO.Fact("state", "%s", app.StateWord(v.State)+app.Join(": ", v.Message)+app.Join("; use ", v.Replacement))
 		}
 
@@ -249,7 +249,7 @@ func (o *infoOptions) show(s *wire.ServerDetail, registry string) {
 		if err := packages.StartableIn(about); err != nil {
 			o.IO.Printf("\n  %s\n", o.IO.Yellow(o.IO.Wrap("mcpm cannot install it: "+err.Error(), 2)))
 
-			if he := (*hub.Error)(nil); errors.As(err, &he) && he.Hint != "" {
+			if he := (*core.Error)(nil); errors.As(err, &he) && he.Hint != "" {
 				o.IO.Notef("\n%s\n", he.Hint)
 			}
 
@@ -271,8 +271,8 @@ func tagList(tags map[string]string) string {
 	return strings.Join(out, ", ")
 }
 
-func (o *infoOptions) capabilities(list []hub.Capability) {
-	for _, kind := range []hub.CapabilityType{hub.Tool, hub.Resource, hub.Prompt} {
+func (o *infoOptions) capabilities(list []core.Capability) {
+	for _, kind := range []core.CapabilityType{core.Tool, core.Resource, core.Prompt} {
 		t := term.Table{Flex: []int{1}, Indent: 4, Colors: []func(string) string{o.IO.Accent, nil}}
 
 		for _, c := range list {
@@ -287,7 +287,7 @@ func (o *infoOptions) capabilities(list []hub.Capability) {
 		}
 
 		if t.Len() > 0 {
-			o.IO.Printf("\n  %s\n", hub.Plural(t.Len(), string(kind)))
+			o.IO.Printf("\n  %s\n", core.Plural(t.Len(), string(kind)))
 			t.Print(o.IO)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/cli/permissions"
 	"github.com/mcphub/mcphub/internal/cli/serverref"
 	"github.com/mcphub/mcphub/internal/cli/term"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/report"
@@ -25,7 +25,7 @@ type keptJSON struct {
 	Project      string             `json:"project"`
 	Manifest     *manifest.Manifest `json:"manifest"`
 	Artifacts    []install.Artifact `json:"artifacts,omitempty"`
-	Capabilities []hub.Capability   `json:"capabilities"`
+	Capabilities []core.Capability  `json:"capabilities"`
 	Asks         []permissions.Ask  `json:"asks"`
 }
 
@@ -43,11 +43,11 @@ func (o *infoOptions) kept() error {
 	}
 
 	if r.Given && !r.Rng.Fits(in.Version(), nil) {
-		return hub.Errorf(hub.NotFound, "%s %s is installed; details of other versions are on the hub", r.Name, in.Version()).WithHint("run it again without --offline")
+		return core.Errorf(core.NotFound, "%s %s is installed; details of other versions are on the hub", r.Name, in.Version()).WithHint("run it again without --offline")
 	}
 
 	if o.readme || o.versions {
-		return hub.Errorf(hub.Unavailable, "the readme and the list of versions are on the hub").WithHint("run it again without --offline")
+		return core.Errorf(core.Unavailable, "the readme and the list of versions are on the hub").WithHint("run it again without --offline")
 	}
 
 	m, label := in.Manifest, r.Name.String()
@@ -59,7 +59,7 @@ func (o *infoOptions) kept() error {
 
 	caps := manifest.CapabilitiesOf(m)
 	if o.JSON {
-		ans := keptJSON{Name: r.Name.String(), Project: in.Project.Dir, Manifest: m, Capabilities: append([]hub.Capability{}, caps...), Asks: append([]permissions.Ask{}, permissions.Of(m)...)}
+		ans := keptJSON{Name: r.Name.String(), Project: in.Project.Dir, Manifest: m, Capabilities: append([]core.Capability{}, caps...), Asks: append([]permissions.Ask{}, permissions.Of(m)...)}
 		if in.Locked == nil {
 			ans.Linked = in.Bundle
 		} else {
@@ -99,7 +99,7 @@ func (o *infoOptions) kept() error {
 
 // needs prints the dependencies of a server.
 func (o *infoOptions) needs(m *manifest.Manifest) {
-	specs, _ := hub.ParseSpecs(m.Dependencies) // invalid ones are reported when the manifest is checked
+	specs, _ := core.ParseSpecs(m.Dependencies) // invalid ones are reported when the manifest is checked
 	if len(specs) == 0 {
 		return
 	}
@@ -115,7 +115,7 @@ func (o *infoOptions) needs(m *manifest.Manifest) {
 		t.Row(label, specs[id].Range)
 	}
 
-	o.IO.Printf("\n  Depends on %s:\n", hub.Plural(t.Len(), "other server"))
+	o.IO.Printf("\n  Depends on %s:\n", core.Plural(t.Len(), "other server"))
 	t.Print(o.IO)
 }
 
@@ -138,7 +138,7 @@ func (o *infoOptions) about(title, name, description string) {
 	}
 
 	if description != "" {
-		o.IO.Printf("%s\n", o.IO.Wrap(report.Clean(hub.Plain(description)), 0))
+		o.IO.Printf("%s\n", o.IO.Wrap(report.Clean(core.Plain(description)), 0))
 	}
 
 	o.IO.Printf("\n")

@@ -9,7 +9,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/term"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/wire"
 	"github.com/spf13/cobra"
@@ -110,9 +110,9 @@ func (o *searchOptions) run(ctx context.Context) error {
 
 	switch {
 	case res.NextCursor != "":
-		o.IO.Notef("%d of %s. For more: %s\n", len(res.Servers), hub.Plural(int(res.Total), "result"), o.more(res))
+		o.IO.Notef("%d of %s. For more: %s\n", len(res.Servers), core.Plural(int(res.Total), "result"), o.more(res))
 	default:
-		o.IO.Notef("%s. For details: mcpm info NAME. To install: mcpm install NAME.\n", hub.Plural(len(res.Servers), "result"))
+		o.IO.Notef("%s. For details: mcpm info NAME. To install: mcpm install NAME.\n", core.Plural(len(res.Servers), "result"))
 	}
 
 	return nil
@@ -146,12 +146,12 @@ func (o *searchOptions) more(res *wire.SearchResult) string {
 
 // describe returns the description of a server on one line, shortened for a terminal.
 func (o *searchOptions) describe(s wire.Server) string {
-	text := hub.Plain(s.Description)
+	text := core.Plain(s.Description)
 	if text == "" {
 		text = s.Title
 	}
 
-	if s.State == hub.Deprecated {
+	if s.State == core.Deprecated {
 		text = "deprecated. " + text
 	}
 
@@ -167,7 +167,7 @@ func counted(n int, noun string) string {
 		return ""
 	}
 
-	return hub.Plural(n, noun)
+	return core.Plural(n, noun)
 }
 
 func scored(s wire.Server) string {
@@ -216,7 +216,7 @@ func (o *searchOptions) find(ctx context.Context) (*wire.SearchResult, error) {
 		}
 
 		if query.Cursor = res.NextCursor; query.Cursor == "" {
-			return nil, app.Usage("--page is %d, but the results have %s", o.page, hub.Plural(page, "page"))
+			return nil, app.Usage("--page is %d, but the results have %s", o.page, core.Plural(page, "page"))
 		}
 	}
 }

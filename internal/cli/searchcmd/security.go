@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/scan"
 )
 
@@ -24,14 +24,14 @@ func (o *infoOptions) showSecurity() {
 
 	o.IO.Fact("security", "%s", score)
 
-	counts := map[hub.Risk]int{}
+	counts := map[core.Risk]int{}
 	for _, f := range (&scan.Report{Results: s.Checks}).Findings() {
 		counts[f.Severity]++
 	}
 
 	var found []string
 
-	for _, risk := range []hub.Risk{hub.Critical, hub.High, hub.Medium, hub.Low} {
+	for _, risk := range []core.Risk{core.Critical, core.High, core.Medium, core.Low} {
 		if counts[risk] > 0 {
 			found = append(found, fmt.Sprint(counts[risk], " ", risk))
 		}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/report"
@@ -19,7 +19,7 @@ import (
 // server by the name of its package. It never uses a suggestion itself: anyone can give a server the name of another
 // one.
 func Meant(ctx context.Context, a *app.App, verb string, args []string, err error) error {
-	var unknown *hub.Error
+	var unknown *core.Error
 	if !errors.As(err, &unknown) || unknown.Subject == "" || a.Offline {
 		return err
 	}
@@ -33,7 +33,7 @@ func Meant(ctx context.Context, a *app.App, verb string, args []string, err erro
 	}
 
 	name, rng := cutRange(args[at])
-	core := hub.Nickname(name)
+	base := core.Nickname(name)
 
 	c, e := a.Client()
 	if e != nil {
@@ -43,13 +43,13 @@ func Meant(ctx context.Context, a *app.App, verb string, args []string, err erro
 	ctx, cancel := context.WithTimeout(ctx, hintTime)
 	defer cancel()
 
-	found, e := c.Search(ctx, wire.SearchQuery{Text: core, Limit: 20})
+	found, e := c.Search(ctx, wire.SearchQuery{Text: base, Limit: 20})
 	if e != nil {
 		return err // the hint is optional
 	}
 
-	names := called(core, found.Servers)
-	say := hub.Errorf(hub.KindOf(err), "%s", err.Error()).WithCause(err)
+	names := called(base, found.Servers)
+	say := core.Errorf(core.KindOf(err), "%s", err.Error()).WithCause(err)
 
 	switch len(names) {
 	case 0:
@@ -58,26 +58,26 @@ func Meant(ctx context.Context, a *app.App, verb string, args []string, err erro
 		return say.WithHint("did you mean mcpm %s %s?", verb, report.Quote(names[0]+rng))
 	}
 
-	return say.WithHint("use the full name: %s", hub.Some(names, 3))
+	return say.WithHint("use the full name: %s", core.Some(names, 3))
 }
 
 // hintTime is the time limit for finding suggestions.
 const hintTime = 2 * time.Second
 
 // called returns the servers with the same core name, or else with the most similar one.
-func called(core string, hits []wire.SearchHit) []string {
+func called(base string, hits []wire.SearchHit) []string {
 	by := map[string][]string{}
 
 	for _, h := range hits {
-		if n, err := hub.ParseMirrorName(h.Name); err == nil {
-			key := hub.Nickname(n.String())
+		if n, err := core.ParseMirrorName(h.Name); err == nil {
+			key := core.Nickname(n.String())
 			by[key] = append(by[key], n.String())
 		}
 	}
 
-	names := by[core]
+	names := by[base]
 	if names == nil {
-		names = by[jsonc.Nearest(core, slices.Collect(maps.Keys(by)))]
+		names = by[jsonc.Nearest(base, slices.Collect(maps.Keys(by)))]
 	}
 
 	slices.Sort(names)
@@ -108,7 +108,7 @@ func OtherHub(a *app.App, err error, global bool) error {
 
 	for _, name := range lock.Names() {
 		if at := lock.Servers[name].Registry; at != "" && at != s.Registry {
-			return hub.Errorf(hub.Unavailable, "%s", err.Error()).WithCause(err).
+			return core.Errorf(core.Unavailable, "%s", err.Error()).WithCause(err).
 				WithHint("mcpm-lock.json uses %s; if you trust this hub, set MCPM_REGISTRY, or \"registry\" in the project's .mcpmrc", report.Clean(at))
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/snippet"
@@ -36,7 +36,7 @@ func AcceptPasted(a *app.App, c *cobra.Command) {
 				return err
 			}
 
-			if installs && snippet.Is(args[i]) && !hub.Name(args[i]).Unlisted() {
+			if installs && snippet.Is(args[i]) && !core.Name(args[i]).Unlisted() {
 				break // the rest belongs to a pasted command
 			}
 		}
@@ -62,7 +62,7 @@ func pasted(a *app.App, c *cobra.Command, arg string, installs bool) (string, er
 	}
 
 	found, _ := snippet.Parse([]string{text}) // the command explains what is wrong
-	if len(found) == 1 && (found[0].Type == hub.NPMPackage || found[0].Type == hub.PyPIPackage) && !installs {
+	if len(found) == 1 && (found[0].Type == core.NPMPackage || found[0].Type == core.PyPIPackage) && !installs {
 		return found[0].Type + ":" + found[0].ID, nil
 	}
 
@@ -123,5 +123,5 @@ func sameHub(one, other string) bool {
 	b, errB := url.Parse(other)
 
 	return errA == nil && errB == nil && a.Path == b.Path &&
-		(strings.EqualFold(a.Host, b.Host) || hub.Loopback(a.Host) && hub.Loopback(b.Host) && a.Port() == b.Port())
+		(strings.EqualFold(a.Host, b.Host) || core.Loopback(a.Host) && core.Loopback(b.Host) && a.Port() == b.Port())
 }

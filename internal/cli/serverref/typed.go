@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/report"
@@ -27,7 +27,7 @@ func Installed(a *app.App, s string, global bool) (app.Ref, error) {
 	}
 
 	if base, _ := cutRange(s); canBeShort(base) {
-		e := hub.Errorf(hub.NotFound, "%q is not installed", report.Clean(base))
+		e := core.Errorf(core.NotFound, "%q is not installed", report.Clean(base))
 		if near := jsonc.Nearest(base, others); near != "" {
 			return app.Ref{}, e.WithHint("did you mean %s?", near)
 		}
@@ -60,9 +60,9 @@ func Known(a *app.App, s string) (app.Ref, error) {
 
 // meant is the installed server that an argument without a scope names.
 type meant struct {
-	name hub.Name // in the project, "" when it means nothing there
-	of   hub.Name // the server behind an alias
-	rng  string   // "@" and what was written after it
+	name core.Name // in the project, "" when it means nothing there
+	of   core.Name // the server behind an alias
+	rng  string    // "@" and what was written after it
 }
 
 // spelled finds the installed server for an argument without a scope. others are the names of installed servers, for
@@ -89,8 +89,8 @@ func spelled(a *app.App, s string, global bool) (full meant, others []string, er
 			return meant{}, nil, err
 		}
 
-		if of, ok := names[hub.Name(base)]; ok { // an alias
-			return meant{hub.Name(base), of, rng}, others, nil
+		if of, ok := names[core.Name(base)]; ok { // an alias
+			return meant{core.Name(base), of, rng}, others, nil
 		}
 
 		var fit []meant
@@ -111,7 +111,7 @@ func spelled(a *app.App, s string, global bool) (full meant, others []string, er
 				all = append(all, m.name.String())
 			}
 
-			return meant{}, nil, app.Usage("several installed servers are named %s: %s", report.Clean(base), hub.List(all)).WithHint("use the full name, such as %s", all[0])
+			return meant{}, nil, app.Usage("several installed servers are named %s: %s", report.Clean(base), core.List(all)).WithHint("use the full name, such as %s", all[0])
 		}
 	}
 
@@ -119,13 +119,13 @@ func spelled(a *app.App, s string, global bool) (full meant, others []string, er
 }
 
 // packageIs reports whether a server is a package with a name, such as excel-mcp-server, which the project calls excel.
-func packageIs(server hub.Name, name string) bool {
+func packageIs(server core.Name, name string) bool {
 	_, identifier := server.Package()
 	return identifier != "" && (string(server) == name || strings.EqualFold(identifier[strings.LastIndexByte(identifier, '/')+1:], name))
 }
 
 // namesIn returns the names of a project's locked and linked servers and its aliases, each with its server.
-func namesIn(h install.Home, p install.Project) (map[hub.Name]hub.Name, error) {
+func namesIn(h install.Home, p install.Project) (map[core.Name]core.Name, error) {
 	lock, err := install.ReadLock(p)
 	if err != nil {
 		return nil, err
@@ -136,13 +136,13 @@ func namesIn(h install.Home, p install.Project) (map[hub.Name]hub.Name, error) {
 		return nil, err
 	}
 
-	names := map[hub.Name]hub.Name{}
+	names := map[core.Name]core.Name{}
 	for n := range links {
 		names[n] = n
 	}
 
 	if m, _, err := install.ReadManifest(p); err == nil && m != nil { // commands that need mcp.json report errors in it
-		asked, _ := hub.ParseSpecs(m.DevDependencies, m.Dependencies)
+		asked, _ := core.ParseSpecs(m.DevDependencies, m.Dependencies)
 		for n, spec := range asked {
 			if n.IsAlias() {
 				names[n] = spec.Name
@@ -168,5 +168,5 @@ func cutRange(s string) (name, rng string) {
 
 // canBeShort reports whether an argument is a name without a scope, not a path or an incomplete name.
 func canBeShort(s string) bool {
-	return s != "" && len(s) <= app.MaxRef && (hub.Name(s).Unlisted() || !strings.ContainsAny(s, `/\`) && !strings.HasPrefix(s, "@") && !strings.HasPrefix(s, "."))
+	return s != "" && len(s) <= app.MaxRef && (core.Name(s).Unlisted() || !strings.ContainsAny(s, `/\`) && !strings.HasPrefix(s, "@") && !strings.HasPrefix(s, "."))
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/spf13/cobra"
@@ -24,9 +24,9 @@ func NewStats(a *app.App) *cobra.Command {
 	}
 }
 
-func nameOf(a *app.App, args []string) (hub.Name, error) {
+func nameOf(a *app.App, args []string) (core.Name, error) {
 	if len(args) > 0 {
-		return hub.ParseMirrorName(args[0])
+		return core.ParseMirrorName(args[0])
 	}
 
 	m, _, err := install.ReadManifest(install.FindProject(a.Dir))
@@ -38,7 +38,7 @@ func nameOf(a *app.App, args []string) (hub.Name, error) {
 		return "", app.Usage("this directory has no mcp.json that names a server").WithHint("mcpm stats NAME")
 	}
 
-	return hub.ParseMirrorName(m.Name)
+	return core.ParseMirrorName(m.Name)
 }
 
 func show(ctx context.Context, a *app.App, args []string) error {
@@ -53,8 +53,8 @@ func show(ctx context.Context, a *app.App, args []string) error {
 	}
 
 	f, err := c.Feedback(ctx, string(name))
-	if hub.KindOf(err) == hub.Unauthenticated {
-		return hub.Errorf(hub.Unauthenticated, "only the publisher of %s can see its reports, and you are not signed in", name).WithHint("mcpm login").WithCause(err)
+	if core.KindOf(err) == core.Unauthenticated {
+		return core.Errorf(core.Unauthenticated, "only the publisher of %s can see its reports, and you are not signed in", name).WithHint("mcpm login").WithCause(err)
 	}
 
 	if err != nil {
@@ -67,12 +67,12 @@ func show(ctx context.Context, a *app.App, args []string) error {
 	}
 
 	a.IO.Printf("%s\n", a.IO.Accent(report.Clean(f.Name)))
-	a.IO.Fact("downloads", "%s in the last %d days", hub.Thousands(f.Downloads), f.Days)
-	a.IO.Fact("installs", "%s by users who enable analytics", hub.Thousands(f.Installs))
+	a.IO.Fact("downloads", "%s in the last %d days", core.Thousands(f.Downloads), f.Days)
+	a.IO.Fact("installs", "%s by users who enable analytics", core.Thousands(f.Installs))
 	a.IO.Fact("reports", "%d%s", len(f.Reports), app.Join(". ", report.Clean(f.Notice)))
 
 	for _, r := range f.Reports {
-		if r.Kind == string(hub.ReportFailure) {
+		if r.Kind == string(core.ReportFailure) {
 			r.Message = "did not start after the installation"
 		}
 

@@ -8,7 +8,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	xterm "golang.org/x/term"
 )
@@ -84,7 +84,7 @@ func (t *IO) Secret(ctx context.Context, question string) (string, error) {
 
 		text, err := input.Text(a.text)
 		if err != nil {
-			return "", hub.Errorf(hub.Invalid, "the input %v", err).WithHint("set the terminal to UTF-8")
+			return "", core.Errorf(core.Invalid, "the input %v", err).WithHint("set the terminal to UTF-8")
 		}
 
 		return string(text), a.err
@@ -132,7 +132,7 @@ func (t *IO) line(ctx context.Context) (string, error) {
 func (t *IO) ReadSecret(limit int) (string, error) {
 	text, err := input.Secret(t.In, limit)
 	if err != nil {
-		return "", hub.Errorf(hub.Invalid, "the value on stdin %v", err).WithHint(input.SaveAsUTF8)
+		return "", core.Errorf(core.Invalid, "the value on stdin %v", err).WithHint(input.SaveAsUTF8)
 	}
 
 	return text, nil

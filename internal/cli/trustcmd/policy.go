@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/trust"
 	"github.com/mcphub/mcphub/internal/wire"
@@ -72,5 +72,5 @@ func exchange(ctx context.Context, a *app.App, namespace string, files []string)
 		return nil, err
 	}
 
-	return c.SetPolicy(ctx, namespace, hub.JSON(append([]*trust.Policy{}, policies...)))
+	return c.SetPolicy(ctx, namespace, core.JSON(append([]*trust.Policy{}, policies...)))
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/advisory/local"
 	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/cli/recall"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/install/projectlock"
 	"github.com/mcphub/mcphub/internal/verify"
@@ -115,7 +115,7 @@ func (r *repair) project(ctx context.Context, h install.Home, p install.Project)
 		}
 
 		r.Lockfiles = append(r.Lockfiles, p.Lock())
-		r.app.IO.Notef("Replaced %s in %s. If it is under version control, commit it.\n", hub.Plural(renewed, "proof"), p.Lock())
+		r.app.IO.Notef("Replaced %s in %s. If it is under version control, commit it.\n", core.Plural(renewed, "proof"), p.Lock())
 	}
 
 	known, err := recall.Look(ctx, r.app, ofHub)
@@ -131,9 +131,9 @@ func (r *repair) project(ctx context.Context, h install.Home, p install.Project)
 }
 
 // renew gives an entry a new proof if it needs one, and the hub still has exactly the locked files.
-func (r *repair) renew(ctx context.Context, p install.Project, id hub.Name, e *install.Locked) (changed bool, err error) {
+func (r *repair) renew(ctx context.Context, p install.Project, id core.Name, e *install.Locked) (changed bool, err error) {
 	if r.app.Offline {
-		return false, hub.Errorf(hub.Unavailable, "new proofs need the hub, and --offline is set")
+		return false, core.Errorf(core.Unavailable, "new proofs need the hub, and --offline is set")
 	}
 
 	c, err := r.app.ClientAt(r.Hub)
@@ -148,8 +148,8 @@ func (r *repair) renew(ctx context.Context, p install.Project, id hub.Name, e *i
 		update = fmt.Sprintf("mcpm install -g %s@latest", id)
 	}
 
-	switch k := hub.KindOf(err); {
-	case k == hub.NotFound || k == hub.Gone:
+	switch k := core.KindOf(err); {
+	case k == core.NotFound || k == core.Gone:
 		r.problem("%s: the hub no longer has %s %s, or you are not signed in. Ask its publisher to publish it again, and repeat mcpm trust reset. If the hub has another version, you can also run %s", p.Dir, id, e.Version, update)
 	case err != nil:
 		return false, err

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/trust"
@@ -48,7 +48,7 @@ func show(ctx context.Context, a *app.App) error {
 	}
 
 	root, err := a.TrustRoot(ctx, s.Registry, true)
-	if err != nil && hub.KindOf(err) != hub.NotFound {
+	if err != nil && core.KindOf(err) != core.NotFound {
 		return err
 	}
 
@@ -72,7 +72,7 @@ func show(ctx context.Context, a *app.App) error {
 
 	if head != nil {
 		status.Checkpoint = head.String()
-		rows = append(rows, [2]string{"checkpoint", hub.Count(head.Tree.N, "entry", "entries") + ", from " + trust.ShowTime(head.Time)})
+		rows = append(rows, [2]string{"checkpoint", core.Count(head.Tree.N, "entry", "entries") + ", from " + trust.ShowTime(head.Time)})
 	}
 
 	for i, p := range s.Policies {

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/wire"
@@ -158,7 +158,7 @@ func (w *Watch) End() {
 // Newer reports whether there is a newer release.
 func Newer(n install.News, version string) bool {
 	is, was := release(n.Version), release(version) // the file may contain anything
-	return is != "" && was != "" && hub.CompareVersions(is, time.Time{}, was, time.Time{}) > 0
+	return is != "" && was != "" && core.CompareVersions(is, time.Time{}, was, time.Time{}) > 0
 }
 
 // Text returns the notice.
@@ -204,7 +204,7 @@ func State(a *app.App, version string) string {
 
 // release returns a version number without "v", or "" if it is not a release.
 func release(s string) string {
-	v, err := hub.ParseVersion(strings.TrimPrefix(s, "v"))
+	v, err := core.ParseVersion(strings.TrimPrefix(s, "v"))
 	if err != nil || v.Prerelease() != "" {
 		return ""
 	}

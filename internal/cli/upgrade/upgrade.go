@@ -19,9 +19,9 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/download"
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 	"github.com/mcphub/mcphub/internal/resolve"
 	"github.com/mcphub/mcphub/internal/wire"
 	"github.com/spf13/cobra"
@@ -87,11 +87,11 @@ func (o *options) run(ctx context.Context) error {
 	}
 
 	if err != nil {
-		return hub.Errorf(hub.Unavailable, "cannot find the file of this program: %v", err)
+		return core.Errorf(core.Unavailable, "cannot find the file of this program: %v", err)
 	}
 
 	if by := owner(program, o.Getenv); by != nil {
-		return hub.Errorf(hub.Forbidden, "%s installed mcpm, and must upgrade it", by.name).WithHint("%s", by.command)
+		return core.Errorf(core.Forbidden, "%s installed mcpm, and must upgrade it", by.name).WithHint("%s", by.command)
 	}
 
 	s, err := o.Settings()
@@ -120,7 +120,7 @@ func (o *options) run(ctx context.Context) error {
 
 	file := release.Archive(runtime.GOOS, runtime.GOARCH)
 	if file == nil {
-		return hub.Errorf(hub.NotFound, "%s has no mcpm for %s on %s", s.Registry, runtime.GOOS, runtime.GOARCH)
+		return core.Errorf(core.NotFound, "%s has no mcpm for %s on %s", s.Registry, runtime.GOOS, runtime.GOARCH)
 	}
 
 	text, err := fetch(ctx, client, *file)
@@ -158,8 +158,8 @@ const (
 // offered returns the release of a hub.
 func offered(ctx context.Context, c *wire.Client) (*download.Release, error) {
 	text, err := read(ctx, c, download.SumsFile, maxSums)
-	if hub.KindOf(err) == hub.NotFound {
-		return nil, hub.Errorf(hub.NotFound, "%s offers no release of mcpm", c.Base()).WithHint("install a newer mcpm as you installed this one")
+	if core.KindOf(err) == core.NotFound {
+		return nil, core.Errorf(core.NotFound, "%s offers no release of mcpm", c.Base()).WithHint("install a newer mcpm as you installed this one")
 	}
 
 	if err != nil {
@@ -178,11 +178,11 @@ func read(ctx context.Context, c *wire.Client, name string, limit int64) ([]byte
 
 	text, err := io.ReadAll(io.LimitReader(body, limit+1))
 	if err != nil {
-		return nil, hub.Errorf(hub.Unavailable, "the download of %s was interrupted: %v", name, err).WithHint("try again")
+		return nil, core.Errorf(core.Unavailable, "the download of %s was interrupted: %v", name, err).WithHint("try again")
 	}
 
 	if int64(len(text)) > limit {
-		return nil, hub.Errorf(hub.TooLarge, "%s is larger than %d MB", name, limit>>20)
+		return nil, core.Errorf(core.TooLarge, "%s is larger than %d MB", name, limit>>20)
 	}
 
 	return text, nil
@@ -195,7 +195,7 @@ func fetch(ctx context.Context, c *wire.Client, file download.File) ([]byte, err
 	}
 
 	if sum := sha256.Sum256(text); hex.EncodeToString(sum[:]) != file.SHA256 {
-		return nil, hub.Errorf(hub.Integrity, "%s is damaged: its digest is not that of the hub's list", file.Name).WithHint("try again; if it happens again, tell the operator of the hub")
+		return nil, core.Errorf(core.Integrity, "%s is damaged: its digest is not that of the hub's list", file.Name).WithHint("try again; if it happens again, tell the operator of the hub")
 	}
 
 	return text, nil
@@ -204,7 +204,7 @@ func fetch(ctx context.Context, c *wire.Client, file download.File) ([]byte, err
 // unpack returns the program in an archive.
 func unpack(name string, text []byte) ([]byte, error) {
 	wrong := func(err error) error {
-		return hub.Errorf(hub.Malformed, "%s has no program: %v", name, err).WithHint("tell the operator of the hub")
+		return core.Errorf(core.Malformed, "%s has no program: %v", name, err).WithHint("tell the operator of the hub")
 	}
 
 	if strings.HasSuffix(name, ".zip") {
@@ -242,7 +242,7 @@ func unpack(name string, text []byte) ([]byte, error) {
 // replace puts a new program in the place of this one, after it has started once.
 func replace(ctx context.Context, program string, text []byte) error {
 	cannot := func(err error) error {
-		return hub.Errorf(hub.Forbidden, "cannot replace %s: %v", program, err).WithHint("run the command as the owner of the file, or install mcpm again")
+		return core.Errorf(core.Forbidden, "cannot replace %s: %v", program, err).WithHint("run the command as the owner of the file, or install mcpm again")
 	}
 
 	next := filepath.Join(filepath.Dir(program), ".new-"+filepath.Base(program)) // programs on Windows need their ending
@@ -252,7 +252,7 @@ func replace(ctx context.Context, program string, text []byte) error {
 	defer os.Remove(next) // no effect after renaming
 
 	if out, err := exec.CommandContext(ctx, next, "version").CombinedOutput(); err != nil {
-		return hub.Errorf(hub.Malformed, "the new mcpm does not start here, so this one stays: %v: %.200s", err, out)
+		return core.Errorf(core.Malformed, "the new mcpm does not start here, so this one stays: %v: %.200s", err, out)
 	}
 
 	if runtime.GOOS != "windows" {

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/workspace"
@@ -92,7 +92,7 @@ func (p *MemberFlags) Choose(a *app.App) ([]string, error) {
 	}
 
 	if len(dirs) == 0 {
-		return nil, hub.Errorf(hub.NotFound, "no members of %s match the filters", w.Root.Dir).WithHint("use a different pattern, or remove a !")
+		return nil, core.Errorf(core.NotFound, "no members of %s match the filters", w.Root.Dir).WithHint("use a different pattern, or remove a !")
 	}
 
 	return dirs, nil
@@ -141,7 +141,7 @@ func openWorkspace(root install.Project) (*Workspace, error) {
 	}
 
 	w := &Workspace{Root: root}
-	seen := map[hub.Name]string{}
+	seen := map[core.Name]string{}
 
 	for _, dir := range dirs {
 		m, _, err := install.ReadManifest(install.Project{Dir: filepath.Join(root.Dir, filepath.FromSlash(dir))})
@@ -154,9 +154,9 @@ func openWorkspace(root install.Project) (*Workspace, error) {
 		}
 
 		member := workspace.Member{Dir: dir, Version: m.Version, Needs: workspace.Needs(m)}
-		if n, err := hub.ParseMirrorName(m.Name); err == nil {
+		if n, err := core.ParseMirrorName(m.Name); err == nil {
 			if first, ok := seen[n]; ok {
-				return nil, hub.Errorf(hub.Conflict, "two members of the workspace are named %s: %s and %s", n, first, dir).WithHint("change \"name\" in one mcp.json")
+				return nil, core.Errorf(core.Conflict, "two members of the workspace are named %s: %s and %s", n, first, dir).WithHint("change \"name\" in one mcp.json")
 			}
 
 			member.Name, seen[n] = n, dir
@@ -204,8 +204,8 @@ func Unlocal(a *app.App, text []byte) ([]byte, error) {
 		dev  bool
 	}{{m.DevDependencies, true}, {m.Dependencies, false}} { // the second group wins
 		for _, key := range slices.Sorted(maps.Keys(group.deps)) {
-			spec, err := hub.ParseSpec(key, group.deps[key])
-			if _, local := hub.LocalRange(spec.Range); err != nil || !local {
+			spec, err := core.ParseSpec(key, group.deps[key])
+			if _, local := core.LocalRange(spec.Range); err != nil || !local {
 				continue // reported when the manifest is checked
 			}
 
@@ -215,7 +215,7 @@ func Unlocal(a *app.App, text []byte) ([]byte, error) {
 			}
 
 			if spec.Range, err = workspace.Real(spec.Range, on.Version); err != nil {
-				return nil, hub.Errorf(hub.KindOf(err), "%s, the member in %s: %s", spec.Name, on.Dir, err.Error()).WithCause(err)
+				return nil, core.Errorf(core.KindOf(err), "%s, the member in %s: %s", spec.Name, on.Dir, err.Error()).WithCause(err)
 			}
 
 			if text, err = manifest.SetDependency(text, key, spec.Value(), group.dev); err != nil {
@@ -228,8 +228,8 @@ func Unlocal(a *app.App, text []byte) ([]byte, error) {
 }
 
 // locals returns the directories of the members for "workspace:" ranges. It fails like Unlocal.
-func (w *Workspace) locals(local map[hub.Name]hub.Spec) (map[hub.Name]string, error) {
-	dirs := map[hub.Name]string{}
+func (w *Workspace) locals(local map[core.Name]core.Spec) (map[core.Name]string, error) {
+	dirs := map[core.Name]string{}
 
 	for _, id := range slices.SortedFunc(maps.Keys(local), app.CompareNames) {
 		on, err := w.member(local[id])
@@ -238,7 +238,7 @@ func (w *Workspace) locals(local map[hub.Name]hub.Spec) (map[hub.Name]string, er
 		}
 
 		if _, err := workspace.Real(local[id].Range, on.Version); err != nil {
-			return nil, hub.Errorf(hub.KindOf(err), "%s, the member in %s: %s", local[id].Name, on.Dir, err.Error()).WithCause(err)
+			return nil, core.Errorf(core.KindOf(err), "%s, the member in %s: %s", local[id].Name, on.Dir, err.Error()).WithCause(err)
 		}
 
 		dirs[id] = w.dir(on)
@@ -248,7 +248,7 @@ func (w *Workspace) locals(local map[hub.Name]hub.Spec) (map[hub.Name]string, er
 }
 
 // Link links members in place of the dependencies on them, like mcpm link, and reports whether that changed anything.
-func Link(a *app.App, p install.Project, dirs map[hub.Name]string) (bool, error) {
+func Link(a *app.App, p install.Project, dirs map[core.Name]string) (bool, error) {
 	h, err := a.Store()
 	if err != nil {
 		return false, err
@@ -269,9 +269,9 @@ func Link(a *app.App, p install.Project, dirs map[hub.Name]string) (bool, error)
 }
 
 // member returns the member for a "workspace:" range.
-func (w *Workspace) member(spec hub.Spec) (workspace.Member, error) {
+func (w *Workspace) member(spec core.Spec) (workspace.Member, error) {
 	if w == nil {
-		return workspace.Member{}, hub.Errorf(hub.NotFound, "%s requires a workspace for the range %s", spec.Name, spec.Range).
+		return workspace.Member{}, core.Errorf(core.NotFound, "%s requires a workspace for the range %s", spec.Name, spec.Range).
 			WithHint(`use a version range, or add "workspaces": ["servers/*"] to the mcp.json above both servers`)
 	}
 
@@ -281,6 +281,6 @@ func (w *Workspace) member(spec hub.Spec) (workspace.Member, error) {
 		}
 	}
 
-	return workspace.Member{}, hub.Errorf(hub.NotFound, "%s has the range %s, but is not a member of the workspace %s", spec.Name, spec.Range, w.Root.Dir).
+	return workspace.Member{}, core.Errorf(core.NotFound, "%s has the range %s, but is not a member of the workspace %s", spec.Name, spec.Range, w.Root.Dir).
 		WithHint("use a version range to install it from the hub")
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/workspace"
@@ -168,7 +168,7 @@ func (p *Part) String() string {
 		return "the root of the workspace"
 	}
 
-	if n, err := hub.ParseMirrorName(p.Manifest.Name); err == nil {
+	if n, err := core.ParseMirrorName(p.Manifest.Name); err == nil {
 		return n.String()
 	}
 
@@ -203,10 +203,10 @@ func (p *Part) Where() string {
 }
 
 // Specs returns the dependencies: servers of a hub, and workspace members.
-func (p *Part) Specs() (others, local map[hub.Name]hub.Spec, err error) {
-	all, err := hub.ParseSpecs(p.Manifest.DevDependencies, p.Manifest.Dependencies)
+func (p *Part) Specs() (others, local map[core.Name]core.Spec, err error) {
+	all, err := core.ParseSpecs(p.Manifest.DevDependencies, p.Manifest.Dependencies)
 	if err != nil {
-		e := hub.Errorf(hub.KindOf(err), "%s: %s", p.File(), err.Error())
+		e := core.Errorf(core.KindOf(err), "%s: %s", p.File(), err.Error())
 		return nil, nil, e
 	}
 
@@ -217,11 +217,11 @@ func (p *Part) Specs() (others, local map[hub.Name]hub.Spec, err error) {
 
 // Overrides returns the overrides in the mcp.json of the root, which apply to the whole workspace. Warnings name
 // members with their own overrides, which have no effect.
-func (s *Selection) Overrides() (overrides map[hub.Name]string, warnings []string) {
-	overrides = map[hub.Name]string{}
+func (s *Selection) Overrides() (overrides map[core.Name]string, warnings []string) {
+	overrides = map[core.Name]string{}
 
 	for k, v := range s.All[0].Manifest.Overrides {
-		if n, err := hub.ParseLocalName(k); err == nil {
+		if n, err := core.ParseLocalName(k); err == nil {
 			overrides[n] = v
 		}
 	}
@@ -250,7 +250,7 @@ func (s *Selection) Strays() []*Part {
 
 // Locals returns the directories of the members for a part's "workspace:" ranges. It fails with NotFound if there is no
 // such member, and with Conflict if its version does not match.
-func (s *Selection) Locals(local map[hub.Name]hub.Spec) (map[hub.Name]string, error) {
+func (s *Selection) Locals(local map[core.Name]core.Spec) (map[core.Name]string, error) {
 	if len(local) == 0 {
 		return nil, nil
 	}
@@ -259,7 +259,7 @@ func (s *Selection) Locals(local map[hub.Name]hub.Spec) (map[hub.Name]string, er
 	if !s.Alone() {
 		w = &Workspace{Root: s.Owner}
 		for _, p := range s.All[1:] {
-			n, _ := hub.ParseMirrorName(p.Manifest.Name)
+			n, _ := core.ParseMirrorName(p.Manifest.Name)
 			w.Members = append(w.Members, workspace.Member{Name: n, Dir: filepath.ToSlash(p.Member), Version: p.Manifest.Version})
 		}
 	}

@@ -13,8 +13,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 )
 
 const (
@@ -187,7 +187,7 @@ func (b *backend) withHint(err error) error {
 		text = "it " + rest
 	}
 
-	if he := (*hub.Error)(nil); errors.As(err, &he) && he.Hint != "" {
+	if he := (*core.Error)(nil); errors.As(err, &he) && he.Hint != "" {
 		text += "; " + strings.Join(strings.Fields(he.Hint), " ")
 	}
 

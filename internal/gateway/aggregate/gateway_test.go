@@ -18,9 +18,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
 	"github.com/mcphub/mcphub/internal/gateway/aggregate"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
@@ -377,7 +377,7 @@ func TestEndWhileStarting(t *testing.T) {
 func TestCannotStart(t *testing.T) {
 	g := &aggregate.Gateway{Version: "1", Log: testWriter{t}}
 	g.SetMembers([]aggregate.Member{{Name: "@acme/db", Prefix: "db", Open: func(context.Context) (*gateway.Conn, error) {
-		return nil, hub.Errorf(hub.Invalid, "@acme/db needs TOKEN").WithHint("mcpm config @acme/db --set TOKEN=...\n  or another way")
+		return nil, core.Errorf(core.Invalid, "@acme/db needs TOKEN").WithHint("mcpm config @acme/db --set TOKEN=...\n  or another way")
 	}}})
 
 	var out strings.Builder

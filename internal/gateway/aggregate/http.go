@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const (
@@ -96,12 +96,12 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // rejection returns the status and the reason with which a request is rejected, or 0.
 func (h *Handler) rejection(r *http.Request) (status int, text string) {
-	if !hub.Loopback(r.Host) {
+	if !core.Loopback(r.Host) {
 		return http.StatusForbidden, "the Host header must be a local address"
 	}
 
 	if o := r.Header.Get("Origin"); o != "" {
-		if u, err := url.Parse(o); err != nil || !hub.Loopback(u.Host) {
+		if u, err := url.Parse(o); err != nil || !core.Loopback(u.Host) {
 			return http.StatusForbidden, "requests from other websites are not allowed"
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 	"github.com/rogpeppe/go-internal/lockedfile"
 )
 

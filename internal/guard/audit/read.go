@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 )
 
 // maxLine is the length of the longest line that is read, in bytes. Written lines are shorter.

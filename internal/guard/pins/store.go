@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/rogpeppe/go-internal/lockedfile"
 )
@@ -107,7 +107,7 @@ func (s *Store) Read() (*File, error) {
 }
 
 func damaged(path string, err error) error {
-	return hub.Errorf(hub.Invalid, "%s is damaged: %v", path, err).WithHint("remove it; the next use records the current tools")
+	return core.Errorf(core.Invalid, "%s is damaged: %v", path, err).WithHint("remove it; the next use records the current tools")
 }
 
 func readFile(path string) (*File, error) {

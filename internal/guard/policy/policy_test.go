@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 )
 
@@ -25,7 +25,7 @@ func load(t *testing.T, user, project, env string) (*Policy, error) {
 		}
 	}
 
-	return Load(home, install.Project{Dir: dir}, []hub.Name{"db2", "acme/db"}, func(string) string { return env })
+	return Load(home, install.Project{Dir: dir}, []core.Name{"db2", "acme/db"}, func(string) string { return env })
 }
 
 func TestTool(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/install"
 )
@@ -33,7 +33,7 @@ var (
 
 // Load merges the rules of ~/.mcpmrc, of the workspace and of the project for one server. names are its local name and
 // its name at the hub. MCPM_GUARD=0 disables the guard.
-func Load(userHome string, project install.Project, names []hub.Name, getenv func(string) string) (*Policy, error) {
+func Load(userHome string, project install.Project, names []core.Name, getenv func(string) string) (*Policy, error) {
 	p := Default()
 
 	switch v := getenv("MCPM_GUARD"); v {
@@ -42,7 +42,7 @@ func Load(userHome string, project install.Project, names []hub.Name, getenv fun
 		p.Off = true
 		return p, nil
 	default:
-		return nil, hub.Errorf(hub.Invalid, "MCPM_GUARD is %q; it must be 1, true, 0 or false", v)
+		return nil, core.Errorf(core.Invalid, "MCPM_GUARD is %q; it must be 1, true, 0 or false", v)
 	}
 
 	for i, file := range Files(userHome, project) {
@@ -72,7 +72,7 @@ func Files(userHome string, project install.Project) []string {
 	return files
 }
 
-func (p *Policy) merge(file string, names []hub.Name, project bool) error {
+func (p *Policy) merge(file string, names []core.Name, project bool) error {
 	data, err := install.ReadFile(file, 1<<20)
 	if err != nil || data == nil {
 		return err
@@ -80,21 +80,21 @@ func (p *Policy) merge(file string, names []hub.Name, project bool) error {
 
 	text, err := input.Text(data)
 	if err != nil {
-		return hub.Errorf(hub.Invalid, "%s %v", file, err).WithHint(input.SaveAsUTF8)
+		return core.Errorf(core.Invalid, "%s %v", file, err).WithHint(input.SaveAsUTF8)
 	}
 
 	if err := input.Nested(text); err != nil {
-		return hub.Errorf(hub.TooLarge, "%s %v", file, err)
+		return core.Errorf(core.TooLarge, "%s %v", file, err)
 	}
 
 	std, err := input.PlainJSON(text)
 	if err != nil {
-		return hub.Errorf(hub.Invalid, "%s is not valid JSON: %s", file, strings.TrimPrefix(err.Error(), "hujson: "))
+		return core.Errorf(core.Invalid, "%s is not valid JSON: %s", file, strings.TrimPrefix(err.Error(), "hujson: "))
 	}
 
 	var top map[string]json.RawMessage
 	if err := json.Unmarshal(std, &top); err != nil {
-		return hub.Errorf(hub.Invalid, "%s must contain one JSON object", file)
+		return core.Errorf(core.Invalid, "%s must contain one JSON object", file)
 	}
 
 	raw, ok := top["guard"]
@@ -106,7 +106,7 @@ func (p *Policy) merge(file string, names []hub.Name, project bool) error {
 	if string(raw) == "false" {
 		entries = map[string]json.RawMessage{all: raw}
 	} else if err := json.Unmarshal(raw, &entries); err != nil || entries == nil {
-		return hub.Errorf(hub.Invalid, "%s: \"guard\" must be an object, or false", file).WithHint(`use "guard": {"@acme/db": {"tools": {"drop_*": "deny"}}}`)
+		return core.Errorf(core.Invalid, "%s: \"guard\" must be an object, or false", file).WithHint(`use "guard": {"@acme/db": {"tools": {"drop_*": "deny"}}}`)
 	}
 
 	var named, others *serverRules
@@ -114,11 +114,11 @@ func (p *Policy) merge(file string, names []hub.Name, project bool) error {
 	for key, raw := range entries {
 		s, err := read(raw)
 		if err != nil {
-			return hub.Errorf(hub.Invalid, "%s: guard.%s: %s", file, key, err.Error())
+			return core.Errorf(core.Invalid, "%s: guard.%s: %s", file, key, err.Error())
 		}
 
 		if project && s.off {
-			return hub.Errorf(hub.Forbidden, "%s disables the guard; repositories cannot do that", file).
+			return core.Errorf(core.Forbidden, "%s disables the guard; repositories cannot do that", file).
 				WithHint("remove it there, and set it in your own ~/%s", install.RCFile)
 		}
 
@@ -127,9 +127,9 @@ func (p *Policy) merge(file string, names []hub.Name, project bool) error {
 			continue
 		}
 
-		n, err := hub.ParseLocalName(key)
+		n, err := core.ParseLocalName(key)
 		if err != nil {
-			return hub.Errorf(hub.Invalid, "%s: guard: %s", file, err.Error())
+			return core.Errorf(core.Invalid, "%s: guard: %s", file, err.Error())
 		}
 
 		if slices.Contains(names, n) {
@@ -199,7 +199,7 @@ func read(raw json.RawMessage) (*serverRules, error) {
 	d.DisallowUnknownFields()
 
 	if err := d.Decode(&e); err != nil {
-		return nil, hub.Errorf(hub.Invalid, "%s; valid settings are tools, secrets, maxResult, and timeout, or false to disable the guard", strings.TrimPrefix(err.Error(), "json: "))
+		return nil, core.Errorf(core.Invalid, "%s; valid settings are tools, secrets, maxResult, and timeout, or false to disable the guard", strings.TrimPrefix(err.Error(), "json: "))
 	}
 
 	s := &serverRules{tools: map[string]Action{}}
@@ -207,7 +207,7 @@ func read(raw json.RawMessage) (*serverRules, error) {
 	for pattern, word := range e.Tools {
 		a, ok := actions[word]
 		if !ok {
-			return nil, hub.Errorf(hub.Invalid, "tools.%s is %q; it must be allow, ask or deny", pattern, word)
+			return nil, core.Errorf(core.Invalid, "tools.%s is %q; it must be allow, ask or deny", pattern, word)
 		}
 
 		s.tools[pattern] = a
@@ -216,7 +216,7 @@ func read(raw json.RawMessage) (*serverRules, error) {
 	if e.Secrets != "" {
 		v, ok := secrets[e.Secrets]
 		if !ok {
-			return nil, hub.Errorf(hub.Invalid, "secrets is %q; it must be block, mask or pass", e.Secrets)
+			return nil, core.Errorf(core.Invalid, "secrets is %q; it must be block, mask or pass", e.Secrets)
 		}
 
 		s.secrets = &v
@@ -225,7 +225,7 @@ func read(raw json.RawMessage) (*serverRules, error) {
 	if e.MaxResult != "" {
 		n, err := size(e.MaxResult)
 		if err != nil || n < leastResult || n > mostResult {
-			return nil, hub.Errorf(hub.Invalid, "maxResult is %q; use a size between 1Ki and 64Mi, such as 4Mi", e.MaxResult)
+			return nil, core.Errorf(core.Invalid, "maxResult is %q; use a size between 1Ki and 64Mi, such as 4Mi", e.MaxResult)
 		}
 
 		s.maxResult = n
@@ -234,7 +234,7 @@ func read(raw json.RawMessage) (*serverRules, error) {
 	if e.Timeout != "" {
 		t, err := time.ParseDuration(e.Timeout)
 		if err != nil || t <= 0 || t > mostTimeout {
-			return nil, hub.Errorf(hub.Invalid, "timeout is %q; use a duration up to 24h, such as 90s", e.Timeout)
+			return nil, core.Errorf(core.Invalid, "timeout is %q; use a duration up to 24h, such as 90s", e.Timeout)
 		}
 
 		s.timeout = t

@@ -3,7 +3,7 @@ package edit
 import (
 	"encoding/json"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // entriesOf returns the servers of a parsed file. It skips members of a list without a name.
@@ -12,7 +12,7 @@ func (s Spot) entriesOf(all map[string]any) (map[string]json.RawMessage, error) 
 	add := func(name string, value any) error {
 		b, err := json.Marshal(value)
 		if err != nil {
-			return hub.Errorf(hub.Invalid, "%q cannot be read: %v", name, err)
+			return core.Errorf(core.Invalid, "%q cannot be read: %v", name, err)
 		}
 
 		out[name] = b
@@ -25,7 +25,7 @@ func (s Spot) entriesOf(all map[string]any) (map[string]json.RawMessage, error) 
 		return nil, nil
 	case map[string]any:
 		if s.List {
-			return nil, hub.Errorf(hub.Invalid, "%q is not a list", s.Key)
+			return nil, core.Errorf(core.Invalid, "%q is not a list", s.Key)
 		}
 
 		for name, v := range servers {
@@ -37,7 +37,7 @@ func (s Spot) entriesOf(all map[string]any) (map[string]json.RawMessage, error) 
 		return out, nil
 	case []any:
 		if !s.List {
-			return nil, hub.Errorf(hub.Invalid, "%q is not a mapping", s.Key)
+			return nil, core.Errorf(core.Invalid, "%q is not a mapping", s.Key)
 		}
 
 		for _, v := range servers {
@@ -49,7 +49,7 @@ func (s Spot) entriesOf(all map[string]any) (map[string]json.RawMessage, error) 
 			}
 
 			if _, twice := out[name]; twice {
-				return nil, hub.Errorf(hub.Invalid, "%q has two servers called %q", s.Key, name).WithHint("use different names")
+				return nil, core.Errorf(core.Invalid, "%q has two servers called %q", s.Key, name).WithHint("use different names")
 			}
 
 			if err := add(name, v); err != nil {
@@ -65,5 +65,5 @@ func (s Spot) entriesOf(all map[string]any) (map[string]json.RawMessage, error) 
 		what = "list"
 	}
 
-	return nil, hub.Errorf(hub.Invalid, "%q is not a %s", s.Key, what)
+	return nil, core.Errorf(core.Invalid, "%q is not a %s", s.Key, what)
 }

@@ -9,7 +9,7 @@ import (
 	"reflect"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 )
 
@@ -85,7 +85,7 @@ func Insert(src []byte, s Spot, name string, value json.RawMessage) ([]byte, Und
 	}
 
 	if _, ok := have[name]; ok {
-		return nil, Undo{}, hub.Errorf(hub.Exists, "%q already exists", name)
+		return nil, Undo{}, core.Errorf(core.Exists, "%q already exists", name)
 	}
 
 	if s.List || s.Named {
@@ -114,7 +114,7 @@ func Insert(src []byte, s Spot, name string, value json.RawMessage) ([]byte, Und
 		}
 	}
 
-	return nil, Undo{}, hub.Errorf(hub.Invalid, "cannot add an entry under %q without other changes", s.Key).
+	return nil, Undo{}, core.Errorf(core.Invalid, "cannot add an entry under %q without other changes", s.Key).
 		WithHint("add it by hand, or write the servers under %q with one setting per line", s.Key)
 }
 
@@ -147,7 +147,7 @@ func Remove(src []byte, s Spot, name string, undo Undo, last bool) ([]byte, erro
 	}
 
 	if !onlyDrops(l, text, out, have, name) {
-		return nil, hub.Errorf(hub.Invalid, "cannot remove the entry %q without other changes", name).WithHint("remove it by hand")
+		return nil, core.Errorf(core.Invalid, "cannot remove the entry %q without other changes", name).WithHint("remove it by hand")
 	}
 
 	if last && undo.Blank != nil && strings.TrimSpace(out) == strings.TrimSpace(s.fresh("\n")) {

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/tailscale/hujson"
 )
@@ -101,7 +101,7 @@ func (l jsonText) entries(text string) (map[string]json.RawMessage, error) {
 	for _, m := range container.members {
 		std, err := hujson.Standardize([]byte(text[m.value:m.end]))
 		if err != nil {
-			return nil, hub.Errorf(hub.Invalid, "%q is not JSON: %v", m.name, err)
+			return nil, core.Errorf(core.Invalid, "%q is not JSON: %v", m.name, err)
 		}
 
 		out[m.name] = bytes.TrimSpace(std)
@@ -136,14 +136,14 @@ type member struct {
 func parseJSON(text string) (*document, error) {
 	v, err := input.JSON([]byte(text))
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "not JSON: %s", strings.TrimPrefix(err.Error(), "hujson: ")).WithCause(err)
+		return nil, core.Errorf(core.Invalid, "not JSON: %s", strings.TrimPrefix(err.Error(), "hujson: ")).WithCause(err)
 	}
 
 	d := &document{text: text, eol: eolOf(text), tree: v}
 
 	root, ok := v.Value.(*hujson.Object)
 	if !ok {
-		return nil, hub.Errorf(hub.Invalid, "not a JSON object")
+		return nil, core.Errorf(core.Invalid, "not a JSON object")
 	}
 
 	d.root = places(v, root)
@@ -175,7 +175,7 @@ func (d *document) object(key string) (*object, error) {
 
 		o, ok := v.Value.(*hujson.Object)
 		if !ok {
-			return nil, hub.Errorf(hub.Invalid, "%q is not an object", key)
+			return nil, core.Errorf(core.Invalid, "%q is not an object", key)
 		}
 
 		return places(v, o), nil

@@ -3,7 +3,7 @@ package edit
 import (
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/input/yamldepth"
 )
@@ -16,7 +16,7 @@ const maxNodes = 1_000_000
 func (s Spot) open(src []byte) (text string, mark bool, err error) {
 	text, mark = strings.CutPrefix(string(src), bom)
 	if strings.IndexByte(text, 0) >= 0 {
-		return "", false, hub.Errorf(hub.Invalid, "it is not a UTF-8 text file").WithHint(input.SaveAsUTF8)
+		return "", false, core.Errorf(core.Invalid, "it is not a UTF-8 text file").WithHint(input.SaveAsUTF8)
 	}
 
 	switch s.Language {
@@ -29,7 +29,7 @@ func (s Spot) open(src []byte) (text string, mark bool, err error) {
 	}
 
 	if err != nil {
-		return "", false, hub.Errorf(hub.TooLarge, "it %v", err).WithHint("correct or delete the file")
+		return "", false, core.Errorf(core.TooLarge, "it %v", err).WithHint("correct or delete the file")
 	}
 
 	return text, mark, nil

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts/edit"
-	"github.com/mcphub/mcphub/internal/hub"
 )
 
 // aliases returns lines that expand to ten to the power of their number.
@@ -43,7 +43,7 @@ func TestHostileFiles(t *testing.T) {
 
 		_, removeErr := edit.Remove([]byte(tt.text), spot, "a", edit.Undo{}, true)
 		for verb, err := range map[string]error{"Entries": readErr, "Standard": standardErr, "Insert": insertErr, "Remove": removeErr} {
-			if he, ok := err.(*hub.Error); !ok || he.Message != tt.want || he.Hint == "" {
+			if he, ok := err.(*core.Error); !ok || he.Message != tt.want || he.Hint == "" {
 				t.Errorf("%s, %s: %.200v", tt.name, verb, err)
 			}
 		}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/pelletier/go-toml/v2"
 	"github.com/pelletier/go-toml/v2/unstable"
@@ -94,12 +94,12 @@ func (l tomlText) place(d *tomlDoc, e *unstable.Node, path []string) (int, error
 			return -1, nil
 		}
 
-		return -1, hub.Errorf(hub.Invalid, "cannot add entries to %s, because it is an inline value", key).WithHint("use %s, with one table for each server", l.header("NAME"))
+		return -1, core.Errorf(core.Invalid, "cannot add entries to %s, because it is an inline value", key).WithHint("use %s, with one table for each server", l.header("NAME"))
 	case l.spot.List && (e.Kind == unstable.ArrayTable && len(path) == 1):
 		d.items = append(d.items, tomlItem{})
 		return last + 1, nil
 	case l.spot.List && last < 0, !l.spot.List && e.Kind == unstable.ArrayTable && len(path) == 1:
-		return -1, hub.Errorf(hub.Invalid, "%s is not written as %s", key, l.header("NAME")).WithHint("use %s, with one table for each server", l.header("NAME"))
+		return -1, core.Errorf(core.Invalid, "%s is not written as %s", key, l.header("NAME")).WithHint("use %s, with one table for each server", l.header("NAME"))
 	case l.spot.List:
 		if e.Kind == unstable.KeyValue && len(path) == 2 && path[1] == "name" && e.Value().Kind == unstable.String {
 			d.items[last].name = string(e.Value().Data)
@@ -242,7 +242,7 @@ func (l tomlText) decode(text string) (map[string]any, error) {
 			why = fmt.Sprintf("line %d, column %d: %s", row, col, why)
 		}
 
-		return nil, hub.Errorf(hub.Invalid, "not TOML: %s", why).WithCause(err)
+		return nil, core.Errorf(core.Invalid, "not TOML: %s", why).WithCause(err)
 	}
 
 	return all, nil

@@ -9,7 +9,7 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/parser"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 )
 
@@ -73,7 +73,7 @@ func (l yamlText) root(text string) (ast.MapNode, error) {
 
 	unix := strings.ReplaceAll(text, "\r\n", "\n")
 	if strings.Contains(unix, "\r") { // the parser counts lines differently
-		return nil, hub.Errorf(hub.Invalid, "it uses carriage returns as line breaks").WithHint("save it with line feeds")
+		return nil, core.Errorf(core.Invalid, "it uses carriage returns as line breaks").WithHint("save it with line feeds")
 	}
 
 	file, err := parser.ParseBytes([]byte(unix), 0)
@@ -82,7 +82,7 @@ func (l yamlText) root(text string) (ast.MapNode, error) {
 	}
 
 	if len(file.Docs) > 1 {
-		return nil, hub.Errorf(hub.Invalid, "it contains several documents").WithHint("keep one document, and remove the --- lines")
+		return nil, core.Errorf(core.Invalid, "it contains several documents").WithHint("keep one document, and remove the --- lines")
 	}
 
 	if len(file.Docs) == 0 {
@@ -100,7 +100,7 @@ func (l yamlText) root(text string) (ast.MapNode, error) {
 		return body, nil
 	}
 
-	return nil, hub.Errorf(hub.Invalid, "it is not a mapping with one key per line").WithHint("write each key on its own line, without { }")
+	return nil, core.Errorf(core.Invalid, "it is not a mapping with one key per line").WithHint("write each key on its own line, without { }")
 }
 
 // collect finds the servers under the key.
@@ -151,7 +151,7 @@ func (l yamlText) collect(d *yamlDoc, value ast.Node) error {
 }
 
 func (l yamlText) refuse(why string) error {
-	return hub.Errorf(hub.Invalid, "cannot edit %q: it %s", l.spot.Key, why).WithHint("write the servers under %s: with one key per line, and try again", l.spot.Key)
+	return core.Errorf(core.Invalid, "cannot edit %q: it %s", l.spot.Key, why).WithHint("write the servers under %s: with one key per line, and try again", l.spot.Key)
 }
 
 // itemName returns the name of a server in a list, or "".
@@ -297,7 +297,7 @@ func (l yamlText) decode(text string) (map[string]any, error) {
 	}
 
 	if left := maxNodes; !fits(all, &left) {
-		return nil, hub.Errorf(hub.TooLarge, "its aliases expand to more than %d values", maxNodes).WithHint("replace the aliases with values, or delete the file")
+		return nil, core.Errorf(core.TooLarge, "its aliases expand to more than %d values", maxNodes).WithHint("replace the aliases with values, or delete the file")
 	}
 
 	return all, nil
@@ -306,12 +306,12 @@ func (l yamlText) decode(text string) (map[string]any, error) {
 func notYAML(err error) error {
 	why := err.Error()
 	if e := (yaml.Error)(nil); errors.As(err, &e) && e.GetToken() != nil {
-		return hub.Errorf(hub.Invalid, "not YAML: line %d, column %d: %s", e.GetToken().Position.Line, e.GetToken().Position.Column, e.GetMessage()).WithCause(err)
+		return core.Errorf(core.Invalid, "not YAML: line %d, column %d: %s", e.GetToken().Position.Line, e.GetToken().Position.Column, e.GetMessage()).WithCause(err)
 	}
 
 	why, _, _ = strings.Cut(why, "\n")
 
-	return hub.Errorf(hub.Invalid, "not YAML: %s", why).WithCause(err)
+	return core.Errorf(core.Invalid, "not YAML: %s", why).WithCause(err)
 }
 
 func (l yamlText) entries(text string) (map[string]json.RawMessage, error) {

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 )
 
 // Builder assembles a tree from archives of the store. It is safe for concurrent use.
@@ -43,7 +43,7 @@ func (b *Builder) Dir() string { return b.dir }
 // files of the archive were removed.
 func (b *Builder) Place(dir string, p *Pack) error {
 	if dir != "" && !local(dir) {
-		return hub.Errorf(hub.Invalid, "%.200q is not a path inside of the packages", dir)
+		return core.Errorf(core.Invalid, "%.200q is not a path inside of the packages", dir)
 	}
 
 	files := p.below(dir)
@@ -58,7 +58,7 @@ func (b *Builder) Place(dir string, p *Pack) error {
 // if the archive is not new, or if there is something at its place: outer directories must come first.
 func (b *Builder) Adopt(dir string, p *Pack) (bool, error) {
 	if !local(dir) {
-		return false, hub.Errorf(hub.Invalid, "%.200q is not a path inside of the packages", dir)
+		return false, core.Errorf(core.Invalid, "%.200q is not a path inside of the packages", dir)
 	}
 
 	adopted, err := b.adopt(dir, p)
@@ -96,7 +96,7 @@ func (b *Builder) PlaceAs(p *Pack, name func(path string) string) error {
 		}
 
 		if !local(at) {
-			return hub.Errorf(hub.Invalid, "%.200q is not a path inside of the packages", at)
+			return core.Errorf(core.Invalid, "%.200q is not a path inside of the packages", at)
 		}
 
 		from = append(from, f)
@@ -225,7 +225,7 @@ func (b *Builder) add(of *part, files ...file) error {
 	}
 
 	if b.x.files = append(b.x.files, files...); len(b.x.files) > maxFiles {
-		return hub.Errorf(hub.TooLarge, "its packages have more than %d files", maxFiles)
+		return core.Errorf(core.TooLarge, "its packages have more than %d files", maxFiles)
 	}
 
 	return nil
@@ -234,7 +234,7 @@ func (b *Builder) add(of *part, files ...file) error {
 // File adds a file that belongs to no archive.
 func (b *Builder) File(at string, exec bool, r io.Reader) error {
 	if !local(at) {
-		return hub.Errorf(hub.Invalid, "%.200q is not a path inside of the packages", at)
+		return core.Errorf(core.Invalid, "%.200q is not a path inside of the packages", at)
 	}
 
 	if err := b.mkdir(path.Dir(at)); err != nil {
@@ -254,7 +254,7 @@ func (b *Builder) File(at string, exec bool, r io.Reader) error {
 // Link adds a symbolic link inside of the tree.
 func (b *Builder) Link(at, target string) error {
 	if !local(at) || !inside(at, target) {
-		return hub.Errorf(hub.Invalid, "%.200q links to a file outside its packages", at)
+		return core.Errorf(core.Invalid, "%.200q links to a file outside its packages", at)
 	}
 
 	if err := b.mkdir(path.Dir(at)); err != nil {
@@ -324,7 +324,7 @@ func (b *Builder) Digest() string {
 // Finish completes the tree under an ID and returns its digest, like Store.Add.
 func (b *Builder) Finish(id, note string) (digest string, err error) {
 	if strings.ContainsAny(note, "\r\n") {
-		return "", errors.Join(hub.Errorf(hub.Invalid, "the note of a tree is one line"), b.Discard())
+		return "", errors.Join(core.Errorf(core.Invalid, "the note of a tree is one line"), b.Discard())
 	}
 
 	digest, b.x.note = b.Digest(), note

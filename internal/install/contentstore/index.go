@@ -13,7 +13,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // file is one file of a tree, or a link inside it.
@@ -101,7 +101,7 @@ func appendQuoted(b []byte, s string) []byte {
 
 func parseIndex(raw []byte) (*index, error) {
 	damaged := func(line int) error {
-		return hub.Errorf(hub.Integrity, "the list of its files is damaged on line %d", line)
+		return core.Errorf(core.Integrity, "the list of its files is damaged on line %d", line)
 	}
 	head, rest, _ := strings.Cut(string(raw), "\n")
 

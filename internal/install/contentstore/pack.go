@@ -17,8 +17,8 @@ import (
 	"strconv"
 	"sync"
 
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 )
 
 // Pack is an unpacked archive. Trees link to its files, so a second tree with the same archive needs neither a download nor
@@ -146,7 +146,7 @@ func (p *Packer) Wait() { p.hashing.Wait() }
 // add writes a file and returns its position in the list.
 func (p *Packer) add(at string, write func(to string) (file, error)) (int, error) {
 	if !local(at) {
-		return 0, hub.Errorf(hub.Invalid, "%.200q is not a path inside of a package", at)
+		return 0, core.Errorf(core.Invalid, "%.200q is not a path inside of a package", at)
 	}
 
 	p.mu.Lock()
@@ -168,7 +168,7 @@ func (p *Packer) add(at string, write func(to string) (file, error)) (int, error
 	defer p.mu.Unlock()
 
 	if p.x.files = append(p.x.files, f); len(p.x.files) > maxFiles {
-		return 0, hub.Errorf(hub.TooLarge, "a package has more than %d files", maxFiles)
+		return 0, core.Errorf(core.TooLarge, "a package has more than %d files", maxFiles)
 	}
 
 	return len(p.x.files) - 1, nil
@@ -260,7 +260,7 @@ func (p *Pack) Read(at string) ([]byte, error) {
 		}
 	}
 
-	return nil, hub.Errorf(hub.NotFound, "the package has no file %s", at)
+	return nil, core.Errorf(core.NotFound, "the package has no file %s", at)
 }
 
 // Paths returns the paths of the files, sorted.

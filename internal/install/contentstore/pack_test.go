@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 )
 
@@ -131,20 +131,20 @@ func TestBadPaths(t *testing.T) {
 
 	for _, path := range []string{"", "/etc/x", "../x", "a/../../x", "a//b"} {
 		_, err := s.Unpack("x", func(to *contentstore.Packer) error { return to.File(path, false, strings.NewReader("")) })
-		if hub.KindOf(err) != hub.Invalid {
+		if core.KindOf(err) != core.Invalid {
 			t.Errorf("%q in an archive: %v", path, err)
 		}
 
-		if err := b.File(path, false, strings.NewReader("")); hub.KindOf(err) != hub.Invalid {
+		if err := b.File(path, false, strings.NewReader("")); core.KindOf(err) != core.Invalid {
 			t.Errorf("%q in a tree: %v", path, err)
 		}
 	}
 
-	if err := b.Place("../..", pack(t, s, "x", map[string]string{"a": "b"})); hub.KindOf(err) != hub.Invalid {
+	if err := b.Place("../..", pack(t, s, "x", map[string]string{"a": "b"})); core.KindOf(err) != core.Invalid {
 		t.Errorf("an archive outside of the tree: %v", err)
 	}
 
-	if err := b.Link("a", "../../x"); hub.KindOf(err) != hub.Invalid {
+	if err := b.Link("a", "../../x"); core.KindOf(err) != core.Invalid {
 		t.Errorf("a link out of the tree: %v", err)
 	}
 

@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 )
 
 // Rescue keeps the files in dir that were added or changed, in a new directory in saved. Without a sandbox, some servers save

@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 )
 
 // Store keeps files and trees under a directory:
@@ -84,7 +84,7 @@ func (s Store) Add(id, dir, note string) (digest string, err error) {
 	defer os.RemoveAll(dir)
 
 	if strings.ContainsAny(note, "\r\n") {
-		return "", hub.Errorf(hub.Invalid, "the note of a tree is one line")
+		return "", core.Errorf(core.Invalid, "the note of a tree is one line")
 	}
 
 	x := &index{note: note}
@@ -105,7 +105,7 @@ func (s Store) Add(id, dir, note string) (digest string, err error) {
 		}
 
 		if x.files = append(x.files, f); len(x.files) > maxFiles {
-			return hub.Errorf(hub.TooLarge, "its packages have more than %d files", maxFiles)
+			return core.Errorf(core.TooLarge, "its packages have more than %d files", maxFiles)
 		}
 
 		return nil
@@ -191,7 +191,7 @@ func (s Store) take(p, rel string, d fs.DirEntry) (file, error) {
 		}
 
 		if f.link = filepath.ToSlash(target); !inside(rel, f.link) {
-			return f, hub.Errorf(hub.Invalid, "%s links to a file outside its packages", rel)
+			return f, core.Errorf(core.Invalid, "%s links to a file outside its packages", rel)
 		}
 
 		return f, nil
@@ -203,7 +203,7 @@ func (s Store) take(p, rel string, d fs.DirEntry) (file, error) {
 	}
 
 	if !info.Mode().IsRegular() {
-		return f, hub.Errorf(hub.Invalid, "%s is neither a file nor a link", rel)
+		return f, core.Errorf(core.Invalid, "%s is neither a file nor a link", rel)
 	}
 
 	f.exec = info.Mode()&0o111 != 0

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 )
 
@@ -83,11 +83,11 @@ func TestTree(t *testing.T) {
 		t.Errorf("%s %v", other, err)
 	}
 
-	if _, err := s.Open("z", digest, false); hub.KindOf(err) != hub.Integrity {
+	if _, err := s.Open("z", digest, false); core.KindOf(err) != core.Integrity {
 		t.Errorf("another tree than was locked: %v", err)
 	}
 
-	if _, err := s.Open("none", "", false); hub.KindOf(err) != hub.NotFound {
+	if _, err := s.Open("none", "", false); core.KindOf(err) != core.NotFound {
 		t.Error(err)
 	}
 }
@@ -145,7 +145,7 @@ func TestTampered(t *testing.T) {
 			c.do(t, s.Dir)
 
 			_, err = s.Open("x", digest, c.whole)
-			if hub.KindOf(err) != hub.Integrity || !strings.Contains(text(err), c.names) {
+			if core.KindOf(err) != core.Integrity || !strings.Contains(text(err), c.names) {
 				t.Errorf("%v", text(err))
 			}
 
@@ -191,7 +191,7 @@ func TestTouchedIsFine(t *testing.T) {
 func TestRefused(t *testing.T) {
 	for _, target := range []string{"/etc/passwd", "../../x", "../..", ".."} {
 		s := contentstore.Store{Dir: t.TempDir()}
-		if _, err := add(t, s, "x", map[string]string{"a/b": "-> " + target, "c": "1"}); target != ".." && hub.KindOf(err) != hub.Invalid {
+		if _, err := add(t, s, "x", map[string]string{"a/b": "-> " + target, "c": "1"}); target != ".." && core.KindOf(err) != core.Invalid {
 			t.Errorf("a link to %s: %v", target, err)
 		}
 
@@ -269,7 +269,7 @@ func FuzzIndex(f *testing.F) {
 
 // text returns the message of an error with its details.
 func text(err error) string {
-	var e *hub.Error
+	var e *core.Error
 	if !errors.As(err, &e) {
 		return fmt.Sprint(err)
 	}

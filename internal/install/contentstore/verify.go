@@ -15,7 +15,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Tree is a verified tree.
@@ -32,7 +32,7 @@ type Tree struct {
 func (s Store) Open(id, digest string, whole bool) (*Tree, error) {
 	raw, err := os.ReadFile(s.indexPath(id))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, hub.Errorf(hub.NotFound, "its packages are not on this machine").WithHint("mcpm install")
+		return nil, core.Errorf(core.NotFound, "its packages are not on this machine").WithHint("mcpm install")
 	}
 
 	if err != nil {
@@ -55,7 +55,7 @@ func (s Store) Open(id, digest string, whole bool) (*Tree, error) {
 
 	got := <-sum
 	if digest != "" && got != digest {
-		return nil, hub.Errorf(hub.Integrity, "it does not match the lockfile").WithIssues([]hub.Issue{
+		return nil, core.Errorf(core.Integrity, "it does not match the lockfile").WithIssues([]core.Issue{
 			{Message: "list      " + filepath.Base(s.indexPath(id)) + " (all files of its packages)"}, {Message: "locked    " + digest}, {Message: "on disk   " + got}, {Message: "path      " + s.treePath(id)},
 		}).WithHint("if mcpm-lock.json was edited, restore it from version control; otherwise, " + repair)
 	}
@@ -76,7 +76,7 @@ func (s Store) Open(id, digest string, whole bool) (*Tree, error) {
 func (s Store) Note(id string) (string, error) {
 	f, err := os.Open(s.indexPath(id))
 	if errors.Is(err, fs.ErrNotExist) {
-		return "", hub.Errorf(hub.NotFound, "its packages are not on this machine").WithHint("mcpm install")
+		return "", core.Errorf(core.NotFound, "its packages are not on this machine").WithHint("mcpm install")
 	}
 
 	if err != nil {
@@ -242,13 +242,13 @@ func sriOf(sum string) string {
 }
 
 func (s Store) tampered(id, name, why string) error {
-	return hub.Errorf(hub.Integrity, "it does not match the lockfile").WithIssues([]hub.Issue{
+	return core.Errorf(core.Integrity, "it does not match the lockfile").WithIssues([]core.Issue{
 		{Message: "file      " + name}, {Message: "problem   " + why}, {Message: "path      " + s.treePath(id)},
 	}).WithHint(repair)
 }
 
 func (s Store) differs(id, name, locked, got string) error {
-	return hub.Errorf(hub.Integrity, "it does not match the lockfile").WithIssues([]hub.Issue{
+	return core.Errorf(core.Integrity, "it does not match the lockfile").WithIssues([]core.Issue{
 		{Message: "file      " + name}, {Message: "locked    " + locked}, {Message: "on disk   " + got}, {Message: "path      " + s.treePath(id)},
 	}).WithHint(repair)
 }

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/rogpeppe/go-internal/lockedfile"
@@ -30,7 +30,7 @@ type Decision struct {
 func (d Decision) Empty() bool { return len(d.Allow) == 0 && !d.Everything }
 
 // all is the content of grants.json: by project directory, "" for all projects, and by server.
-type all map[string]map[hub.Name]Decision
+type all map[string]map[core.Name]Decision
 
 func path(h install.Home) string { return filepath.Join(h.Dir, "grants.json") }
 
@@ -50,7 +50,7 @@ func read(h install.Home) (all, error) {
 
 	out := all{}
 	if err := input.Unmarshal(data, &out); err != nil {
-		return nil, hub.Errorf(hub.Invalid, "%s %v", path(h), err).WithHint("correct or delete it; deleting removes the permissions that you added")
+		return nil, core.Errorf(core.Invalid, "%s %v", path(h), err).WithHint("correct or delete it; deleting removes the permissions that you added")
 	}
 
 	return out, nil
@@ -58,7 +58,7 @@ func read(h install.Home) (all, error) {
 
 // Of returns the decisions about a server in a project, including those for all projects. It ignores decisions about
 // another server with the same name. of identifies the server, for example by its hub.
-func Of(h install.Home, p install.Project, name hub.Name, of string) (Decision, error) {
+func Of(h install.Home, p install.Project, name core.Name, of string) (Decision, error) {
 	f, err := read(h)
 	if err != nil {
 		return Decision{}, err
@@ -128,7 +128,7 @@ func (d Decision) about(of string) Decision {
 
 // Change calls fn to change the decisions about a server in a project, or in all projects for the global one. Only the
 // owner can read the file.
-func Change(h install.Home, p install.Project, name hub.Name, of string, fn func(*Decision)) error {
+func Change(h install.Home, p install.Project, name core.Name, of string, fn func(*Decision)) error {
 	locks := filepath.Join(h.Dir, "locks")
 	if err := os.MkdirAll(locks, 0o700); err != nil {
 		return err
@@ -147,7 +147,7 @@ func Change(h install.Home, p install.Project, name hub.Name, of string, fn func
 
 	here := f[key(p)]
 	if here == nil {
-		here = map[hub.Name]Decision{}
+		here = map[core.Name]Decision{}
 	}
 
 	d := here[name].about(of)

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/install/grants"
 )
@@ -20,7 +20,7 @@ const hubA = "https://a.example @acme/db"
 // behind, and only the user can read the file.
 func TestGrants(t *testing.T) {
 	h := install.Home{Dir: t.TempDir()}
-	here, there, name := install.Project{Dir: "/here"}, install.Project{Dir: "/there"}, hub.Name("@acme/db")
+	here, there, name := install.Project{Dir: "/here"}, install.Project{Dir: "/there"}, core.Name("@acme/db")
 	add := func(p install.Project, g string) {
 		t.Helper()
 
@@ -85,7 +85,7 @@ func TestGrants(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if _, err := grants.Of(h, here, name, hubA); hub.KindOf(err) != hub.Invalid {
+	if _, err := grants.Of(h, here, name, hubA); core.KindOf(err) != core.Invalid {
 		t.Errorf("a damaged file: %v", err)
 	}
 }

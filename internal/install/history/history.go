@@ -19,7 +19,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest/workspace"
 )
@@ -109,7 +109,7 @@ func (l Log) snapshot(p install.Project) (Generation, error) {
 	g.Entries = l.home.HostEntries(p)
 
 	if err == nil && total > maxFile/2 {
-		err = hub.Errorf(hub.TooLarge, "the files of %s have %d bytes; the limit for a generation is %d", p.Dir, total, maxFile/2)
+		err = core.Errorf(core.TooLarge, "the files of %s have %d bytes; the limit for a generation is %d", p.Dir, total, maxFile/2)
 	}
 
 	return g, err
@@ -183,12 +183,12 @@ func (l Log) Read(n int) (*Generation, error) {
 	}
 
 	if data == nil {
-		return nil, hub.Errorf(hub.NotFound, "generation %d does not exist", n).WithHint("to list the last %d: mcpm rollback --list", Kept)
+		return nil, core.Errorf(core.NotFound, "generation %d does not exist", n).WithHint("to list the last %d: mcpm rollback --list", Kept)
 	}
 
 	g := new(Generation)
 	if err := json.Unmarshal(data, g); err != nil || g.Number != n {
-		return nil, hub.Errorf(hub.Integrity, "%s is damaged", path).WithHint("delete it; you can still restore other generations")
+		return nil, core.Errorf(core.Integrity, "%s is damaged", path).WithHint("delete it; you can still restore other generations")
 	}
 
 	return g, nil
@@ -203,7 +203,7 @@ func (l Log) Current() (int, error) {
 
 	n, err := strconv.Atoi(string(bytes.TrimSpace(data)))
 	if err != nil || n < 1 {
-		return 0, hub.Errorf(hub.Integrity, "%s is damaged: %q is not a number", filepath.Join(l.dir, "current"), data).WithHint("delete it")
+		return 0, core.Errorf(core.Integrity, "%s is damaged: %q is not a number", filepath.Join(l.dir, "current"), data).WithHint("delete it")
 	}
 
 	return n, nil
@@ -246,7 +246,7 @@ func (l Log) note(p install.Project, at time.Time, why string, frozen int) (int,
 			}
 		}
 
-		if err != nil && hub.KindOf(err) != hub.NotFound && hub.KindOf(err) != hub.Integrity {
+		if err != nil && core.KindOf(err) != core.NotFound && core.KindOf(err) != core.Integrity {
 			return 0, err
 		}
 	}
@@ -323,7 +323,7 @@ func (l Log) Before() (*Generation, error) {
 	}
 
 	if g, err := l.Read(current); err == nil && g.From > 0 && g.From < current {
-		if from, err := l.Read(g.From); hub.KindOf(err) != hub.NotFound {
+		if from, err := l.Read(g.From); core.KindOf(err) != core.NotFound {
 			return from, err
 		}
 	}
@@ -339,11 +339,11 @@ func (l Log) Before() (*Generation, error) {
 		}
 	}
 
-	return nil, hub.Errorf(hub.NotFound, "nothing to undo").WithHint("mcpm rollback --list")
+	return nil, core.Errorf(core.NotFound, "nothing to undo").WithHint("mcpm rollback --list")
 }
 
 func (l Log) path(n int) string { return filepath.Join(l.dir, strconv.Itoa(n)+".json") }
 
 func unreadable(err error) error {
-	return hub.Errorf(hub.Unavailable, "cannot save the history of this project: %v", err).WithHint("check the permissions of MCPM_HOME").WithCause(err)
+	return core.Errorf(core.Unavailable, "cannot save the history of this project: %v", err).WithHint("check the permissions of MCPM_HOME").WithCause(err)
 }

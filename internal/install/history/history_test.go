@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/install/history"
 )
@@ -18,7 +18,7 @@ func TestHistory(t *testing.T) {
 	h, p := install.Home{Dir: t.TempDir()}, install.Project{Dir: t.TempDir()}
 
 	log := history.Of(h, p)
-	if _, err := log.Before(); hub.KindOf(err) != hub.NotFound {
+	if _, err := log.Before(); core.KindOf(err) != core.NotFound {
 		t.Errorf("nothing was there: %v", err)
 	}
 
@@ -68,7 +68,7 @@ func TestHistory(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if _, err := log.Read(62); hub.KindOf(err) != hub.Integrity {
+	if _, err := log.Read(62); core.KindOf(err) != core.Integrity {
 		t.Errorf("a damaged generation: %v", err)
 	}
 

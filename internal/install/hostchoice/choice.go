@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts/edit"
-	"github.com/mcphub/mcphub/internal/hub"
 )
 
 // Others is the key in "hosts" of .mcpmrc for all other applications.
@@ -54,11 +54,11 @@ func placeOf(v any, project bool) (Place, bool) {
 func (c *Choices) Note(key string, value any, file string, project bool) error {
 	members, ok := value.(map[string]any)
 	if !ok {
-		return hub.Errorf(hub.Invalid, "%s: %q must be an object", file, key).WithHint(`for example "hosts": {"cursor": false}, "hostPaths": {"cursor": "~/elsewhere/mcp.json"}`)
+		return core.Errorf(core.Invalid, "%s: %q must be an object", file, key).WithHint(`for example "hosts": {"cursor": false}, "hostPaths": {"cursor": "~/elsewhere/mcp.json"}`)
 	}
 
 	if key == "hostPaths" && project {
-		return hub.Errorf(hub.Forbidden, "%s contains hostPaths, which is not allowed in projects", file).
+		return core.Errorf(core.Forbidden, "%s contains hostPaths, which is not allowed in projects", file).
 			WithHint("remove it, and use mcpm hosts path HOST FILE instead")
 	}
 
@@ -66,7 +66,7 @@ func (c *Choices) Note(key string, value any, file string, project bool) error {
 		if key == "hosts" {
 			place, ok := placeOf(v, project && host != Others)
 			if !ok {
-				return hub.Errorf(hub.Invalid, "%s: hosts.%s must be true or false", file, host).
+				return core.Errorf(core.Invalid, "%s: hosts.%s must be true or false", file, host).
 					WithHint("projects can also use \"project\", to keep servers in the application's file of the project")
 			}
 
@@ -81,7 +81,7 @@ func (c *Choices) Note(key string, value any, file string, project bool) error {
 
 		p, ok := v.(string)
 		if !ok || !filepath.IsAbs(p) && !strings.HasPrefix(p, "~/") {
-			return hub.Errorf(hub.Invalid, "%s: hostPaths.%s must be an absolute path or start with ~/", file, host)
+			return core.Errorf(core.Invalid, "%s: hostPaths.%s must be an absolute path or start with ~/", file, host)
 		}
 
 		c.HostPaths = noted(c.HostPaths, host, p)
@@ -188,7 +188,7 @@ func Within(dir, path string) error {
 	}
 
 	if err != nil || real != root && !strings.HasPrefix(real, root+string(filepath.Separator)) {
-		return hub.Errorf(hub.Forbidden, "%s links to a file outside the project %s", path, dir).WithHint("replace the link with a file").WithCause(err)
+		return core.Errorf(core.Forbidden, "%s links to a file outside the project %s", path, dir).WithHint("replace the link with a file").WithCause(err)
 	}
 
 	return nil

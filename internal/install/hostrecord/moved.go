@@ -3,13 +3,13 @@ package hostrecord
 import (
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Follow makes the entries of a directory that no longer exists those of a project with the same servers, which was
 // probably renamed. So what the user set in them stays. It does nothing if the project has entries, or if several
 // directories are possible.
-func (f *File) Follow(project string, servers []hub.Name, gone func(dir string) bool) {
+func (f *File) Follow(project string, servers []core.Name, gone func(dir string) bool) {
 	fits := map[string]bool{}
 
 	for _, e := range f.Entries {

@@ -12,14 +12,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 )
 
 // Record is the content of hosts.json.
 type Record struct {
-	Files map[string]*File                 `json:"files"`
-	Only  map[string]map[hub.Name][]string `json:"only,omitempty"` // by project and server: the selected applications, if the user limited them
+	Files map[string]*File                  `json:"files"`
+	Only  map[string]map[core.Name][]string `json:"only,omitempty"` // by project and server: the selected applications, if the user limited them
 }
 
 // File is a file of an application.
@@ -36,10 +36,10 @@ type File struct {
 
 // Entry is an entry that mcpm added.
 type Entry struct {
-	Server  hub.Name `json:"server"`
-	Project string   `json:"project,omitempty"` // directory of the project; "" for global servers
-	Left    bool     `json:"left,omitempty"`    // the server was removed, but the entry was kept because the user edited it
-	Was     string   `json:"was,omitempty"`     // backup with the user's entry that it replaced
+	Server  core.Name `json:"server"`
+	Project string    `json:"project,omitempty"` // directory of the project; "" for global servers
+	Left    bool      `json:"left,omitempty"`    // the server was removed, but the entry was kept because the user edited it
+	Was     string    `json:"was,omitempty"`     // backup with the user's entry that it replaced
 }
 
 // Live returns the number of servers in the file that mcpm added.
@@ -71,7 +71,7 @@ func (f *File) Copy(have map[string]json.RawMessage) *File {
 }
 
 // of returns the entry for a server of a project.
-func (f *File) of(project string, name hub.Name) (key string, ok bool) {
+func (f *File) of(project string, name core.Name) (key string, ok bool) {
 	for _, k := range slices.Sorted(maps.Keys(f.Entries)) {
 		if e := f.Entries[k]; e.Server == name && e.Project == project {
 			return k, true
@@ -85,7 +85,7 @@ func (f *File) of(project string, name hub.Name) (key string, ok bool) {
 const AllProjects = "all projects"
 
 // Elsewhere returns the directory of another project that added the same server to the file, or "".
-func (f *File) Elsewhere(project string, name hub.Name) string {
+func (f *File) Elsewhere(project string, name core.Name) string {
 	for _, k := range slices.Sorted(maps.Keys(f.Entries)) {
 		if e := f.Entries[k]; e.Server == name && e.Project != project && !e.Left && !name.IsAlias() {
 			return cmp.Or(e.Project, AllProjects)
@@ -98,7 +98,7 @@ func (f *File) Elsewhere(project string, name hub.Name) string {
 // Place returns the key of a server's entry, or a free key: the server's name, then with its scope, then with the
 // project directory. An entry that equals value counts as mcpm's own. action is added, updated, unchanged, or kept if
 // the user edited the entry.
-func (f *File) Place(h hosts.Host, project string, name hub.Name, have map[string]json.RawMessage, value json.RawMessage) (key, action string) {
+func (f *File) Place(h hosts.Host, project string, name core.Name, have map[string]json.RawMessage, value json.RawMessage) (key, action string) {
 	if k, ok := f.of(project, name); ok {
 		if !Runs(h, have[k], name) {
 			return k, "kept"
@@ -141,7 +141,7 @@ func (f *File) Place(h hosts.Host, project string, name hub.Name, have map[strin
 
 // Words returns the arguments in an entry of mcpm after the server and its project: arguments for the server, and its
 // entry key. They are kept when the entry is replaced.
-func (f *File) Words(h hosts.Host, project string, name hub.Name, have map[string]json.RawMessage) []string {
+func (f *File) Words(h hosts.Host, project string, name core.Name, have map[string]json.RawMessage) []string {
 	k, ok := f.of(project, name)
 	if !ok || !Runs(h, have[k], name) {
 		return nil
@@ -161,7 +161,7 @@ func WordsOf(h hosts.Host, value json.RawMessage) []string {
 }
 
 // Narrow sets the applications for servers in the record. Without hosts, it removes the restriction.
-func (rec *Record) Narrow(only map[string]map[hub.Name][]string) {
+func (rec *Record) Narrow(only map[string]map[core.Name][]string) {
 	for project, servers := range only {
 		for name, ids := range servers {
 			if len(ids) == 0 {
@@ -170,11 +170,11 @@ func (rec *Record) Narrow(only map[string]map[hub.Name][]string) {
 			}
 
 			if rec.Only == nil {
-				rec.Only = map[string]map[hub.Name][]string{}
+				rec.Only = map[string]map[core.Name][]string{}
 			}
 
 			if rec.Only[project] == nil {
-				rec.Only[project] = map[hub.Name][]string{}
+				rec.Only[project] = map[core.Name][]string{}
 			}
 
 			rec.Only[project][name] = ids
@@ -185,8 +185,8 @@ func (rec *Record) Narrow(only map[string]map[hub.Name][]string) {
 }
 
 // Forget removes restrictions for servers that a project no longer has.
-func (rec *Record) Forget(project string, servers []hub.Name) {
-	maps.DeleteFunc(rec.Only[project], func(n hub.Name, _ []string) bool { return !slices.Contains(servers, n) })
+func (rec *Record) Forget(project string, servers []core.Name) {
+	maps.DeleteFunc(rec.Only[project], func(n core.Name, _ []string) bool { return !slices.Contains(servers, n) })
 	rec.tidy(project)
 }
 
@@ -197,7 +197,7 @@ func (rec *Record) tidy(project string) {
 }
 
 // Runs reports whether an entry still runs the server through mcpm, with or without additions by the user.
-func Runs(h hosts.Host, value json.RawMessage, name hub.Name) bool {
+func Runs(h hosts.Host, value json.RawMessage, name core.Name) bool {
 	line := hosts.Runs(h, value)
 	return len(line) >= 3 && line[1] == "run" && line[2] == name.String()
 }

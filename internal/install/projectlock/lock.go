@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 )
@@ -103,7 +103,7 @@ func (l *Lock) Ask(ctx context.Context, files []string, ask func() error) error 
 
 	after, err := read(files)
 	if err == nil && after != before {
-		return hub.Errorf(hub.Conflict, "%s changed while mcpm was waiting for your answer; no changes were made", l.Project.Owner().Dir).WithHint("run the command again")
+		return core.Errorf(core.Conflict, "%s changed while mcpm was waiting for your answer; no changes were made", l.Project.Owner().Dir).WithHint("run the command again")
 	}
 
 	return err

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 )
@@ -77,7 +77,7 @@ func (at Place) amongSettings(path string) bool {
 // namedAfter reports whether a path in the home directory belongs to the server. A similar name is not enough: anyone can
 // publish stripe-mcp, and ~/.config/stripe has the keys of Stripe's own program.
 func (at Place) namedAfter(path string) bool {
-	short := hub.Nickname(at.Server)
+	short := core.Nickname(at.Server)
 
 	return at.Server != "" && slices.ContainsFunc(strings.Split(strings.TrimPrefix(path, at.Home), "/"), func(part string) bool {
 		part = strings.ReplaceAll(strings.ToLower(part), "_", "-")
@@ -90,7 +90,7 @@ func (at Place) ownBelow(dir, path string) string {
 	rest, below := strings.CutPrefix(path, dir+"/")
 	name, _, _ := strings.Cut(rest, "/")
 
-	if !below || at.Server == "" || filepath.Ext(name) != "" || !strings.Contains(strings.ReplaceAll(strings.ToLower(name), "_", "-"), hub.Nickname(at.Server)) {
+	if !below || at.Server == "" || filepath.Ext(name) != "" || !strings.Contains(strings.ReplaceAll(strings.ToLower(name), "_", "-"), core.Nickname(at.Server)) {
 		return ""
 	}
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/sandbox"
@@ -91,7 +91,7 @@ func (o *Checks) container(ctx context.Context) Finding {
 
 	f.Status, f.Text = OK, fmt.Sprintf("%s, works (%d ms)", what, time.Since(begun).Milliseconds())
 	if left > 0 {
-		f.Text += "; " + hub.Plural(left, "container") + " from earlier runs removed"
+		f.Text += "; " + core.Plural(left, "container") + " from earlier runs removed"
 	}
 
 	return f

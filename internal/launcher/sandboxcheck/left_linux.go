@@ -9,7 +9,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // maxLeft is the maximum number of processes in a finding.
@@ -24,7 +24,7 @@ func left() []Finding {
 
 	return []Finding{{
 		Name: "left behind", Status: Notice, Hint: "kill " + strings.Join(pids[:min(len(pids), maxLeft)], " "),
-		Text: hub.Plural(len(pids), "server") + " may still be running although the AI application has quit",
+		Text: core.Plural(len(pids), "server") + " may still be running although the AI application has quit",
 	}}
 }
 

@@ -12,8 +12,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/sandbox"
@@ -79,7 +79,7 @@ func (at Machine) Confine(m *manifest.Manifest, s *gateway.Server, set map[strin
 // portOf returns the port of a local server that is reached over HTTP.
 func portOf(s *gateway.Server) (int, error) {
 	u, err := url.Parse(s.URL)
-	if err != nil || !hub.Loopback(u.Host) {
+	if err != nil || !core.Loopback(u.Host) {
 		return 0, listens(s)
 	}
 
@@ -94,7 +94,7 @@ func portOf(s *gateway.Server) (int, error) {
 const withRights = "to run it with full access to your account, use --sandbox=false, or for all runs: mcpm allow NAME --everything"
 
 func listens(s *gateway.Server) error {
-	return hub.Errorf(hub.Forbidden, "a server in a sandbox must listen on a port of localhost, not on %s", s.URL).
+	return core.Errorf(core.Forbidden, "a server in a sandbox must listen on a port of localhost, not on %s", s.URL).
 		WithHint("%s", withRights)
 }
 
@@ -222,7 +222,7 @@ func (at Machine) hidden(given []sandbox.Mount) ([]string, error) {
 
 	out, err := mask.Masked(at.Home, paths)
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "%v", err)
+		return nil, core.Errorf(core.Invalid, "%v", err)
 	}
 
 	for _, name := range []string{"credentials.json", "config.json", "secrets.age", "secrets.key", "grants.json"} {
@@ -258,10 +258,10 @@ func permissions(m *manifest.Manifest, grants Grants) (manifest.Permissions, err
 		case g == "subprocess":
 			p.Subprocess = true
 		case value == "":
-			return p, hub.Errorf(hub.Invalid, "%q is not a permission", g).WithHint("use %s", kinds)
+			return p, core.Errorf(core.Invalid, "%q is not a permission", g).WithHint("use %s", kinds)
 		case kind == "net":
 			if _, err := egress.ParseRule(value); err != nil {
-				return p, hub.Errorf(hub.Invalid, "%v", err)
+				return p, core.Errorf(core.Invalid, "%v", err)
 			}
 
 			outbound = append(outbound, value)
@@ -277,13 +277,13 @@ func permissions(m *manifest.Manifest, grants Grants) (manifest.Permissions, err
 			})
 
 			if unknown != "" {
-				return p, hub.Errorf(hub.Invalid, "the path %s contains an unknown variable", value)
+				return p, core.Errorf(core.Invalid, "the path %s contains an unknown variable", value)
 			}
 
 			p.Filesystem = append(p.Filesystem, manifest.PathPermission{Path: value, Access: kind})
 		case kind == "waive":
 			if !slices.Contains(sandbox.Aspects, value) {
-				return p, hub.Errorf(hub.Invalid, "waive does not support %q", value).WithHint("use one of %s", strings.Join(sandbox.Aspects, ", "))
+				return p, core.Errorf(core.Invalid, "waive does not support %q", value).WithHint("use one of %s", strings.Join(sandbox.Aspects, ", "))
 			}
 		case kind == "env":
 			p.Environment = append(p.Environment, value)
@@ -296,7 +296,7 @@ func permissions(m *manifest.Manifest, grants Grants) (manifest.Permissions, err
 			limits.Memory = value
 			p.Resources = &limits
 		default:
-			return p, hub.Errorf(hub.Invalid, "unknown permission %q", kind).WithHint("use %s", kinds)
+			return p, core.Errorf(core.Invalid, "unknown permission %q", kind).WithHint("use %s", kinds)
 		}
 	}
 
@@ -324,7 +324,7 @@ func (at Machine) place(path string) string {
 func (at Machine) mount(f manifest.PathPermission, grants Grants) (sandbox.Mount, error) {
 	path := at.place(f.Path)
 	if strings.Contains(path, "${") {
-		return sandbox.Mount{}, hub.Errorf(hub.Invalid, "the path %s contains an unknown variable", f.Path)
+		return sandbox.Mount{}, core.Errorf(core.Invalid, "the path %s contains an unknown variable", f.Path)
 	}
 
 	if own := f.Access + "=" + f.Path; strings.HasPrefix(own, "write=${HOME}/") && !slices.Contains(grants, own) && DataDir(at.Home, path) {
@@ -332,7 +332,7 @@ func (at Machine) mount(f manifest.PathPermission, grants Grants) (sandbox.Mount
 	}
 
 	if _, err := os.Stat(path); err != nil {
-		e := hub.Errorf(hub.Invalid, "the server has the permission to %s %s, which does not exist", f.Access, path)
+		e := core.Errorf(core.Invalid, "the server has the permission to %s %s, which does not exist", f.Access, path)
 		if own := f.Access + "=" + f.Path; slices.Contains(grants, own) {
 			return sandbox.Mount{}, e.WithHint("create it, or remove the permission: %s --remove %s", at.Allow, report.Quote(own))
 		}
@@ -461,7 +461,7 @@ func amount(text string) (int64, error) {
 
 	n, err := strconv.ParseFloat(text, 64)
 	if err != nil || n < 0 || n*unit > 1<<50 {
-		return 0, hub.Errorf(hub.Invalid, "%q is not a valid amount of memory, such as 512Mi", text)
+		return 0, core.Errorf(core.Invalid, "%q is not a valid amount of memory, such as 512Mi", text)
 	}
 
 	return int64(n * unit), nil

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/sandbox"
@@ -212,7 +212,7 @@ func TestNotGrants(t *testing.T) {
 		}
 	}
 
-	if err := at.Confine(new(manifest.Manifest), &gateway.Server{Command: "bin/tool", URL: "http://192.0.2.1:80/"}, nil, nil); hub.KindOf(err) != hub.Forbidden {
+	if err := at.Confine(new(manifest.Manifest), &gateway.Server{Command: "bin/tool", URL: "http://192.0.2.1:80/"}, nil, nil); core.KindOf(err) != core.Forbidden {
 		t.Errorf("a server that listens elsewhere: %v", err)
 	}
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages/images"
 	"github.com/mcphub/mcphub/internal/report"
@@ -148,7 +148,7 @@ func (c *command) reached(s *gateway.Server) (outside, inside int, err error) {
 
 		to, err := strconv.Atoi(parts[len(parts)-1])
 		if outside == 0 || err != nil || len(parts) < 2 || parts[len(parts)-2] != strconv.Itoa(outside) {
-			return 0, 0, hub.Errorf(hub.Forbidden, "its command publishes the port %q; in a sandbox, only the port of its URL is available", report.Clean(p)).WithHint("%s", withRights)
+			return 0, 0, core.Errorf(core.Forbidden, "its command publishes the port %q; in a sandbox, only the port of its URL is available", report.Clean(p)).WithHint("%s", withRights)
 		}
 
 		inside = to
@@ -175,7 +175,7 @@ func (at Machine) Contain(m *manifest.Manifest, s *gateway.Server, grants Grants
 	c, ok := readCommand(s)
 	if !ok {
 		if confined {
-			return hub.Errorf(hub.Forbidden, "its command is not docker run and cannot run in a sandbox").WithHint("%s", withRights)
+			return core.Errorf(core.Forbidden, "its command is not docker run and cannot run in a sandbox").WithHint("%s", withRights)
 		}
 
 		return nil
@@ -191,7 +191,7 @@ func (at Machine) Contain(m *manifest.Manifest, s *gateway.Server, grants Grants
 	}
 
 	if c.beyond != "" {
-		return hub.Errorf(hub.Forbidden, "the sandbox does not support its Docker option %q", report.Clean(c.beyond)).
+		return core.Errorf(core.Forbidden, "the sandbox does not support its Docker option %q", report.Clean(c.beyond)).
 			WithHint("%s", withRights)
 	}
 
@@ -233,12 +233,12 @@ func (at Machine) Contain(m *manifest.Manifest, s *gateway.Server, grants Grants
 // engine returns the container engine. It fails with Unavailable if the sandbox cannot use any.
 func (at Machine) engine(runtime string) (*engine.Client, error) {
 	if cannot := sandbox.Containers(); cannot != nil { // this system has no sandbox in containers
-		return nil, hub.Errorf(hub.Unavailable, "cannot run the container in a sandbox: %v", cannot).WithHint("%s", withRights).WithCause(cannot)
+		return nil, core.Errorf(core.Unavailable, "cannot run the container in a sandbox: %v", cannot).WithHint("%s", withRights).WithCause(cannot)
 	}
 
 	client, err := engine.Find(runtime, engine.Place{Getenv: at.Getenv, Home: at.Home})
 	if err != nil {
-		return nil, hub.Errorf(hub.Unavailable, "cannot connect to a container engine: %v", err).
+		return nil, core.Errorf(core.Unavailable, "cannot connect to a container engine: %v", err).
 			WithHint("start Docker or Podman; for Podman: systemctl --user start podman.socket").WithCause(err)
 	}
 
@@ -262,7 +262,7 @@ func (at Machine) grantContainer(m *manifest.Manifest, s *gateway.Server, c comm
 		if !slices.ContainsFunc(given, covers) {
 			access := map[bool]string{true: "write", false: "read"}[wish.Write]
 
-			return hub.Errorf(hub.Forbidden, "its command mounts %s to %s, which is not allowed", report.Clean(wish.Path), access).
+			return core.Errorf(core.Forbidden, "its command mounts %s to %s, which is not allowed", report.Clean(wish.Path), access).
 				WithHint("to allow it, use --allow %s", report.Quote(access+"="+wish.Path))
 		}
 
@@ -325,7 +325,7 @@ func imageOf(client *engine.Client, ref string, pull func(string) error) (string
 	}
 
 	if err != nil {
-		return "", hub.Errorf(hub.Unavailable, "its image %s: %v", report.Clean(ref), err).WithHint("docker pull %s", report.Clean(ref)).WithCause(err)
+		return "", core.Errorf(core.Unavailable, "its image %s: %v", report.Clean(ref), err).WithHint("docker pull %s", report.Clean(ref)).WithCause(err)
 	}
 
 	return "sha256:" + strings.TrimPrefix(img.ID, "sha256:"), nil

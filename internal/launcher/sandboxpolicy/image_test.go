@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/sandbox"
@@ -128,7 +128,7 @@ func TestContain(t *testing.T) {
 			t.Errorf("%q: %v, %+v; it is for docker", options, err, s.Sandbox)
 		}
 
-		if err := at.Contain(m, s, nil, true, nothing); hub.KindOf(err) != hub.Forbidden || !strings.Contains(err.Error(), "option") {
+		if err := at.Contain(m, s, nil, true, nothing); core.KindOf(err) != core.Forbidden || !strings.Contains(err.Error(), "option") {
 			t.Errorf("%q in a sandbox: %v", options, err)
 		}
 	}
@@ -155,16 +155,16 @@ func TestContainListens(t *testing.T) {
 	}
 
 	for _, options := range [][]string{{"-p", "9000:3000"}, {"-p", "3000"}, {"-p", "8931:3000", "-p", "5432:5432"}, {"-p", "8931:3000/udp"}} {
-		if _, err := start("http://localhost:8931/mcp", options...); hub.KindOf(err) != hub.Forbidden || !strings.Contains(err.Error(), "publishes") {
+		if _, err := start("http://localhost:8931/mcp", options...); core.KindOf(err) != core.Forbidden || !strings.Contains(err.Error(), "publishes") {
 			t.Errorf("%q: %v", options, err)
 		}
 	}
 
-	if _, err := start("", "-p", "8931:3000"); hub.KindOf(err) != hub.Forbidden {
+	if _, err := start("", "-p", "8931:3000"); core.KindOf(err) != core.Forbidden {
 		t.Errorf("a port of a server that speaks on its standard input: %v", err)
 	}
 
-	if _, err := start("http://192.0.2.1:8931/mcp"); hub.KindOf(err) != hub.Forbidden {
+	if _, err := start("http://192.0.2.1:8931/mcp"); core.KindOf(err) != core.Forbidden {
 		t.Errorf("an address of another machine: %v", err)
 	}
 }
@@ -192,7 +192,7 @@ func TestContainRefused(t *testing.T) {
 
 	at.Getenv = func(string) string { return "tcp://192.0.2.1:2375" }
 
-	if err := run("acme/db:1.0"); hub.KindOf(err) != hub.Unavailable || !strings.Contains(err.Error(), "not at a local socket") {
+	if err := run("acme/db:1.0"); core.KindOf(err) != core.Unavailable || !strings.Contains(err.Error(), "not at a local socket") {
 		t.Errorf("an engine elsewhere: %v", err)
 	}
 }

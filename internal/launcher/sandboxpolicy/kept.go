@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/sandbox"
 	"github.com/mcphub/mcphub/internal/sandbox/engine"
@@ -27,7 +27,7 @@ func LikeFile(path string) bool {
 // a failure.
 func (at Machine) createNamed(m *manifest.Manifest, f manifest.PathPermission, grants Grants) {
 	path := at.place(f.Path)
-	if at.Private == "" || f.Access != "write" || !hub.Name(m.Name).Unlisted() || slices.Contains(grants, "write="+f.Path) {
+	if at.Private == "" || f.Access != "write" || !core.Name(m.Name).Unlisted() || slices.Contains(grants, "write="+f.Path) {
 		return
 	}
 

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/report"
@@ -59,7 +59,7 @@ func (at Machine) OnRuntime(m *manifest.Manifest, s *gateway.Server, set map[str
 
 	ref := with.Images[runtime]
 	if ref == "" {
-		return true, hub.Errorf(hub.Forbidden, "it needs %s, but no container image with %s is configured", runtime, runtime).
+		return true, core.Errorf(core.Forbidden, "it needs %s, but no container image with %s is configured", runtime, runtime).
 			WithHint(`set "runtimeImage.%s": "NAME@sha256:DIGEST" in ~/.mcpmrc; to list local images: docker image ls --digests`, runtime)
 	}
 
@@ -81,7 +81,7 @@ func (at Machine) OnRuntime(m *manifest.Manifest, s *gateway.Server, set map[str
 
 	img, err := client.Image(ctx, id)
 	if err != nil {
-		return true, hub.Errorf(hub.Unavailable, "the image %s of runtimeImage.%s: %v", report.Clean(ref), runtime, err).
+		return true, core.Errorf(core.Unavailable, "the image %s of runtimeImage.%s: %v", report.Clean(ref), runtime, err).
 			WithHint("to list local images: docker image ls --no-trunc").WithCause(err)
 	}
 

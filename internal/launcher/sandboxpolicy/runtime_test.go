@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/sandbox"
@@ -78,7 +78,7 @@ func TestOnRuntime(t *testing.T) {
 	} {
 		done, err := at.OnRuntime(m, &c.s, nil, nil, sandboxpolicy.Runtimes{Images: c.images, Pull: func(string) error { return nil }})
 
-		var e *hub.Error
+		var e *core.Error
 		if !done || err == nil || !errors.As(err, &e) || !strings.Contains(e.Hint, want) {
 			t.Errorf("%v, %v; want the hint %q", done, err, want)
 		}

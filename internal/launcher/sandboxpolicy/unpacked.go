@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/sandbox"
 	"github.com/mcphub/mcphub/internal/sandbox/executables"
@@ -26,7 +26,7 @@ type Unpacked struct {
 func (at Machine) ConfineUnpacked(m *manifest.Manifest, s *gateway.Server, image *Unpacked) error {
 	c, ok := readCommand(s)
 	if !ok {
-		return hub.Errorf(hub.Invalid, "its command is not docker run")
+		return core.Errorf(core.Invalid, "its command is not docker run")
 	}
 
 	outside, inside, err := c.reached(s)
@@ -55,7 +55,7 @@ func (at Machine) ConfineUnpacked(m *manifest.Manifest, s *gateway.Server, image
 	}
 
 	if len(words) == 0 {
-		return hub.Errorf(hub.Invalid, "its image has no command")
+		return core.Errorf(core.Invalid, "its image has no command")
 	}
 
 	s.Args = words[1:]
@@ -95,5 +95,5 @@ func (u *Unpacked) find(name, dir string, env []string) (string, error) {
 		}
 	}
 
-	return "", hub.Errorf(hub.NotFound, "its image has no program %.80q", name)
+	return "", core.Errorf(core.NotFound, "its image has no program %.80q", name)
 }

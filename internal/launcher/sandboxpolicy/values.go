@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/sandbox"
 	"github.com/mcphub/mcphub/internal/sandbox/egress"
@@ -38,7 +38,7 @@ func (at Machine) granted(m *manifest.Manifest, grants Grants) (manifest.Permiss
 
 		hosts, err := hostsOf(text)
 		if err != nil {
-			return p, hub.Errorf(hub.Invalid, "it has access to %s, but this value contains no host and port", rule).
+			return p, core.Errorf(core.Invalid, "it has access to %s, but this value contains no host and port", rule).
 				WithHint("check the value with mcpm config, or allow the host: mcpm allow NAME net=HOST:PORT")
 		}
 
@@ -62,7 +62,7 @@ func (at Machine) granted(m *manifest.Manifest, grants Grants) (manifest.Permiss
 			}
 
 			if text != f.Path && at.place(path) == filepath.Clean(at.Home) {
-				return p, hub.Errorf(hub.Forbidden, "it would %s %s, your whole home directory", f.Access, f.Path).
+				return p, core.Errorf(core.Forbidden, "it would %s %s, your whole home directory", f.Access, f.Path).
 					WithHint("use a directory for this server: %s --set %s=...", at.Config, valueIn(f.Path))
 			}
 
@@ -136,12 +136,12 @@ func (at Machine) Missing(grants Grants) ([]string, error) {
 
 		path := at.place(value)
 		if why := mask.Never(at.Home, path); why != "" {
-			return nil, hub.Errorf(hub.Forbidden, "servers never get access to %s: %s", path, why).
+			return nil, core.Errorf(core.Forbidden, "servers never get access to %s: %s", path, why).
 				WithHint("copy the files that it needs to another directory, and allow that")
 		}
 
 		if err := mask.OverSystem(path); err != nil {
-			return nil, hub.Errorf(hub.Forbidden, "%v", err)
+			return nil, core.Errorf(core.Forbidden, "%v", err)
 		}
 
 		if _, err := os.Stat(path); err != nil {
@@ -204,7 +204,7 @@ func hostsOf(text string) ([]string, error) {
 
 		rule := net.JoinHostPort(u.Hostname(), port)
 		if _, err := egress.ParseRule(rule); err != nil || u.Hostname() == "*" {
-			return nil, hub.Errorf(hub.Invalid, "it has no host and port")
+			return nil, core.Errorf(core.Invalid, "it has no host and port")
 		}
 
 		if !slices.Contains(out, rule) {

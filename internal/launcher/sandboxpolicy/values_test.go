@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/launcher/sandboxpolicy"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/sandbox"
@@ -68,7 +68,7 @@ func TestValues(t *testing.T) {
 	for _, home := range []string{at.Home, at.Home + "/work/..", at.Home + "/", "~", "~/notes.json/..", ".."} {
 		_, err := confined(map[string]string{"DIRS": home})
 
-		he, _ := err.(*hub.Error)
+		he, _ := err.(*core.Error)
 		if he == nil || !strings.Contains(he.Message, "your whole home directory") || !strings.HasSuffix(he.Hint, ": mcpm config @acme/notes --set DIRS=...") {
 			t.Errorf("%s: %+v", home, err)
 		}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Kind is added, removed or changed.
@@ -22,7 +22,7 @@ const (
 // Change is a change of one tool, resource or prompt.
 type Change struct {
 	Kind  Kind
-	Type  hub.CapabilityType
+	Type  core.CapabilityType
 	Name  string
 	Words []Word // of the description, if it changed
 	Notes []Note // about title, URI and inputs
@@ -44,14 +44,14 @@ type Word struct {
 const OtherParts = "the input schema changed; compare the JSON of both versions"
 
 type key struct {
-	kind hub.CapabilityType
+	kind core.CapabilityType
 	name string
 }
 
 // Compare returns the differences between the capabilities of two versions: removed, changed, then added ones, each in
 // their original order.
-func Compare(old, new []hub.Capability) []Change {
-	was, is := map[key]hub.Capability{}, map[key]hub.Capability{}
+func Compare(old, new []core.Capability) []Change {
+	was, is := map[key]core.Capability{}, map[key]core.Capability{}
 	for _, c := range old {
 		was[key{c.Type, c.Name}] = c
 	}
@@ -85,7 +85,7 @@ func Compare(old, new []hub.Capability) []Change {
 	return out
 }
 
-func compareOne(a, b hub.Capability) (Change, bool) {
+func compareOne(a, b core.Capability) (Change, bool) {
 	c := Change{Kind: Changed, Type: b.Type, Name: b.Name}
 	if a.Description != b.Description {
 		c.Words = Words(a.Description, b.Description)

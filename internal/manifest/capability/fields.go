@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Field is one input of a tool, or argument of a prompt.
@@ -46,7 +46,7 @@ func Fields(raw json.RawMessage) []Field {
 }
 
 // Tells reports whether a capability has any details besides its name.
-func Tells(c hub.Capability) bool {
+func Tells(c core.Capability) bool {
 	return c.Description != "" || c.URI != "" || len(c.Schema) > 0
 }
 

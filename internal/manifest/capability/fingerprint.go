@@ -8,12 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Fingerprint returns "sha256:<hex>" of the tool definitions: names, descriptions and schemas, in canonical form and
 // sorted, so that only changes of content change it. It returns "" if there are no tools.
-func Fingerprint(capabilities []hub.Capability) string {
+func Fingerprint(capabilities []core.Capability) string {
 	type tool struct {
 		Name        string `json:"name"`
 		Title       string `json:"title,omitempty"`
@@ -24,7 +24,7 @@ func Fingerprint(capabilities []hub.Capability) string {
 	var tools []tool
 
 	for _, c := range capabilities {
-		if c.Type != hub.Tool {
+		if c.Type != core.Tool {
 			continue
 		}
 

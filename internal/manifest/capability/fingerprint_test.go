@@ -4,18 +4,18 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest/capability"
 )
 
 func TestFingerprint(t *testing.T) {
-	tools := []hub.Capability{
-		{Type: hub.Tool, Name: "b", Description: "x", Schema: []byte(`{"type":"object","a":1}`)},
-		{Type: hub.Tool, Name: "a"}, {Type: hub.Prompt, Name: "p"},
+	tools := []core.Capability{
+		{Type: core.Tool, Name: "b", Description: "x", Schema: []byte(`{"type":"object","a":1}`)},
+		{Type: core.Tool, Name: "a"}, {Type: core.Prompt, Name: "p"},
 	}
-	same := []hub.Capability{tools[1], {Type: hub.Tool, Name: "b", Description: "x", Schema: []byte(`{ "a": 1, "type": "object" }`)}}
+	same := []core.Capability{tools[1], {Type: core.Tool, Name: "b", Description: "x", Schema: []byte(`{ "a": 1, "type": "object" }`)}}
 
-	other := []hub.Capability{tools[1], {Type: hub.Tool, Name: "b", Description: "y", Schema: tools[0].Schema}}
+	other := []core.Capability{tools[1], {Type: core.Tool, Name: "b", Description: "y", Schema: tools[0].Schema}}
 	if a, b := capability.Fingerprint(tools), capability.Fingerprint(same); a != b || !strings.HasPrefix(a, "sha256:") {
 		t.Errorf("%s and %s should be the same", a, b)
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 	"github.com/tailscale/hujson"
@@ -90,7 +90,7 @@ func Remove(src []byte, key string) ([]byte, error) {
 }
 
 func notObject(group string) error {
-	return hub.Errorf(hub.Invalid, "mcp.json: %s is not an object", group).WithHint("write \"%s\": {}", group)
+	return core.Errorf(core.Invalid, "mcp.json: %s is not an object", group).WithHint("write \"%s\": {}", group)
 }
 
 // editor changes the syntax tree of a file in its author's formatting style. It writes UTF-8.
@@ -114,12 +114,12 @@ func newEditor(src []byte) (*editor, error) {
 
 	v, err := input.JSON(bytes.Clone(text))
 	if err != nil {
-		return nil, hub.Errorf(hub.Malformed, "mcp.json: %v", err)
+		return nil, core.Errorf(core.Malformed, "mcp.json: %v", err)
 	}
 
 	root, ok := v.Value.(*hujson.Object)
 	if !ok {
-		return nil, hub.Errorf(hub.Invalid, "mcp.json is not an object").WithHint("a minimal mcp.json is {}")
+		return nil, core.Errorf(core.Invalid, "mcp.json is not an object").WithHint("a minimal mcp.json is {}")
 	}
 
 	e := &editor{bom: bom, value: v, root: root, unit: "  "}

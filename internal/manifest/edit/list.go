@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/tailscale/hujson"
 )
 
@@ -39,7 +39,7 @@ func SetList(src []byte, path []string, items []Item) ([]byte, error) {
 
 	list, ok := m.Value.Value.(*hujson.Array)
 	if !ok {
-		return nil, hub.Errorf(hub.Invalid, "mcp.json: %s is not a list", strings.Join(path, "."))
+		return nil, core.Errorf(core.Invalid, "mcp.json: %s is not a list", strings.Join(path, "."))
 	}
 
 	closing := lastLine(m.Name.BeforeExtra)

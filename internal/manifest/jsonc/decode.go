@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Codes of the issues that Decode reports.
@@ -29,7 +29,7 @@ type Decoder struct {
 	// Aliases maps common alternative names to fields, for hints.
 	Aliases map[string]string
 
-	Issues []hub.Issue
+	Issues []core.Issue
 
 	hints int // number of hints so far
 }
@@ -38,15 +38,15 @@ type Decoder struct {
 const MaxHints = 50
 
 // Add appends an issue.
-func (d *Decoder) Add(sev hub.Severity, code, path string, line int, format string, args ...any) {
-	d.Issues = append(d.Issues, hub.Issue{
+func (d *Decoder) Add(sev core.Severity, code, path string, line int, format string, args ...any) {
+	d.Issues = append(d.Issues, core.Issue{
 		Path: path, Message: fmt.Sprintf(format, args...), Severity: sev, Code: code, Line: line,
 	})
 }
 
 // Expected adds an issue about a wrong type at path.
 func (d *Decoder) Expected(want string, n *Node, path string) {
-	d.Add(hub.SeverityError, CodeType, path, n.Line, "expected %s, got %s", want, n.describe())
+	d.Add(core.SeverityError, CodeType, path, n.Line, "expected %s, got %s", want, n.describe())
 }
 
 // Decode decodes n into v, which must be settable.
@@ -81,7 +81,7 @@ func (d *Decoder) Plain(n *Node, v reflect.Value, path string) {
 		before := len(d.Issues)
 		d.Decode(n, p.Elem(), path)
 
-		if !hub.HasErrors(d.Issues[before:]) {
+		if !core.HasErrors(d.Issues[before:]) {
 			v.Set(p)
 		}
 	case reflect.Struct:
@@ -198,9 +198,9 @@ func (d *Decoder) object(n *Node, v reflect.Value, path string) {
 		d.unknown(path, m, fields)
 	}
 	// A type with its own UnmarshalJSON keeps details that fields cannot represent, such as "present but empty".
-	if v.Addr().Type().Implements(unmarshalerType) && !hub.HasErrors(d.Issues[before:]) {
+	if v.Addr().Type().Implements(unmarshalerType) && !core.HasErrors(d.Issues[before:]) {
 		if err := v.Addr().Interface().(json.Unmarshaler).UnmarshalJSON(n.JSON()); err != nil {
-			d.Add(hub.SeverityError, CodeType, path, n.Line, "%v", err)
+			d.Add(core.SeverityError, CodeType, path, n.Line, "%v", err)
 		}
 	}
 }
@@ -211,7 +211,7 @@ const fewFields = 4
 func (d *Decoder) unknown(path string, m Member, fields map[string][]int) {
 	msg := "unknown field " + Quote(m.Name) + " is ignored"
 	if d.hints++; d.hints > MaxHints {
-		d.Add(hub.SeverityWarning, CodeUnknownField, Join(path, m.Name), m.Line, "%s", msg)
+		d.Add(core.SeverityWarning, CodeUnknownField, Join(path, m.Name), m.Line, "%s", msg)
 		return
 	}
 
@@ -224,7 +224,7 @@ func (d *Decoder) unknown(path string, m Member, fields map[string][]int) {
 		msg += "; valid fields: " + strings.Join(names, ", ")
 	}
 
-	d.Add(hub.SeverityWarning, CodeUnknownField, Join(path, m.Name), m.Line, "%s", msg)
+	d.Add(core.SeverityWarning, CodeUnknownField, Join(path, m.Name), m.Line, "%s", msg)
 }
 
 // knownFields caches the results of fieldsOf by type.

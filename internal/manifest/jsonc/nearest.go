@@ -4,7 +4,7 @@ import (
 	"sort"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Nearest returns the word that s most likely stands for: one that differs only in case, '-' and '_', or by at most two
@@ -31,7 +31,7 @@ func Nearest(s string, words []string) string {
 			continue // the lengths differ too much
 		}
 
-		if d := hub.EditDistance(lower, strings.ToLower(w)); d < bestDist {
+		if d := core.EditDistance(lower, strings.ToLower(w)); d < bestDist {
 			best, bestDist = w, d
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/tailscale/hujson"
 )
@@ -81,12 +81,12 @@ func (n *Node) lineOf(name string) int {
 // input.
 func Parse(file string, data []byte, comments bool) (*Node, error) {
 	if len(data) > MaxBytes {
-		return nil, hub.Errorf(hub.TooLarge, "%s has %d bytes; at most %d are allowed", file, len(data), MaxBytes)
+		return nil, core.Errorf(core.TooLarge, "%s has %d bytes; at most %d are allowed", file, len(data), MaxBytes)
 	}
 
 	data, err := input.Text(data)
 	if err != nil {
-		return nil, hub.Errorf(hub.Malformed, "%s %v", file, err).WithHint(input.SaveAsUTF8)
+		return nil, core.Errorf(core.Malformed, "%s %v", file, err).WithHint(input.SaveAsUTF8)
 	}
 
 	r := &reader{file: file, data: data}
@@ -97,11 +97,11 @@ func Parse(file string, data []byte, comments bool) (*Node, error) {
 	}
 
 	if len(bytes.TrimSpace(data)) == 0 {
-		return nil, hub.Errorf(hub.Malformed, "%s is empty", file).WithHint("a minimal %s is {}", file)
+		return nil, core.Errorf(core.Malformed, "%s is empty", file).WithHint("a minimal %s is {}", file)
 	}
 
 	if i := input.TooDeep(data, MaxDepth); i >= 0 {
-		return nil, hub.Errorf(hub.TooLarge, "%s line %d: nested deeper than %d levels", file, r.line(i), MaxDepth)
+		return nil, core.Errorf(core.TooLarge, "%s line %d: nested deeper than %d levels", file, r.line(i), MaxDepth)
 	}
 
 	v, err := input.JSON(data)
@@ -127,7 +127,7 @@ func (r *reader) line(offset int) int { return 1 + sort.SearchInts(r.newlines, o
 // syntaxError converts "hujson: line 3, column 5: ..." to a message with the file name.
 func (r *reader) syntaxError(err error) error {
 	if line := ConflictLine(r.data); line > 0 {
-		return hub.Errorf(hub.Malformed, "%s line %d, column 1: unresolved merge conflict (<<<<<<<)", r.file, line).
+		return core.Errorf(core.Malformed, "%s line %d, column 1: unresolved merge conflict (<<<<<<<)", r.file, line).
 			WithHint("keep the lines that you want from both sides, and remove the markers").WithCause(err)
 	}
 
@@ -135,11 +135,11 @@ func (r *reader) syntaxError(err error) error {
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		where, _, _ := strings.Cut(msg, ": ")
 
-		return hub.Errorf(hub.Malformed, "%s %s: unexpected end of file", r.file, where).
+		return core.Errorf(core.Malformed, "%s %s: unexpected end of file", r.file, where).
 			WithHint("add the missing closing brace, bracket or quote").WithCause(err)
 	}
 
-	return hub.Errorf(hub.Malformed, "%s %s", r.file, msg).WithCause(err)
+	return core.Errorf(core.Malformed, "%s %s", r.file, msg).WithCause(err)
 }
 
 // notStandard reports the first comment or trailing comma.
@@ -174,7 +174,7 @@ scan:
 		}
 	}
 
-	return hub.Errorf(hub.Malformed, "%s line %d: comments and trailing commas are not allowed here", r.file, r.line(at)).
+	return core.Errorf(core.Malformed, "%s line %d: comments and trailing commas are not allowed here", r.file, r.line(at)).
 		WithHint("%s must be plain JSON; only mcp.json may contain comments", r.file)
 }
 
@@ -241,7 +241,7 @@ func (r *reader) members(n *Node, x *hujson.Object) error {
 		}
 
 		if first > 0 {
-			return hub.Errorf(hub.Malformed, "%s line %d: duplicate key %s; the first is on line %d",
+			return core.Errorf(core.Malformed, "%s line %d: duplicate key %s; the first is on line %d",
 				r.file, key.Line, Quote(key.Text), first).WithHint("remove one of them")
 		}
 
@@ -271,7 +271,7 @@ func (r *reader) literal(n *Node, x hujson.Literal) error {
 		n.Text = x.String()
 		// Databases refuse NUL in text, so a document with one could be accepted and then not be stored.
 		if strings.ContainsRune(n.Text, 0) {
-			return hub.Errorf(hub.Malformed, "%s line %d: a string contains a NUL character", r.file, n.Line)
+			return core.Errorf(core.Malformed, "%s line %d: a string contains a NUL character", r.file, n.Line)
 		}
 	}
 
@@ -279,7 +279,7 @@ func (r *reader) literal(n *Node, x hujson.Literal) error {
 }
 
 func (r *reader) tooMany(line, have int, what string) error {
-	return hub.Errorf(hub.TooLarge, "%s line %d: %d %s; at most %d are allowed", r.file, line, have, what, MaxItems)
+	return core.Errorf(core.TooLarge, "%s line %d: %d %s; at most %d are allowed", r.file, line, have, what, MaxItems)
 }
 
 // Quote quotes and escapes an untrusted string for messages, and cuts it at 80 bytes.

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"net/url"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -32,19 +32,19 @@ var (
 func ParseDocument(raw []byte) (*Document, error) {
 	d := &Document{}
 	if err := json.Unmarshal(raw, d); err != nil {
-		return nil, hub.Errorf(hub.Invalid, "invalid archive in the lockfile: %v", err)
+		return nil, core.Errorf(core.Invalid, "invalid archive in the lockfile: %v", err)
 	}
 
 	switch {
 	case d.Type != model.RegistryTypeMCPB:
-		return nil, hub.Errorf(hub.Invalid, "%s is not an archive type", jsonc.Quote(d.Type))
+		return nil, core.Errorf(core.Invalid, "%s is not an archive type", jsonc.Quote(d.Type))
 	case !integrityRE.MatchString(d.Integrity) || !sha256RE.MatchString(d.SHA256) || d.Size <= 0:
-		return nil, hub.Errorf(hub.Invalid, "invalid digests for the archive %s", jsonc.Quote(d.URL))
+		return nil, core.Errorf(core.Invalid, "invalid digests for the archive %s", jsonc.Quote(d.URL))
 	case d.Start == nil:
-		return nil, hub.Errorf(hub.Invalid, "the lockfile has no start command for the archive %s", jsonc.Quote(d.URL))
+		return nil, core.Errorf(core.Invalid, "the lockfile has no start command for the archive %s", jsonc.Quote(d.URL))
 	}
 
-	_, local := hub.FilePath(d.URL)
+	_, local := core.FilePath(d.URL)
 	if err := CheckURL(d.URL); err != nil && !local {
 		return nil, err
 	}
@@ -72,7 +72,7 @@ func (d *Document) Is(p *model.Package) bool {
 func CheckURL(s string) error {
 	u, err := url.Parse(s)
 	if err != nil || u.Scheme != "https" || u.Host == "" || u.User != nil {
-		return hub.Errorf(hub.Invalid, "%s is not a valid https URL for an archive", jsonc.Quote(s))
+		return core.Errorf(core.Invalid, "%s is not a valid https URL for an archive", jsonc.Quote(s))
 	}
 
 	return nil

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -59,7 +59,7 @@ var pythonRE = lazyregexp.New(`^python(3(\.[0-9]{1,2})?)?$`)
 // locked.
 func (s *Start) Program(goos string) (file, program string, err error) {
 	if !s.Fits(goos) {
-		return "", "", hub.Errorf(hub.Forbidden, "it supports %s, not %s", strings.Join(s.Platforms, ", "), platform(goos)).
+		return "", "", core.Errorf(core.Forbidden, "it supports %s, not %s", strings.Join(s.Platforms, ", "), platform(goos)).
 			WithHint("try another version or another server")
 	}
 
@@ -75,7 +75,7 @@ func (s *Start) Program(goos string) (file, program string, err error) {
 		return "", base, nil
 	case s.Type == "binary" && path.Clean(c) == path.Clean(s.EntryPoint):
 	case !strings.HasPrefix(c, "${__dirname}") && (!strings.HasPrefix(c, "./") || strings.Contains(c, "${")):
-		return "", "", hub.Errorf(hub.Forbidden, "it runs %s, which is not Node.js, Python or a file in the archive, so it cannot be locked", jsonc.Quote(c)).
+		return "", "", core.Errorf(core.Forbidden, "it runs %s, which is not Node.js, Python or a file in the archive, so it cannot be locked", jsonc.Quote(c)).
 			WithHint("try another version or another server")
 	}
 
@@ -89,7 +89,7 @@ func (s *Start) Program(goos string) (file, program string, err error) {
 
 	file = path.Clean(strings.TrimPrefix(strings.ReplaceAll(c, `\`, "/"), "/"))
 	if !filepath.IsLocal(filepath.FromSlash(file)) || file == "." || strings.Contains(file, "${") {
-		return "", "", hub.Errorf(hub.Forbidden, "it runs %s, which is not a file in the archive", jsonc.Quote(c)).WithHint("try another version or another server")
+		return "", "", core.Errorf(core.Forbidden, "it runs %s, which is not a file in the archive", jsonc.Quote(c)).WithHint("try another version or another server")
 	}
 
 	return file, "", nil
@@ -252,7 +252,7 @@ func (at Machine) value(found string) (string, error) {
 	}
 
 	if at.Home == "" {
-		return "", hub.Errorf(hub.Invalid, "it needs %s, but you have no home directory", found).WithHint("set HOME")
+		return "", core.Errorf(core.Invalid, "it needs %s, but you have no home directory", found).WithHint("set HOME")
 	}
 
 	return at.Home + below, nil

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/mcpb"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -118,7 +118,7 @@ func TestProgram(t *testing.T) {
 		}
 
 		file, program, err := s.Program("linux")
-		if tt.err != "" && (hub.KindOf(err) != hub.Forbidden || !strings.Contains(err.Error(), tt.err)) || tt.err == "" && (err != nil || file != tt.file || program != tt.program) {
+		if tt.err != "" && (core.KindOf(err) != core.Forbidden || !strings.Contains(err.Error(), tt.err)) || tt.err == "" && (err != nil || file != tt.file || program != tt.program) {
 			t.Errorf("%s: %q %q %v", tt.server, file, program, err)
 		}
 	}
@@ -129,29 +129,29 @@ func TestParseRefuses(t *testing.T) {
 
 	tests := []struct {
 		text, message string
-		kind          hub.Kind
+		kind          core.Kind
 	}{
-		{`[]`, "is invalid", hub.Malformed},
-		{`{"server":1}`, "is invalid", hub.Malformed},
-		{strings.Repeat(" ", mcpb.MaxManifest+1), "at most", hub.TooLarge},
-		{`{"manifest_version":"1.0","server":` + node + `}`, `manifest_version is "1.0"`, hub.Invalid},
-		{`{"server":` + node + `}`, "manifest_version", hub.Invalid},
-		{`{"manifest_version":"0.4","server":{"type":"uv","entry_point":"a.py"}}`, "server.type is uv", hub.Invalid},
-		{start(`{"type":"deno","entry_point":"a"}`, ""), `server.type is "deno"`, hub.Invalid},
-		{start(`{"type":"node"}`, ""), "neither a command nor an entry_point", hub.Invalid},
-		{start(node, ""), `uses the setting "a", which it does not declare`, hub.Invalid},
-		{start(`{"type":"node","mcp_config":{"command":"${user_config.a}"}}`, `,"user_config":{"a":{"type":"string"}}`), "contains a user setting", hub.Invalid},
-		{start(node, `,"user_config":{"a":{"type":"color"}}`), `the type "color"`, hub.Invalid},
-		{start(node, `,"user_config":{"a":{"type":"string"},"b c":{"type":"string"}}`), "has an invalid name", hub.Invalid},
-		{start(node, `,"user_config":{"a":{"type":"string"},"HOME":{"type":"string"},"config_HOME":{"type":"string"}}`), "map to the same name", hub.Invalid},
-		{start(node, `,"user_config":{"a":{"type":"string","default":{"x":1}}}`), "is not a string, number", hub.Invalid},
-		{start(node, `,"user_config":{"a":{"type":"string","default":["x\ny"]}}`), "items other than strings", hub.Invalid},
-		{start(node, `,"user_config":{"a":{"type":"string"}},"compatibility":{"platforms":["beos"]}`), `platform "beos"`, hub.Invalid},
-		{start(`{"type":"node","mcp_config":{"command":"node","args":["`+strings.Repeat("x", 9000)+`"]}}`, ""), "invalid argument", hub.Invalid},
+		{`[]`, "is invalid", core.Malformed},
+		{`{"server":1}`, "is invalid", core.Malformed},
+		{strings.Repeat(" ", mcpb.MaxManifest+1), "at most", core.TooLarge},
+		{`{"manifest_version":"1.0","server":` + node + `}`, `manifest_version is "1.0"`, core.Invalid},
+		{`{"server":` + node + `}`, "manifest_version", core.Invalid},
+		{`{"manifest_version":"0.4","server":{"type":"uv","entry_point":"a.py"}}`, "server.type is uv", core.Invalid},
+		{start(`{"type":"deno","entry_point":"a"}`, ""), `server.type is "deno"`, core.Invalid},
+		{start(`{"type":"node"}`, ""), "neither a command nor an entry_point", core.Invalid},
+		{start(node, ""), `uses the setting "a", which it does not declare`, core.Invalid},
+		{start(`{"type":"node","mcp_config":{"command":"${user_config.a}"}}`, `,"user_config":{"a":{"type":"string"}}`), "contains a user setting", core.Invalid},
+		{start(node, `,"user_config":{"a":{"type":"color"}}`), `the type "color"`, core.Invalid},
+		{start(node, `,"user_config":{"a":{"type":"string"},"b c":{"type":"string"}}`), "has an invalid name", core.Invalid},
+		{start(node, `,"user_config":{"a":{"type":"string"},"HOME":{"type":"string"},"config_HOME":{"type":"string"}}`), "map to the same name", core.Invalid},
+		{start(node, `,"user_config":{"a":{"type":"string","default":{"x":1}}}`), "is not a string, number", core.Invalid},
+		{start(node, `,"user_config":{"a":{"type":"string","default":["x\ny"]}}`), "items other than strings", core.Invalid},
+		{start(node, `,"user_config":{"a":{"type":"string"}},"compatibility":{"platforms":["beos"]}`), `platform "beos"`, core.Invalid},
+		{start(`{"type":"node","mcp_config":{"command":"node","args":["`+strings.Repeat("x", 9000)+`"]}}`, ""), "invalid argument", core.Invalid},
 	}
 	for _, tt := range tests {
 		_, err := mcpb.Parse([]byte(tt.text))
-		if hub.KindOf(err) != tt.kind || !strings.Contains(err.Error(), tt.message) {
+		if core.KindOf(err) != tt.kind || !strings.Contains(err.Error(), tt.message) {
 			t.Errorf("%.200s: %v, want %s %q", tt.text, err, tt.kind, tt.message)
 		}
 	}
@@ -214,7 +214,7 @@ func TestDocument(t *testing.T) {
 	for _, change := range [][2]string{
 		{"https://", "http://"}, {"https://", "https://a:b@"}, {`"size":1`, `"size":-1`}, {`"mcpb"`, `"npm"`}, {`"type":"node"`, `"type":"uv"`}, {"sha512-", "sha1-"}, {`"start":{`, `"end":{`},
 	} {
-		if _, err := mcpb.ParseDocument([]byte(strings.Replace(string(raw), change[0], change[1], 1))); hub.KindOf(err) != hub.Invalid {
+		if _, err := mcpb.ParseDocument([]byte(strings.Replace(string(raw), change[0], change[1], 1))); core.KindOf(err) != core.Invalid {
 			t.Errorf("%s: %v", change[1], err)
 		}
 	}
@@ -226,7 +226,7 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		s, err := mcpb.Parse(raw)
 		if err != nil {
-			if hub.KindOf(err) == "" {
+			if core.KindOf(err) == "" {
 				t.Errorf("an error without a kind: %v", err)
 			}
 

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
@@ -91,16 +91,16 @@ var versionRE = lazyregexp.New(`^0\.[0-9]{1,3}(\.[0-9]{1,3})?$`)
 // Invalid for unsupported versions, types or settings.
 func Parse(raw []byte) (*Start, error) {
 	if len(raw) > MaxManifest {
-		return nil, hub.Errorf(hub.TooLarge, "its manifest.json has %d bytes; at most %d are allowed", len(raw), MaxManifest)
+		return nil, core.Errorf(core.TooLarge, "its manifest.json has %d bytes; at most %d are allowed", len(raw), MaxManifest)
 	}
 
 	var f file
 	if err := json.Unmarshal(input.Decoded(raw), &f); err != nil {
-		return nil, hub.Errorf(hub.Malformed, "its manifest.json is invalid: %v", err)
+		return nil, core.Errorf(core.Malformed, "its manifest.json is invalid: %v", err)
 	}
 
 	if v := f.ManifestVersion + f.DXTVersion; f.ManifestVersion != "" && f.DXTVersion != "" && f.ManifestVersion != f.DXTVersion || !versionRE.MatchString(first(f.ManifestVersion, f.DXTVersion)) {
-		return nil, hub.Errorf(hub.Invalid, "its manifest_version is %s; supported are 0.1 to 0.4", jsonc.Quote(v)).
+		return nil, core.Errorf(core.Invalid, "its manifest_version is %s; supported are 0.1 to 0.4", jsonc.Quote(v)).
 			WithHint("update mcpm, or try another version of the server")
 	}
 
@@ -113,7 +113,7 @@ func Parse(raw []byte) (*Start, error) {
 
 		var err error
 		if ask.Default, err = defaultOf(u.Default); err != nil {
-			return nil, hub.Errorf(hub.Invalid, "the default of its setting %s %s", jsonc.Quote(key), err.Error())
+			return nil, core.Errorf(core.Invalid, "the default of its setting %s %s", jsonc.Quote(key), err.Error())
 		}
 
 		switch {
@@ -161,7 +161,7 @@ func defaultOf(raw json.RawMessage) (string, error) {
 		for i, e := range x {
 			text, ok := e.(string)
 			if !ok || strings.ContainsAny(text, "\r\n") {
-				return "", hub.Errorf(hub.Invalid, "is a list with items other than strings")
+				return "", core.Errorf(core.Invalid, "is a list with items other than strings")
 			}
 
 			lines[i] = text
@@ -170,14 +170,14 @@ func defaultOf(raw json.RawMessage) (string, error) {
 		return strings.Join(lines, "\n"), nil
 	}
 
-	return "", hub.Errorf(hub.Invalid, "is not a string, number, boolean or list of strings")
+	return "", core.Errorf(core.Invalid, "is not a string, number, boolean or list of strings")
 }
 
 var keyRE = lazyregexp.New(`^[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}$`)
 
 // check rejects invalid or unsupported data. It also applies to lockfiles, which may be untrusted.
 func (s *Start) check() error {
-	bad := func(format string, args ...any) *hub.Error { return hub.Errorf(hub.Invalid, format, args...) }
+	bad := func(format string, args ...any) *core.Error { return core.Errorf(core.Invalid, format, args...) }
 
 	switch {
 	case s.Type == "uv":
@@ -231,23 +231,23 @@ func (s *Start) check() error {
 
 func (s *Start) checkCommand(c Command) error {
 	if len(c.Args) > maxWords || len(c.Env) > maxWords {
-		return hub.Errorf(hub.Invalid, "its command has more than %d arguments or variables", maxWords)
+		return core.Errorf(core.Invalid, "its command has more than %d arguments or variables", maxWords)
 	}
 
 	for _, word := range slices.Concat([]string{c.Command}, c.Args, slices.Collect(maps.Keys(c.Env)), slices.Collect(maps.Values(c.Env))) {
 		if len(word) > maxWord || strings.ContainsRune(word, 0) {
-			return hub.Errorf(hub.Invalid, "its command has an invalid argument of %d bytes", len(word))
+			return core.Errorf(core.Invalid, "its command has an invalid argument of %d bytes", len(word))
 		}
 
 		for _, key := range asked(word) {
 			if _, ok := s.UserConfig[key]; !ok {
-				return hub.Errorf(hub.Invalid, "its command uses the setting %s, which it does not declare", jsonc.Quote(key))
+				return core.Errorf(core.Invalid, "its command uses the setting %s, which it does not declare", jsonc.Quote(key))
 			}
 		}
 	}
 
 	if len(asked(c.Command)) > 0 {
-		return hub.Errorf(hub.Invalid, "its command %s contains a user setting", jsonc.Quote(c.Command))
+		return core.Errorf(core.Invalid, "its command %s contains a user setting", jsonc.Quote(c.Command))
 	}
 
 	return nil

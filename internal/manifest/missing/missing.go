@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
@@ -146,7 +146,7 @@ func (f *Files) server(at string, s manifest.ServerSpec) error {
 		}
 
 		if name = path.Clean(name); inBundle && !strings.Contains(name, "${") && !f.has(name) && name != "." {
-			return hub.Errorf(hub.Invalid, "%s starts %s, which would not be published", at, jsonc.Quote(word)).
+			return core.Errorf(core.Invalid, "%s starts %s, which would not be published", at, jsonc.Quote(word)).
 				WithHint("build it first; if .gitignore excludes it, add !%s to .mcpmignore", name)
 		}
 	}
@@ -179,6 +179,6 @@ func outside(at string, s manifest.ServerSpec, name, written string) error {
 		return nil
 	}
 
-	return hub.Errorf(hub.Invalid, "%s starts %s, which would not be published", at, jsonc.Quote(written)).
+	return core.Errorf(core.Invalid, "%s starts %s, which would not be published", at, jsonc.Quote(written)).
 		WithHint(`use "${bundle}/%s" to include the project's files`, name)
 }

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/missing"
 )
@@ -24,7 +24,7 @@ func check(t *testing.T, s manifest.ServerSpec, files map[string]string) string 
 		return ""
 	}
 
-	if he, ok := err.(*hub.Error); !ok || he.Kind != hub.Invalid || he.Hint == "" {
+	if he, ok := err.(*core.Error); !ok || he.Kind != core.Invalid || he.Hint == "" {
 		t.Errorf("%v is not Invalid with a hint", err)
 	}
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/report"
@@ -53,7 +53,7 @@ func (f *Files) node(at string, s manifest.ServerSpec) error {
 
 // lacks returns the error for a missing import, with ways to include it.
 func lacks(at, written, from, module string) error {
-	e := hub.Errorf(hub.Invalid, "%s starts %s, but the bundle lacks %s, imported by %s", at, jsonc.Quote(written), jsonc.Quote(module), from)
+	e := core.Errorf(core.Invalid, "%s starts %s, but the bundle lacks %s, imported by %s", at, jsonc.Quote(written), jsonc.Quote(module), from)
 	if strings.HasPrefix(module, ".") {
 		return e.WithHint("build it first; if an ignore file excludes it, add it to .mcpmignore with a leading !")
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
@@ -49,7 +49,7 @@ func (f *Files) pythonModule(at string, s manifest.ServerSpec, module string) er
 		}
 	}
 
-	return hub.Errorf(hub.Invalid, "%s starts the Python module %s, which would not be published", at, jsonc.Quote(module)).
+	return core.Errorf(core.Invalid, "%s starts the Python module %s, which would not be published", at, jsonc.Quote(module)).
 		WithHint(`to publish it, add "env": {"PYTHONPATH": "${bundle}"}, or "${bundle}/src"`)
 }
 
@@ -64,7 +64,7 @@ func (f *Files) followPython(at, written, entry string) error {
 
 		for _, i := range f.files[from].imports {
 			if top, _, _ := strings.Cut(i.name, "."); top != "" && !f.modules[top] && !standard(top) && f.locked.Type != "pypi" { // names of modules and packages differ
-				return hub.Errorf(hub.Invalid, "%s starts %s, but the bundle lacks the module %s, imported by %s", at, jsonc.Quote(written), jsonc.Quote(top), from).
+				return core.Errorf(core.Invalid, "%s starts %s, but the bundle lacks the module %s, imported by %s", at, jsonc.Quote(written), jsonc.Quote(top), from).
 					WithCause(ErrPackage).WithHint("add its package to the dependencies in pyproject.toml or requirements.txt")
 			}
 

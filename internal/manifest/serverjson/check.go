@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 	apiv0 "github.com/modelcontextprotocol/registry/pkg/api/v0"
@@ -37,23 +37,23 @@ var (
 
 type checker struct{ found []Finding }
 
-func (c *checker) add(kind string, sev hub.Severity, path, ref, format string, args ...any) {
+func (c *checker) add(kind string, sev core.Severity, path, ref, format string, args ...any) {
 	c.found = append(c.found, Finding{
-		Issue: hub.Issue{Path: path, Message: fmt.Sprintf(format, args...), Severity: sev, Code: kind},
+		Issue: core.Issue{Path: path, Message: fmt.Sprintf(format, args...), Severity: sev, Code: kind},
 		Type:  kind, Reference: ref,
 	})
 }
 
 func (c *checker) schema(path, ref, format string, args ...any) {
-	c.add(TypeSchema, hub.SeverityError, path, ref, format, args...)
+	c.add(TypeSchema, core.SeverityError, path, ref, format, args...)
 }
 
 func (c *checker) semantic(path, ref, format string, args ...any) {
-	c.add(TypeSemantic, hub.SeverityError, path, ref, format, args...)
+	c.add(TypeSemantic, core.SeverityError, path, ref, format, args...)
 }
 
 func (c *checker) warn(kind, path, ref, format string, args ...any) {
-	c.add(kind, hub.SeverityWarning, path, ref, format, args...)
+	c.add(kind, core.SeverityWarning, path, ref, format, args...)
 }
 
 // Check checks a server.json and returns all findings. Only findings of severity error make it invalid.
@@ -145,8 +145,8 @@ func (c *checker) name(name string) {
 		return
 	}
 
-	if n := utf8.RuneCountInString(name); n < 3 || n > hub.MaxMirrorName {
-		c.schema("name", "name-length", "the name has %d characters; it needs 3 to %d", n, hub.MaxMirrorName)
+	if n := utf8.RuneCountInString(name); n < 3 || n > core.MaxMirrorName {
+		c.schema("name", "name-length", "the name has %d characters; it needs 3 to %d", n, core.MaxMirrorName)
 	}
 
 	if strings.Count(name, "/") > 1 {
@@ -291,7 +291,7 @@ func (c *checker) meta(meta *apiv0.ServerMeta) {
 	}
 
 	b, err := json.Marshal(meta.PublisherProvided)
-	path := `_meta["` + hub.PublisherKey + `"]`
+	path := `_meta["` + core.PublisherKey + `"]`
 
 	switch {
 	case err != nil:

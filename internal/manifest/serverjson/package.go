@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
@@ -64,8 +64,8 @@ func LooksLikeRange(v string) bool {
 
 func (c *checker) version(path, v string) {
 	switch {
-	case utf8.RuneCountInString(v) > hub.MaxVersion:
-		c.schema(path, "version-length", "the version has %d characters; at most %d are allowed", utf8.RuneCountInString(v), hub.MaxVersion)
+	case utf8.RuneCountInString(v) > core.MaxVersion:
+		c.schema(path, "version-length", "the version has %d characters; at most %d are allowed", utf8.RuneCountInString(v), core.MaxVersion)
 	case input.Unseen(v) != "":
 		c.semantic(path, "version-invisible-character", "%s %s; remove that character", jsonc.Quote(v), input.Unseen(v))
 	case v == "latest":

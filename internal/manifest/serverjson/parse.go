@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"reflect"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
 	apiv0 "github.com/modelcontextprotocol/registry/pkg/api/v0"
 )
@@ -22,21 +22,21 @@ const (
 
 // Finding is an issue with its type (the same as its Code) and the name of the broken rule.
 type Finding struct {
-	hub.Issue
+	core.Issue
 	Type      string
 	Reference string
 }
 
 // Parse parses a server.json: plain JSON of at most 1 MiB. It fails with Malformed, TooLarge, or Invalid for values of
 // the wrong type; Issues lists all of them. Unknown fields are warnings.
-func Parse(data []byte) (*apiv0.ServerJSON, []hub.Issue, error) {
+func Parse(data []byte) (*apiv0.ServerJSON, []core.Issue, error) {
 	node, err := jsonc.Parse("server.json", data, false)
 	if err != nil {
 		return nil, nil, err
 	}
 
 	sj, issues := Decode(node)
-	if hub.HasErrors(issues) {
+	if core.HasErrors(issues) {
 		return nil, issues, typeError(issues)
 	}
 
@@ -44,7 +44,7 @@ func Parse(data []byte) (*apiv0.ServerJSON, []hub.Issue, error) {
 }
 
 // Decode decodes a node into a server.json as far as possible. Issues have the code "schema".
-func Decode(node *jsonc.Node) (*apiv0.ServerJSON, []hub.Issue) {
+func Decode(node *jsonc.Node) (*apiv0.ServerJSON, []core.Issue) {
 	sj := new(apiv0.ServerJSON)
 	d := &jsonc.Decoder{Aliases: map[string]string{
 		"website_url": "websiteUrl", "homepage": "websiteUrl", "registry_name": "registryType", "registry_type": "registryType",
@@ -61,11 +61,11 @@ func Decode(node *jsonc.Node) (*apiv0.ServerJSON, []hub.Issue) {
 	return sj, d.Issues
 }
 
-func typeError(issues []hub.Issue) error {
+func typeError(issues []core.Issue) error {
 	first, count := -1, 0
 
 	for i, is := range issues {
-		if is.Severity == hub.SeverityError {
+		if is.Severity == core.SeverityError {
 			if first < 0 {
 				first = i
 			}
@@ -84,5 +84,5 @@ func typeError(issues []hub.Issue) error {
 		msg += fmt.Sprintf(" (and %d more)", count-1)
 	}
 
-	return hub.Errorf(hub.Invalid, "%s", msg).WithIssues(issues)
+	return core.Errorf(core.Invalid, "%s", msg).WithIssues(issues)
 }

@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/jsonc"
@@ -55,7 +55,7 @@ func Members(dir string) ([]string, error) {
 
 	root, err := os.OpenRoot(dir) // never through links
 	if err != nil {
-		return nil, hub.Errorf(hub.NotFound, "%v", err)
+		return nil, core.Errorf(core.NotFound, "%v", err)
 	}
 	defer root.Close()
 
@@ -104,7 +104,7 @@ func patternsOf(dir string) ([]string, error) {
 	}
 
 	if err != nil {
-		return nil, hub.Errorf(hub.KindOf(err), "%s: %s", path, err.Error()).WithHint("fix the file; it may be the workspace root of this directory")
+		return nil, core.Errorf(core.KindOf(err), "%s: %s", path, err.Error()).WithHint("fix the file; it may be the workspace root of this directory")
 	}
 
 	return m.Workspaces, nil
@@ -113,16 +113,16 @@ func patternsOf(dir string) ([]string, error) {
 // CheckDirs checks the members of a lockfile: directories below the root, or "." for the root, in order.
 func CheckDirs(dirs []string) error {
 	if len(dirs) > MaxMembers+1 {
-		return hub.Errorf(hub.Invalid, "members has %d entries; a workspace has at most %d", len(dirs), MaxMembers+1)
+		return core.Errorf(core.Invalid, "members has %d entries; a workspace has at most %d", len(dirs), MaxMembers+1)
 	}
 
 	for i, dir := range dirs {
 		if len(dir) > maxDir || !fs.ValidPath(dir) {
-			return hub.Errorf(hub.Invalid, "members[%d] %.80q is not a workspace directory", i, dir)
+			return core.Errorf(core.Invalid, "members[%d] %.80q is not a workspace directory", i, dir)
 		}
 
 		if i > 0 && dirs[i-1] >= dir {
-			return hub.Errorf(hub.Invalid, "members[%d] %.80q is out of order or a duplicate", i, dir)
+			return core.Errorf(core.Invalid, "members[%d] %.80q is out of order or a duplicate", i, dir)
 		}
 	}
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest/workspace"
 )
 
@@ -79,7 +79,7 @@ func TestCheckDirs(t *testing.T) {
 	}
 
 	for _, bad := range [][]string{{""}, {"/etc"}, {"../x"}, {"a/../b"}, {"b", "a"}, {"a", "a"}, {"a/"}, {strings.Repeat("a", 1025)}, many} {
-		if err := workspace.CheckDirs(slices.Clone(bad)); hub.KindOf(err) != hub.Invalid {
+		if err := workspace.CheckDirs(slices.Clone(bad)); core.KindOf(err) != core.Invalid {
 			t.Errorf("%.60v: %v", bad, err)
 		}
 	}

@@ -5,18 +5,18 @@ import (
 	"maps"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 )
 
-func keys(m map[hub.Name]string) iter.Seq[hub.Name] { return maps.Keys(m) }
+func keys(m map[core.Name]string) iter.Seq[core.Name] { return maps.Keys(m) }
 
 // Split separates dependencies on workspace members from those on published servers.
-func Split(specs map[hub.Name]hub.Spec) (others, local map[hub.Name]hub.Spec) {
-	others, local = map[hub.Name]hub.Spec{}, map[hub.Name]hub.Spec{}
+func Split(specs map[core.Name]core.Spec) (others, local map[core.Name]core.Spec) {
+	others, local = map[core.Name]core.Spec{}, map[core.Name]core.Spec{}
 
 	for id, s := range specs {
-		if _, ok := hub.LocalRange(s.Range); ok {
+		if _, ok := core.LocalRange(s.Range); ok {
 			local[id] = s
 		} else {
 			others[id] = s
@@ -27,12 +27,12 @@ func Split(specs map[hub.Name]hub.Spec) (others, local map[hub.Name]hub.Spec) {
 }
 
 // Needs returns the members that a manifest depends on, which have ranges with the prefix "workspace:".
-func Needs(m *manifest.Manifest) map[hub.Name]string {
-	out := map[hub.Name]string{}
+func Needs(m *manifest.Manifest) map[core.Name]string {
+	out := map[core.Name]string{}
 
-	specs, _ := hub.ParseSpecs(m.DevDependencies, m.Dependencies) // validation reports the errors
+	specs, _ := core.ParseSpecs(m.DevDependencies, m.Dependencies) // validation reports the errors
 	for _, s := range specs {
-		if _, ok := hub.LocalRange(s.Range); ok {
+		if _, ok := core.LocalRange(s.Range); ok {
 			out[s.Name] = s.Range
 		}
 	}
@@ -43,17 +43,17 @@ func Needs(m *manifest.Manifest) map[hub.Name]string {
 // Real returns the published form of a "workspace:" range: the member's version for "*", the version with that prefix
 // for "^" and "~", and the rest of the range for others. It fails with Conflict if the version is not in the range.
 func Real(rng, version string) (string, error) {
-	local, ok := hub.LocalRange(rng)
+	local, ok := core.LocalRange(rng)
 	if !ok {
 		return rng, nil
 	}
 
-	v, err := hub.ParseVersion(version)
+	v, err := core.ParseVersion(version)
 	if err != nil {
-		return "", hub.Errorf(hub.Invalid, "its version %.80q is invalid", version).WithHint("set a version such as 1.0.0 in its mcp.json")
+		return "", core.Errorf(core.Invalid, "its version %.80q is invalid", version).WithHint("set a version such as 1.0.0 in its mcp.json")
 	}
 
-	switch text := strings.TrimSpace(strings.TrimPrefix(rng, hub.LocalPrefix)); text {
+	switch text := strings.TrimSpace(strings.TrimPrefix(rng, core.LocalPrefix)); text {
 	case "*":
 		return version, nil
 	case "^", "~":
@@ -65,7 +65,7 @@ func Real(rng, version string) (string, error) {
 		}
 
 		if text != version && !c.Check(v) {
-			return "", hub.Errorf(hub.Conflict, "%s does not include its version %s", rng, version).WithHint("use workspace:^ or a range that includes it")
+			return "", core.Errorf(core.Conflict, "%s does not include its version %s", rng, version).WithHint("use workspace:^ or a range that includes it")
 		}
 
 		return text, nil

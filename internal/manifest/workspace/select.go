@@ -5,15 +5,15 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Member is a server of a workspace.
 type Member struct {
-	Name    hub.Name // "" if its mcp.json has no name
-	Dir     string   // relative to the root, slash-separated
+	Name    core.Name // "" if its mcp.json has no name
+	Dir     string    // relative to the root, slash-separated
 	Version string
-	Needs   map[hub.Name]string // members that it depends on, with their "workspace:" ranges
+	Needs   map[core.Name]string // members that it depends on, with their "workspace:" ranges
 }
 
 // String returns the member's name and directory for messages.
@@ -47,7 +47,7 @@ func Named(all []Member, s string) (Member, error) {
 	case 1:
 		return short[0], nil
 	default:
-		return Member{}, hub.Errorf(hub.Invalid, "%.80q matches both %s and %s", s, short[0], short[1]).WithHint("use the full name or the directory")
+		return Member{}, core.Errorf(core.Invalid, "%.80q matches both %s and %s", s, short[0], short[1]).WithHint("use the full name or the directory")
 	}
 
 	var names []string
@@ -55,12 +55,12 @@ func Named(all []Member, s string) (Member, error) {
 		names = append(names, m.String())
 	}
 
-	e := hub.Errorf(hub.NotFound, "no workspace member is named %.80q", s)
+	e := core.Errorf(core.NotFound, "no workspace member is named %.80q", s)
 	if len(names) == 0 {
 		return Member{}, e.WithHint("no directory matched by \"workspaces\" in mcp.json has an mcp.json")
 	}
 
-	return Member{}, e.WithHint("members: %s", hub.Some(names, 8))
+	return Member{}, e.WithHint("members: %s", core.Some(names, 8))
 }
 
 // Filter returns the members that match any of the filters: a glob for the name, such as "@acme/*", or for the path,
@@ -88,7 +88,7 @@ func Filter(all []Member, filters []string) ([]Member, error) {
 		}
 
 		if n == 0 {
-			return nil, hub.Errorf(hub.NotFound, "--filter %.80q matches no workspace member", f).WithHint(`a filter is a name such as "@acme/*", or a path such as "./servers/*"`)
+			return nil, core.Errorf(core.NotFound, "--filter %.80q matches no workspace member", f).WithHint(`a filter is a name such as "@acme/*", or a path such as "./servers/*"`)
 		}
 	}
 
@@ -120,7 +120,7 @@ func Filter(all []Member, filters []string) ([]Member, error) {
 
 // meant reports whether a filter without its "!" matches a member.
 func meant(m Member, f string) (bool, error) {
-	bad := hub.Errorf(hub.Invalid, "--filter %.80q is not a valid pattern", f).WithHint(`a filter is a name such as "@acme/*", or a path such as "./servers/*"`)
+	bad := core.Errorf(core.Invalid, "--filter %.80q is not a valid pattern", f).WithHint(`a filter is a name such as "@acme/*", or a path such as "./servers/*"`)
 	if rel, ok := strings.CutPrefix(f, "./"); ok {
 		if check(rel) != nil {
 			return false, bad
@@ -140,7 +140,7 @@ func meant(m Member, f string) (bool, error) {
 
 // Order sorts members by dependency, then by directory. It fails with Conflict for a dependency cycle.
 func Order(members []Member) ([]Member, error) {
-	byName := map[hub.Name]Member{}
+	byName := map[core.Name]Member{}
 	for _, m := range members {
 		byName[m.Name] = m
 	}
@@ -155,7 +155,7 @@ func Order(members []Member) ([]Member, error) {
 		chain = append(slices.Clone(chain), m.String())
 		switch state[m.Dir] {
 		case 1:
-			return hub.Errorf(hub.Conflict, "workspace members depend on each other: %s", strings.Join(chain, " needs ")).WithHint("remove one of these dependencies")
+			return core.Errorf(core.Conflict, "workspace members depend on each other: %s", strings.Join(chain, " needs ")).WithHint("remove one of these dependencies")
 		case 2:
 			return nil
 		}

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Limits of a workspace.
@@ -27,12 +27,12 @@ var skipped = []string{"node_modules", ".git"}
 // Check validates patterns such as "servers/*" and "tools/**". A leading "!" excludes. It fails with Invalid.
 func Check(patterns []string) error {
 	if len(patterns) > MaxPatterns {
-		return hub.Errorf(hub.Invalid, "workspaces has %d patterns; at most %d are allowed", len(patterns), MaxPatterns)
+		return core.Errorf(core.Invalid, "workspaces has %d patterns; at most %d are allowed", len(patterns), MaxPatterns)
 	}
 
 	for _, p := range patterns {
 		if err := check(strings.TrimPrefix(p, "!")); err != nil {
-			return hub.Errorf(hub.Invalid, "workspaces: %.80q %s", p, err.Error()).WithHint(`use a path below this directory, such as "servers/*"`)
+			return core.Errorf(core.Invalid, "workspaces: %.80q %s", p, err.Error()).WithHint(`use a path below this directory, such as "servers/*"`)
 		}
 	}
 
@@ -128,12 +128,12 @@ func Find(root fs.FS, patterns []string, file string) ([]string, error) {
 		}
 
 		if visited++; visited > maxVisited {
-			return hub.Errorf(hub.TooLarge, "workspaces: the patterns cover more than %d directories", maxVisited).WithHint("use narrower patterns, such as servers/*")
+			return core.Errorf(core.TooLarge, "workspaces: the patterns cover more than %d directories", maxVisited).WithHint("use narrower patterns, such as servers/*")
 		}
 
 		if Matches(patterns, p) && isFile(root, path.Join(p, file)) {
 			if out = append(out, p); len(out) > MaxMembers {
-				return hub.Errorf(hub.TooLarge, "workspaces: more than %d members", MaxMembers).WithHint("use narrower patterns")
+				return core.Errorf(core.TooLarge, "workspaces: more than %d members", MaxMembers).WithHint("use narrower patterns")
 			}
 		}
 

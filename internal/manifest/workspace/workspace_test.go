@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/workspace"
 )
@@ -39,12 +39,12 @@ func TestFind(t *testing.T) {
 	}
 
 	for _, bad := range []string{"", "!", "/etc/*", "../x", "a/../../x", ".", "a[", `a\b`, strings.Repeat("a/", 20), "**/**/**", strings.Repeat("a", 300)} {
-		if _, err := workspace.Find(tree, []string{bad}, "mcp.json"); hub.KindOf(err) != hub.Invalid {
+		if _, err := workspace.Find(tree, []string{bad}, "mcp.json"); core.KindOf(err) != core.Invalid {
 			t.Errorf("%q was read: %v", bad, err)
 		}
 	}
 
-	if err := workspace.Check(make([]string, workspace.MaxPatterns+1)); hub.KindOf(err) != hub.Invalid {
+	if err := workspace.Check(make([]string, workspace.MaxPatterns+1)); core.KindOf(err) != core.Invalid {
 		t.Errorf("too many patterns: %v", err)
 	}
 }
@@ -86,7 +86,7 @@ func TestTooManyMembers(t *testing.T) {
 		tree["s/"+strings.Repeat("a", i%30+1)+strings.Repeat("b", i/30+1)+"/mcp.json"] = &fstest.MapFile{}
 	}
 
-	if _, err := workspace.Find(tree, []string{"s/*"}, "mcp.json"); hub.KindOf(err) != hub.TooLarge {
+	if _, err := workspace.Find(tree, []string{"s/*"}, "mcp.json"); core.KindOf(err) != core.TooLarge {
 		t.Error(err)
 	}
 }
@@ -103,17 +103,17 @@ func TestReal(t *testing.T) {
 
 	for _, tt := range []struct {
 		rng, version string
-		want         hub.Kind
-	}{{"workspace:^2", "1.2.0", hub.Conflict}, {"workspace:1.2.1", "1.2.0", hub.Conflict}, {"workspace:*", "", hub.Invalid}, {"workspace:latest", "1.0.0", hub.Invalid}} {
-		if got, err := workspace.Real(tt.rng, tt.version); hub.KindOf(err) != tt.want {
+		want         core.Kind
+	}{{"workspace:^2", "1.2.0", core.Conflict}, {"workspace:1.2.1", "1.2.0", core.Conflict}, {"workspace:*", "", core.Invalid}, {"workspace:latest", "1.0.0", core.Invalid}} {
+		if got, err := workspace.Real(tt.rng, tt.version); core.KindOf(err) != tt.want {
 			t.Errorf("%s of %q: %q %v", tt.rng, tt.version, got, err)
 		}
 	}
 }
 
 var members = []workspace.Member{
-	{Name: "acme/app", Dir: "servers/app", Version: "1.0.0", Needs: map[hub.Name]string{"acme/db": "workspace:^", "acme/log": "workspace:*"}},
-	{Name: "acme/db", Dir: "servers/db", Version: "1.0.0", Needs: map[hub.Name]string{"acme/log": "workspace:*"}},
+	{Name: "acme/app", Dir: "servers/app", Version: "1.0.0", Needs: map[core.Name]string{"acme/db": "workspace:^", "acme/log": "workspace:*"}},
+	{Name: "acme/db", Dir: "servers/db", Version: "1.0.0", Needs: map[core.Name]string{"acme/log": "workspace:*"}},
 	{Name: "acme/log", Dir: "tools/log", Version: "1.0.0"},
 	{Dir: "tools/unnamed"},
 }
@@ -141,8 +141,8 @@ func TestFilter(t *testing.T) {
 		}
 	}
 
-	for f, want := range map[string]hub.Kind{"@other/*": hub.NotFound, "[": hub.Invalid, "./../x": hub.Invalid, "!": hub.Invalid, "": hub.Invalid} {
-		if _, err := workspace.Filter(members, []string{f}); hub.KindOf(err) != want {
+	for f, want := range map[string]core.Kind{"@other/*": core.NotFound, "[": core.Invalid, "./../x": core.Invalid, "!": core.Invalid, "": core.Invalid} {
+		if _, err := workspace.Filter(members, []string{f}); core.KindOf(err) != want {
 			t.Errorf("%q: %v", f, err)
 		}
 	}
@@ -154,8 +154,8 @@ func TestOrder(t *testing.T) {
 		t.Errorf("%s %v", dirs(got), err)
 	}
 
-	circle := []workspace.Member{{Name: "a/aa", Dir: "x", Needs: map[hub.Name]string{"b/bb": ""}}, {Name: "b/bb", Dir: "y", Needs: map[hub.Name]string{"a/aa": ""}}}
-	if _, err := workspace.Order(circle); hub.KindOf(err) != hub.Conflict || !strings.Contains(err.Error(), "@a/aa needs @b/bb needs @a/aa") {
+	circle := []workspace.Member{{Name: "a/aa", Dir: "x", Needs: map[core.Name]string{"b/bb": ""}}, {Name: "b/bb", Dir: "y", Needs: map[core.Name]string{"a/aa": ""}}}
+	if _, err := workspace.Order(circle); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "@a/aa needs @b/bb needs @a/aa") {
 		t.Error(err)
 	}
 }
@@ -167,12 +167,12 @@ func TestNamed(t *testing.T) {
 		}
 	}
 
-	if _, err := workspace.Named(members, ""); hub.KindOf(err) != hub.NotFound {
+	if _, err := workspace.Named(members, ""); core.KindOf(err) != core.NotFound {
 		t.Error(err)
 	}
 
 	two := []workspace.Member{{Name: "a/db", Dir: "x"}, {Name: "b/db", Dir: "y"}}
-	if _, err := workspace.Named(two, "db"); hub.KindOf(err) != hub.Invalid || !strings.Contains(err.Error(), "@a/db and @b/db") {
+	if _, err := workspace.Named(two, "db"); core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), "@a/db and @b/db") {
 		t.Errorf("two are called so: %v", err)
 	}
 }
@@ -184,7 +184,7 @@ func FuzzReal(f *testing.F) {
 	}
 
 	f.Fuzz(func(t *testing.T, rng, version string) {
-		if _, local := hub.LocalRange(rng); !local {
+		if _, local := core.LocalRange(rng); !local {
 			return
 		}
 
@@ -193,7 +193,7 @@ func FuzzReal(f *testing.F) {
 			return
 		}
 
-		if _, local := hub.LocalRange(got); local {
+		if _, local := core.LocalRange(got); local {
 			t.Errorf("%q of %q is %q", rng, version, got)
 		}
 
@@ -211,7 +211,7 @@ func FuzzFilter(f *testing.F) {
 
 	f.Fuzz(func(t *testing.T, filter string) {
 		got, err := workspace.Filter(members, []string{filter})
-		if k := hub.KindOf(err); err != nil && k != hub.Invalid && k != hub.NotFound {
+		if k := core.KindOf(err); err != nil && k != core.Invalid && k != core.NotFound {
 			t.Errorf("%q: %v", filter, err)
 		}
 

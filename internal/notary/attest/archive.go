@@ -8,7 +8,7 @@ import (
 	"errors"
 	"io"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/notary/sigstore"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -30,7 +30,7 @@ func (s *search) archive(ctx context.Context, p *model.Package) error {
 
 	for _, suffix := range []string{".sigstore.json", ".sigstore"} {
 		text, err := get(ctx, s.UserHTTP, p.Identifier+suffix)
-		if err != nil && hub.KindOf(err) != hub.TooLarge {
+		if err != nil && core.KindOf(err) != core.TooLarge {
 			return err
 		}
 
@@ -59,7 +59,7 @@ func (s *search) appended(ctx context.Context, artifact, url string, digest sigs
 	end := &holdBack{to: content}
 
 	if _, err := io.Copy(io.MultiWriter(whole, end), io.LimitReader(resp.Body, maxArchive)); err != nil {
-		return hub.Errorf(hub.Unavailable, "cannot download the archive from %s", resp.Request.URL.Host).WithCause(err)
+		return core.Errorf(core.Unavailable, "cannot download the archive from %s", resp.Request.URL.Host).WithCause(err)
 	}
 
 	rest, isSigned := bytes.CutSuffix(end.held, []byte(signatureEnd))

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/notary/sigstore"
 	"github.com/mcphub/mcphub/internal/packages"
@@ -58,7 +58,7 @@ type search struct {
 }
 
 // Find is a notary.Attester.
-func (f *Finder) Find(ctx context.Context, v *hub.Version) ([]wire.Attestation, [][]string, error) {
+func (f *Finder) Find(ctx context.Context, v *core.Version) ([]wire.Attestation, [][]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, maxTime)
 	defer cancel()
 
@@ -188,7 +188,7 @@ func (s *search) add(source, artifact string, digest sigstore.Digest, id *sigsto
 func open(ctx context.Context, client *http.Client, url string, header ...string) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "%.200q is not a URL", url)
+		return nil, core.Errorf(core.Invalid, "%.200q is not a URL", url)
 	}
 
 	for pair := range slices.Chunk(header, 2) {
@@ -197,7 +197,7 @@ func open(ctx context.Context, client *http.Client, url string, header ...string
 
 	resp, err := client.Do(req)
 	if err != nil {
-		return nil, hub.Errorf(hub.Unavailable, "cannot get attestations from %s", req.URL.Host).WithCause(err)
+		return nil, core.Errorf(core.Unavailable, "cannot get attestations from %s", req.URL.Host).WithCause(err)
 	}
 
 	if resp.StatusCode == http.StatusOK {
@@ -211,7 +211,7 @@ func open(ctx context.Context, client *http.Client, url string, header ...string
 		return nil, nil
 	}
 
-	return nil, hub.Errorf(hub.Unavailable, "cannot get attestations from %s: status %d", req.URL.Host, resp.StatusCode)
+	return nil, core.Errorf(core.Unavailable, "cannot get attestations from %s: status %d", req.URL.Host, resp.StatusCode)
 }
 
 // get is like open, and reads the body.
@@ -233,7 +233,7 @@ func getJSON(ctx context.Context, client *http.Client, url string, out any, head
 	}
 
 	if err := json.Unmarshal(text, out); err != nil {
-		return hub.Errorf(hub.Unavailable, "the answer about attestations is not the expected JSON").WithCause(err)
+		return core.Errorf(core.Unavailable, "the answer about attestations is not the expected JSON").WithCause(err)
 	}
 
 	return nil

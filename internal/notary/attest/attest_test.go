@@ -20,8 +20,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/notary/attest"
 	"github.com/mcphub/mcphub/internal/notary/sigstore"
 )
@@ -77,7 +77,7 @@ func TestBundles(t *testing.T) {
 	roots := must(sigstore.ParseRoots(slices.Concat(newAuthority().root(), []byte("\n"), a.root())))
 
 	for name, s := range cases(a) {
-		id, err := verify(roots, hub.JSON(s.bundle()))
+		id, err := verify(roots, core.JSON(s.bundle()))
 		if (err == nil) != strings.HasPrefix(name, "valid") || err == nil && id.Signer != workflow || strings.HasPrefix(name, "unknown") && !errors.Is(err, sigstore.ErrUntrusted) {
 			t.Errorf("%s: %+v, %v", name, id, err)
 		}
@@ -95,7 +95,7 @@ func TestSigstoreGoAgrees(t *testing.T) {
 	must(0, os.WriteFile(dir+"/root.json", a.root(), 0o600))
 
 	for name, s := range cases(a) {
-		must(0, os.WriteFile(dir+"/bundle.json", hub.JSON(s.bundle()), 0o600))
+		must(0, os.WriteFile(dir+"/bundle.json", core.JSON(s.bundle()), 0o600))
 
 		out, err := exec.CommandContext(t.Context(), check, "root", dir+"/root.json", dir+"/bundle.json", digest.SHA256(file)).CombinedOutput()
 		if (err == nil) != strings.HasPrefix(name, "valid") {
@@ -109,7 +109,7 @@ func FuzzBundle(f *testing.F) {
 	roots := must(sigstore.ParseRoots(a.root()))
 
 	for _, s := range cases(a) {
-		f.Add([]byte(hub.JSON(s.bundle())))
+		f.Add([]byte(core.JSON(s.bundle())))
 	}
 
 	f.Add(a.tsa.cms(oid(1, 2, 3), file, true))
@@ -155,37 +155,37 @@ func (o *outside) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (o *outside) stockImage(image string) {
 	manifest := func(media string, data []byte, annotations object) []byte {
 		o.files["/v2/db/blobs/"+digest.SHA256(data)] = data
-		return hub.JSON(object{"schemaVersion": 2, "layers": []object{{"mediaType": media, "digest": digest.SHA256(data), "size": len(data), "annotations": annotations}}})
+		return core.JSON(object{"schemaVersion": 2, "layers": []object{{"mediaType": media, "digest": digest.SHA256(data), "size": len(data), "annotations": annotations}}})
 	}
 
-	payload := hub.JSON(object{"critical": object{"image": object{"docker-manifest-digest": image}}})
+	payload := core.JSON(object{"critical": object{"image": object{"docker-manifest-digest": image}}})
 	s := o.signFile(payload)
 	entry := object{"SignedEntryTimestamp": s.entry["inclusionPromise"].(object)["signedEntryTimestamp"],
 		"Payload": object{"body": s.entry["canonicalizedBody"], "integratedTime": signedAt.Unix(), "logIndex": 1, "logID": hex.EncodeToString(sha(o.rekor.public()))}}
 
 	o.files["/v2/"] = nil
 	o.files["/v2/db/manifests/"+strings.Replace(image, ":", "-", 1)+".sig"] = manifest("application/vnd.dev.cosign.simplesigning.v1+json", payload,
-		object{"dev.cosignproject.cosign/signature": s.bytes, "dev.sigstore.cosign/certificate": string(s.by.pem()), "dev.sigstore.cosign/bundle": string(hub.JSON(entry))})
+		object{"dev.cosignproject.cosign/signature": s.bytes, "dev.sigstore.cosign/certificate": string(s.by.pem()), "dev.sigstore.cosign/bundle": string(core.JSON(entry))})
 
-	attached := manifest("application/vnd.dev.sigstore.bundle.v0.3+json", hub.JSON(o.attest("sha256", sha(nil), signedAt).bundle()), nil)
+	attached := manifest("application/vnd.dev.sigstore.bundle.v0.3+json", core.JSON(o.attest("sha256", sha(nil), signedAt).bundle()), nil)
 	o.files["/v2/db/manifests/"+digest.SHA256(attached)] = attached
-	o.files["/v2/db/referrers/"+image] = hub.JSON(object{"schemaVersion": 2, "manifests": []object{{"digest": digest.SHA256(attached), "size": len(attached)}}})
+	o.files["/v2/db/referrers/"+image] = core.JSON(object{"schemaVersion": 2, "manifests": []object{{"digest": digest.SHA256(attached), "size": len(attached)}}})
 }
 
 func (o *outside) stockPackages() {
 	sum := sha512.Sum512(file)
-	o.files["/@acme/db/1.0.0"] = hub.JSON(object{"dist": object{"integrity": "sha512-" + base64.StdEncoding.EncodeToString(sum[:])}})
-	o.files["/-/npm/v1/attestations/@acme/db@1.0.0"] = hub.JSON(object{"attestations": []object{
+	o.files["/@acme/db/1.0.0"] = core.JSON(object{"dist": object{"integrity": "sha512-" + base64.StdEncoding.EncodeToString(sum[:])}})
+	o.files["/-/npm/v1/attestations/@acme/db@1.0.0"] = core.JSON(object{"attestations": []object{
 		{"bundle": object{"verificationMaterial": object{"publicKey": object{"hint": "npm"}}}}, {"bundle": o.attest("sha512", sum[:], signedAt).bundle()}}})
 
 	s := o.attest("sha256", sha(file), signedAt)
 	wheel := object{"filename": "db.whl", "digests": object{"sha256": hex.EncodeToString(sha(file))}}
-	o.files["/repos/acme/db/attestations/"+digest.SHA256(file)] = hub.JSON(object{"attestations": []object{{"bundle": s.bundle()}}})
-	o.files["/pypi/db/1.0.0/json"] = hub.JSON(object{"urls": []object{wheel}})
-	o.files["/pypi/half/1.0.0/json"] = hub.JSON(object{"urls": []object{wheel, {"filename": "db.tar.gz"}}})
+	o.files["/repos/acme/db/attestations/"+digest.SHA256(file)] = core.JSON(object{"attestations": []object{{"bundle": s.bundle()}}})
+	o.files["/pypi/db/1.0.0/json"] = core.JSON(object{"urls": []object{wheel}})
+	o.files["/pypi/half/1.0.0/json"] = core.JSON(object{"urls": []object{wheel, {"filename": "db.tar.gz"}}})
 
 	for _, name := range []string{"db", "half"} {
-		o.files["/integrity/"+name+"/1.0.0/db.whl/provenance"] = hub.JSON(object{"attestation_bundles": []object{{"attestations": []object{{
+		o.files["/integrity/"+name+"/1.0.0/db.whl/provenance"] = core.JSON(object{"attestation_bundles": []object{{"attestations": []object{{
 			"envelope": object{"statement": s.statement, "signature": s.bytes}, "verification_material": object{"certificate": s.by.cert.Raw, "transparency_entries": []object{s.entry}}}}}}})
 	}
 }
@@ -195,7 +195,7 @@ func (o *outside) archive(name string, content, signed []byte) string {
 	by := o.ca.issue(newHolder(), x509.Certificate{Subject: pkix.Name{CommonName: "Acme"}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageCodeSigning}})
 	signature := by.cms(oid(1, 2, 840, 113549, 1, 7, 1), signed, true)
 	data := slices.Concat(content, []byte("MCPB_SIG_V1"), binary.LittleEndian.AppendUint32(nil, uint32(len(signature))), signature, []byte("MCPB_SIG_END"))
-	o.files["/"+name], o.files["/"+name+".sigstore.json"] = data, hub.JSON(o.signFile(data).bundle())
+	o.files["/"+name], o.files["/"+name+".sigstore.json"] = data, core.JSON(o.signFile(data).bundle())
 
 	return fmt.Sprintf(`{"package": {"registryType": "mcpb", "identifier": "%s/%s", "fileSha256": "%x", "transport": {"type": "stdio"}}}`, o.URL, name, sha(data))
 }
@@ -229,13 +229,13 @@ func TestSources(t *testing.T) {
 		{o.archive("good.mcpb", large, large), "mcpb verified, mcpb verified, covered"},
 		{o.archive("changed.mcpb", file, large), "mcpb verified, mcpb invalid, covered"},
 	} {
-		v := &hub.Version{Manifest: []byte(`{"name": "@acme/db", "version": "1.0.0", "repository": "https://github.com/acme/db", "servers": {"default": ` + tt.server + `}}`)}
+		v := &core.Version{Manifest: []byte(`{"name": "@acme/db", "version": "1.0.0", "repository": "https://github.com/acme/db", "servers": {"default": ` + tt.server + `}}`)}
 		if strings.Contains(tt.server, "${bundle}") {
-			v.Bundle = &hub.Bundle{Digest: digest.SHA256(file)}
+			v.Bundle = &core.Bundle{Digest: digest.SHA256(file)}
 		}
 
 		found, signers, err := finder.Find(t.Context(), v)
-		got := string(hub.KindOf(err))
+		got := string(core.KindOf(err))
 
 		for _, a := range found {
 			got += a.Source + " " + a.Status + ", "

@@ -19,7 +19,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/trust"
 	"golang.org/x/mod/sumdb/tlog"
 )
@@ -101,7 +101,7 @@ func (a *authority) root() []byte {
 		return []object{{"uri": "https://ca.example", "certChain": object{"certificates": list}, "validFor": since}}
 	}
 
-	return hub.JSON(object{"mediaType": "application/vnd.dev.sigstore.trustedroot+json;version=0.1", "tlogs": log(a.rekor), "ctlogs": log(a.ct),
+	return core.JSON(object{"mediaType": "application/vnd.dev.sigstore.trustedroot+json;version=0.1", "tlogs": log(a.rekor), "ctlogs": log(a.ct),
 		"certificateAuthorities": chain(a.ca), "timestampAuthorities": chain(a.tsa, a.ca)})
 }
 
@@ -132,12 +132,12 @@ func hashOf(data []byte) object {
 
 // entry logs a signature.
 func (a *authority) entry(kind string, spec object, at time.Time) object {
-	body := []byte(hub.JSON(object{"apiVersion": "0.0.1", "kind": kind, "spec": spec}))
+	body := []byte(core.JSON(object{"apiVersion": "0.0.1", "kind": kind, "spec": spec}))
 	id, before := sha(a.rekor.public()), tlog.RecordHash(nil)
 	top := tlog.NodeHash(before, tlog.RecordHash(body))
 	note := fmt.Sprintf("log.example - 1\n2\n%s\n", top)
 	note += "\n— log.example " + base64.StdEncoding.EncodeToString(slices.Concat(id[:4], a.rekor.sign([]byte(note)))) + "\n"
-	promise := a.rekor.sign(hub.JSON(object{"body": body, "integratedTime": at.Unix(), "logID": hex.EncodeToString(id), "logIndex": 1}))
+	promise := a.rekor.sign(core.JSON(object{"body": body, "integratedTime": at.Unix(), "logID": hex.EncodeToString(id), "logIndex": 1}))
 
 	return object{"logIndex": "1", "logId": object{"keyId": id}, "kindVersion": object{"kind": kind, "version": "0.0.1"}, "integratedTime": fmt.Sprint(at.Unix()),
 		"canonicalizedBody": body, "inclusionPromise": object{"signedEntryTimestamp": promise},
@@ -155,7 +155,7 @@ type signature struct {
 }
 
 func (a *authority) attest(algorithm string, digest []byte, at time.Time) *signature {
-	s := &signature{by: a.signer(), statement: hub.JSON(object{"_type": trust.StatementType, "predicateType": "https://slsa.dev/provenance/v1", "predicate": object{},
+	s := &signature{by: a.signer(), statement: core.JSON(object{"_type": trust.StatementType, "predicateType": "https://slsa.dev/provenance/v1", "predicate": object{},
 		"subject": []object{{"name": "file", "digest": object{algorithm: hex.EncodeToString(digest)}}}})}
 	s.bytes = s.by.sign((&trust.Envelope{Payload: s.statement, PayloadType: trust.InTotoType}).Message())
 	s.entry = a.entry("dsse", object{"envelopeHash": hashOf(nil), "payloadHash": hashOf(s.statement), "signatures": []object{{"signature": s.bytes, "verifier": s.by.pem()}}}, at)

@@ -15,7 +15,7 @@ import (
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/google/go-containerregistry/pkg/v1/remote/transport"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/notary/sigstore"
 	"github.com/mcphub/mcphub/internal/packages/images"
 	"github.com/mcphub/mcphub/internal/safehttp"
@@ -68,7 +68,7 @@ func unlessMissing(err error, ref name.Reference) error {
 		return nil
 	}
 
-	return hub.Errorf(hub.Unavailable, "cannot get signatures from %s", ref.Context().RegistryStr()).WithCause(err)
+	return core.Errorf(core.Unavailable, "cannot get signatures from %s", ref.Context().RegistryStr()).WithCause(err)
 }
 
 func (i *signedImage) digest() sigstore.Digest { return sha256Of(i.ref.DigestStr()) }

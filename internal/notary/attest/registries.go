@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/klauspost/compress/snappy"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/notary/sigstore"
@@ -74,7 +74,7 @@ func (s *search) npm(ctx context.Context, r manifest.Runner) error {
 	artifact := "npm:" + r.Name + "@" + r.Version
 
 	// A tag or a range can lead to another version tomorrow.
-	if _, err := hub.ParseVersion(r.Version); !s.begin(artifact) || err != nil {
+	if _, err := core.ParseVersion(r.Version); !s.begin(artifact) || err != nil {
 		return nil //nolint:nilerr // it stays without a signer
 	}
 

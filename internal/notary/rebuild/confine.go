@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/build"
 	"github.com/mcphub/mcphub/internal/sandbox"
 )
@@ -104,7 +104,7 @@ func (b *Builder) spec(j job, network []string) *sandbox.Spec {
 
 // run runs one step. It fails if the hub cannot, and returns an outcome with a failure if the source is to blame.
 func (b *Builder) run(ctx context.Context, j job, network []string) (*outcome, error) {
-	if err := os.WriteFile(filepath.Join(b.Dir, "job.json"), hub.JSON(j), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(b.Dir, "job.json"), core.JSON(j), 0o600); err != nil {
 		return nil, err
 	}
 
@@ -130,7 +130,7 @@ func (b *Builder) run(ctx context.Context, j job, network []string) (*outcome, e
 	to.Close()
 
 	if err != nil {
-		return nil, hub.Errorf(hub.Unavailable, "rebuilds need a sandbox, which does not work on this machine: %v", err).WithCause(err)
+		return nil, core.Errorf(core.Unavailable, "rebuilds need a sandbox, which does not work on this machine: %v", err).WithCause(err)
 	}
 
 	watching, ended := context.WithCancel(ctx)

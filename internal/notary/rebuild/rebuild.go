@@ -21,7 +21,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/bundle"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/report"
@@ -37,7 +37,7 @@ var (
 
 // Builder rebuilds bundles, one at a time.
 type Builder struct {
-	Blobs   hub.Blobs
+	Blobs   core.Blobs
 	Dir     string   // for temporary files; it has nothing else
 	Command []string // that calls Step; the program's path is absolute
 	Time    time.Duration
@@ -51,7 +51,7 @@ type Builder struct {
 }
 
 // Rebuild is a notary.Rebuilder.
-func (b *Builder) Rebuild(ctx context.Context, v *hub.Version, repository, commit string) (*wire.Rebuild, error) {
+func (b *Builder) Rebuild(ctx context.Context, v *core.Version, repository, commit string) (*wire.Rebuild, error) {
 	m, _, err := manifest.Parse(v.Manifest)
 	if err != nil || !m.NeedsBundle() {
 		return nil, err
@@ -174,7 +174,7 @@ func (b *Builder) build(ctx context.Context, j job, host string) (*outcome, erro
 	return built, err
 }
 
-func (b *Builder) published(ctx context.Context, v *hub.Version) (map[string]string, error) {
+func (b *Builder) published(ctx context.Context, v *core.Version) (map[string]string, error) {
 	r, err := b.Blobs.Open(ctx, v.Bundle.Digest, 0, -1)
 	if err != nil {
 		return nil, err
@@ -212,9 +212,9 @@ func differences(published, built map[string]string) (paths []string) {
 		}
 	}
 
-	paths, more := hub.First(paths, maxDifferent)
+	paths, more := core.First(paths, maxDifferent)
 	if more > 0 {
-		paths = append(paths, "and "+hub.Plural(more, "other file"))
+		paths = append(paths, "and "+core.Plural(more, "other file"))
 	}
 
 	return paths

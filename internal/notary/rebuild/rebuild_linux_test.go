@@ -14,7 +14,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/bundle"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/notary/rebuild"
 	"github.com/mcphub/mcphub/internal/sandbox"
 )
@@ -93,8 +93,8 @@ func TestRebuild(t *testing.T) {
 		_, _, err := b.Blobs.Write(t.Context(), &archive, 1<<20)
 		must(0, err)
 
-		result, err := b.Rebuild(t.Context(), &hub.Version{Version: tt.version, Manifest: []byte(text), Bundle: &packed}, forge.URL+"/db", tt.commit)
-		if hub.KindOf(err) == hub.Unavailable && os.Getenv("MCPHUB_TEST_ALL") != "1" {
+		result, err := b.Rebuild(t.Context(), &core.Version{Version: tt.version, Manifest: []byte(text), Bundle: &packed}, forge.URL+"/db", tt.commit)
+		if core.KindOf(err) == core.Unavailable && os.Getenv("MCPHUB_TEST_ALL") != "1" {
 			t.Skip(err)
 		}
 
@@ -111,7 +111,7 @@ func TestRebuild(t *testing.T) {
 	b.AllowPrivate = false
 
 	for _, repository := range []string{forge.URL + "/db", strings.Replace(forge.URL, "http:", "https:", 1), "file://" + source} {
-		if result, err := b.Rebuild(t.Context(), &hub.Version{Manifest: []byte(text)}, repository, git("rev-parse HEAD")); result != nil || err != nil {
+		if result, err := b.Rebuild(t.Context(), &core.Version{Manifest: []byte(text)}, repository, git("rev-parse HEAD")); result != nil || err != nil {
 			t.Errorf("%s: %+v, %v", repository, result, err)
 		}
 	}

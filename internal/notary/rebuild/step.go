@@ -13,7 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -60,7 +60,7 @@ func Step(ctx context.Context, in io.Reader, out io.Writer) error {
 	if err := step(ctx, m, result); err != nil {
 		result.Failure = err.Error()
 
-		if e, ok := errors.AsType[*hub.Error](err); ok && len(e.Issues) > 0 {
+		if e, ok := errors.AsType[*core.Error](err); ok && len(e.Issues) > 0 {
 			result.Failure += ": " + e.Issues[len(e.Issues)-1].Message
 		}
 	}

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 	"github.com/mcphub/mcphub/internal/notary"
 	"github.com/mcphub/mcphub/internal/trust"
 	"github.com/mcphub/mcphub/internal/wire"
@@ -55,11 +55,11 @@ func (w *Witness) save(file string, data []byte) error {
 
 func (w *Witness) open() error {
 	if !trust.IsKeyName(w.Name) {
-		return hub.Errorf(hub.Invalid, "%.80q cannot be the name of a witness", w.Name).WithHint("use its host name, such as --name witness.example.com")
+		return core.Errorf(core.Invalid, "%.80q cannot be the name of a witness", w.Name).WithHint("use its host name, such as --name witness.example.com")
 	}
 
 	if err := w.openKey(); err != nil {
-		return hub.Errorf(hub.Unavailable, "cannot use the key of the witness: %v", err).WithHint("check %s", w.path("key.pem"))
+		return core.Errorf(core.Unavailable, "cannot use the key of the witness: %v", err).WithHint("check %s", w.path("key.pem"))
 	}
 
 	for _, url := range w.Hubs {
@@ -76,7 +76,7 @@ func (w *Witness) open() error {
 		}
 
 		if err != nil && !errors.Is(err, os.ErrNotExist) {
-			return hub.Errorf(hub.Unavailable, "cannot read the trust root of %s: %v", url, err).WithHint("check %s.root", w.file(client.Base()))
+			return core.Errorf(core.Unavailable, "cannot read the trust root of %s: %v", url, err).WithHint("check %s.root", w.file(client.Base()))
 		}
 
 		w.hubs = append(w.hubs, h)

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/neterr"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/neterr"
 	"github.com/mcphub/mcphub/internal/manifest/mcpb"
 	"github.com/mcphub/mcphub/internal/safehttp"
 )
@@ -40,7 +40,7 @@ func Open(ctx context.Context, c *http.Client, url string, from int64) (body io.
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {
 		cancel()
-		return nil, 0, hub.Errorf(hub.Invalid, "the address of the archive is invalid").WithCause(err)
+		return nil, 0, core.Errorf(core.Invalid, "the address of the archive is invalid").WithCause(err)
 	}
 
 	req.Header.Set("Accept", "application/octet-stream, */*;q=0.5")
@@ -54,16 +54,16 @@ func Open(ctx context.Context, c *http.Client, url string, from int64) (body io.
 	if err != nil {
 		cancel()
 
-		var refused *hub.Error
+		var refused *core.Error
 		if errors.As(err, &refused) {
 			return nil, 0, refused
 		}
 
 		if reason, hint := neterr.Proxy(err); reason != "" {
-			return nil, 0, hub.Errorf(hub.Unavailable, "cannot download its archive: %s", reason).WithHint("%s", hint).WithCause(err)
+			return nil, 0, core.Errorf(core.Unavailable, "cannot download its archive: %s", reason).WithHint("%s", hint).WithCause(err)
 		}
 
-		return nil, 0, hub.Errorf(hub.Unavailable, "cannot download its archive: %v", err).WithHint("try again; if the problem persists, contact the publisher").WithCause(err)
+		return nil, 0, core.Errorf(core.Unavailable, "cannot download its archive: %v", err).WithHint("try again; if the problem persists, contact the publisher").WithCause(err)
 	}
 
 	if size, err = sizeOf(resp, from); err != nil {
@@ -88,11 +88,11 @@ func sizeOf(resp *http.Response, from int64) (int64, error) {
 
 		return from + resp.ContentLength, nil
 	case resp.StatusCode == http.StatusOK || resp.StatusCode == http.StatusPartialContent || resp.StatusCode == http.StatusRequestedRangeNotSatisfiable:
-		return 0, hub.Errorf(hub.Unavailable, "%s cannot continue the download at byte %d", at, from)
+		return 0, core.Errorf(core.Unavailable, "%s cannot continue the download at byte %d", at, from)
 	case resp.StatusCode == http.StatusNotFound || resp.StatusCode == http.StatusGone:
-		return 0, hub.Errorf(hub.NotFound, "its archive %s does not exist (status %d)", at, resp.StatusCode).WithHint("contact the publisher, or use another version")
+		return 0, core.Errorf(core.NotFound, "its archive %s does not exist (status %d)", at, resp.StatusCode).WithHint("contact the publisher, or use another version")
 	default:
-		return 0, hub.Errorf(hub.Unavailable, "%s responded with status %s", at, neterr.Describe(resp)).WithHint("try again; if the problem persists, contact the publisher")
+		return 0, core.Errorf(core.Unavailable, "%s responded with status %s", at, neterr.Describe(resp)).WithHint("try again; if the problem persists, contact the publisher")
 	}
 }
 

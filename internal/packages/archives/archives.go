@@ -13,8 +13,8 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/bundle"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest/mcpb"
 	"github.com/mcphub/mcphub/internal/report"
@@ -135,7 +135,7 @@ func (k Keeper) checkRuntimes(s *mcpb.Start) error {
 		}
 
 		if !r.Fits(have, nil) {
-			return hub.Errorf(hub.Forbidden, "it needs %s %s, but this machine has %s", name, report.Clean(want), have).WithHint("install another version of %s, or use another version of the server", name)
+			return core.Errorf(core.Forbidden, "it needs %s %s, but this machine has %s", name, report.Clean(want), have).WithHint("install another version of %s, or use another version of the server", name)
 		}
 	}
 
@@ -173,10 +173,10 @@ func (k Keeper) with(ctx context.Context, p *model.Package, use func(*bundle.Zip
 		})
 	})
 
-	var he *hub.Error
-	if hub.KindOf(err) == hub.Integrity && errors.As(err, &he) && len(he.Issues) == 0 {
-		return hub.Errorf(hub.Integrity, "its archive %s has changed since it was published", report.Clean(p.Identifier)).
-			WithIssues([]hub.Issue{{Message: "expected  sha256:" + p.FileSHA256}, {Message: he.Message}}).WithHint("contact the publisher; nothing was installed").WithCause(err)
+	var he *core.Error
+	if core.KindOf(err) == core.Integrity && errors.As(err, &he) && len(he.Issues) == 0 {
+		return core.Errorf(core.Integrity, "its archive %s has changed since it was published", report.Clean(p.Identifier)).
+			WithIssues([]core.Issue{{Message: "expected  sha256:" + p.FileSHA256}, {Message: he.Message}}).WithHint("contact the publisher; nothing was installed").WithCause(err)
 	}
 
 	return err
@@ -191,7 +191,7 @@ func (k Keeper) unpack(z *bundle.Zip, d *mcpb.Document, art *install.Artifact) e
 	}
 
 	if file != "" && !z.Has(file) {
-		return hub.Errorf(hub.Invalid, "its archive does not contain %s, which starts it", report.Clean(file)).WithHint("contact the publisher, or use another version")
+		return core.Errorf(core.Invalid, "its archive does not contain %s, which starts it", report.Clean(file)).WithHint("contact the publisher, or use another version")
 	}
 
 	id, trees := art.Tree.ID(k.Platform), k.Home.Trees()
@@ -249,7 +249,7 @@ func (k Keeper) Fetch(ctx context.Context, art *install.Artifact) error {
 		return err
 	}
 
-	if _, err := k.Home.Trees().Note(art.Tree.ID(k.Platform)); hub.KindOf(err) != hub.NotFound {
+	if _, err := k.Home.Trees().Note(art.Tree.ID(k.Platform)); core.KindOf(err) != core.NotFound {
 		return err // existing files are verified when they are used, and never replaced silently
 	}
 

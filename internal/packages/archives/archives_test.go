@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages/archives"
@@ -133,7 +133,7 @@ func TestPinAndFetch(t *testing.T) {
 	other := s.keeper(t)
 
 	other.Offline = true
-	if err := other.Fetch(t.Context(), art); hub.KindOf(err) != hub.NotFound {
+	if err := other.Fetch(t.Context(), art); core.KindOf(err) != core.NotFound {
 		t.Errorf("offline: %v", err)
 	}
 
@@ -166,7 +166,7 @@ func TestForgedLock(t *testing.T) {
 		t.Fatalf("the forgery is not one: %v", err)
 	}
 
-	if err := k.Fetch(t.Context(), &art); hub.KindOf(err) != hub.Integrity {
+	if err := k.Fetch(t.Context(), &art); core.KindOf(err) != core.Integrity {
 		t.Errorf("fetched: %v", err)
 	}
 
@@ -175,7 +175,7 @@ func TestForgedLock(t *testing.T) {
 	}
 
 	art.Tree.Integrity = e.Artifacts[0].Tree.Integrity
-	if _, err := archives.Of(&art); hub.KindOf(err) != hub.Integrity {
+	if _, err := archives.Of(&art); core.KindOf(err) != core.Integrity {
 		t.Errorf("a document that is not what its digest says: %v", err)
 	}
 }
@@ -186,7 +186,7 @@ func TestOtherBytes(t *testing.T) {
 	s.raw[len(s.raw)/2] ^= 1
 
 	err := k.Pin(t.Context(), p, e, nil)
-	if hub.KindOf(err) != hub.Integrity || !strings.Contains(err.Error(), "has changed since it was published") || len(e.Artifacts) > 0 {
+	if core.KindOf(err) != core.Integrity || !strings.Contains(err.Error(), "has changed since it was published") || len(e.Artifacts) > 0 {
 		t.Errorf("%v", err)
 	}
 
@@ -203,7 +203,7 @@ func TestResume(t *testing.T) {
 		s.breaks, s.without = 40, without
 
 		k, e := s.keeper(t), &install.Locked{Version: "1.0.0"}
-		if err := k.Pin(t.Context(), p, e, nil); hub.KindOf(err) != hub.Unavailable {
+		if err := k.Pin(t.Context(), p, e, nil); core.KindOf(err) != core.Unavailable {
 			t.Fatalf("a download that breaks off: %v", err)
 		}
 
@@ -229,7 +229,7 @@ func TestOtherSystem(t *testing.T) {
 	spec := manifest.ServerSpec{Package: p}
 
 	err := archives.Startable(spec, e, "linux")
-	if hub.KindOf(err) != hub.Forbidden || !strings.Contains(err.Error(), "it supports darwin, not linux") {
+	if core.KindOf(err) != core.Forbidden || !strings.Contains(err.Error(), "it supports darwin, not linux") {
 		t.Errorf("%v", err)
 	}
 
@@ -256,7 +256,7 @@ func TestPinRefuses(t *testing.T) {
 		`,"compatibility":{"runtimes":{"node":">=99"}}`: "it needs node >=99, but this machine has 22.11.0",
 	} {
 		s, p := newShelf(t, about(rest))
-		if err := s.keeper(t).Pin(t.Context(), p, &install.Locked{}, nil); hub.KindOf(err) != hub.Forbidden || !strings.Contains(err.Error(), want) {
+		if err := s.keeper(t).Pin(t.Context(), p, &install.Locked{}, nil); core.KindOf(err) != core.Forbidden || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", rest, err)
 		}
 	}
@@ -266,7 +266,7 @@ func TestPinRefuses(t *testing.T) {
 		`{"manifest_version":"9","server":{"type":"binary","entry_point":"bin/x"}}`:   `manifest_version is "9"`,
 	} {
 		s, p := newShelf(t, text)
-		if err := s.keeper(t).Pin(t.Context(), p, &install.Locked{}, nil); hub.KindOf(err) != hub.Invalid || !strings.Contains(err.Error(), want) {
+		if err := s.keeper(t).Pin(t.Context(), p, &install.Locked{}, nil); core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", text, err)
 		}
 	}
@@ -274,7 +274,7 @@ func TestPinRefuses(t *testing.T) {
 	s, p := newShelf(t, about(""))
 
 	p.Identifier = strings.Replace(p.Identifier, "https", "http", 1)
-	if err := s.keeper(t).Pin(t.Context(), p, &install.Locked{}, nil); hub.KindOf(err) != hub.Invalid {
+	if err := s.keeper(t).Pin(t.Context(), p, &install.Locked{}, nil); core.KindOf(err) != core.Invalid {
 		t.Errorf("over http: %v", err)
 	}
 
@@ -285,7 +285,7 @@ func TestPinRefuses(t *testing.T) {
 	k := s.keeper(t)
 
 	k.Client = gone.Client
-	if err := k.Pin(context.WithoutCancel(t.Context()), p, &install.Locked{}, nil); hub.KindOf(err) != hub.NotFound {
+	if err := k.Pin(context.WithoutCancel(t.Context()), p, &install.Locked{}, nil); core.KindOf(err) != core.NotFound {
 		t.Errorf("gone: %v", err)
 	}
 
@@ -302,7 +302,7 @@ func TestStartable(t *testing.T) {
 		}
 	}
 
-	if err := archives.Startable(manifest.ServerSpec{Command: "/usr/bin/dnx"}, nil, "linux"); hub.KindOf(err) != hub.Forbidden {
+	if err := archives.Startable(manifest.ServerSpec{Command: "/usr/bin/dnx"}, nil, "linux"); core.KindOf(err) != core.Forbidden {
 		t.Errorf("dnx: %v", err)
 	}
 }

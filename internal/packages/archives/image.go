@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
@@ -36,16 +36,16 @@ func (k Keeper) InImage(e *install.Locked, p *model.Package, at string) (*InImag
 	}
 
 	if d == nil {
-		return nil, hub.Errorf(hub.NotFound, "its archive %s is not locked", report.Clean(p.Identifier))
+		return nil, core.Errorf(core.NotFound, "its archive %s is not locked", report.Clean(p.Identifier))
 	}
 
 	if !d.Start.Fits(linux) {
-		return nil, hub.Errorf(hub.Invalid, "its archive is for %s, but images require linux", strings.Join(d.Start.Platforms, ", ")).
+		return nil, core.Errorf(core.Invalid, "its archive is for %s, but images require linux", strings.Join(d.Start.Platforms, ", ")).
 			WithHint("use another version, or ask the publisher for an archive for linux")
 	}
 
 	if !d.Start.Fits(k.OS) {
-		return nil, hub.Errorf(hub.Invalid, "its archive does not support this system").WithHint("export it on a Linux machine")
+		return nil, core.Errorf(core.Invalid, "its archive does not support this system").WithHint("export it on a Linux machine")
 	}
 
 	file, program, err := d.Start.Program(linux)

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/packages/archives"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -88,7 +88,7 @@ func TestInImagePackage(t *testing.T) {
 // locked.
 func TestInImageRefused(t *testing.T) {
 	k, e, p := pinned(t, about(`,"compatibility":{"platforms":["darwin"]}`))
-	if _, err := k.InImage(e, p, "/app"); hub.KindOf(err) != hub.Invalid || !strings.Contains(err.Error(), "is for darwin, but images require linux") {
+	if _, err := k.InImage(e, p, "/app"); core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), "is for darwin, but images require linux") {
 		t.Errorf("for another system: %v", err)
 	}
 
@@ -99,11 +99,11 @@ func TestInImageRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if _, err := k.InImage(e, p, "/app"); hub.KindOf(err) != hub.Integrity {
+	if _, err := k.InImage(e, p, "/app"); core.KindOf(err) != core.Integrity {
 		t.Errorf("other files: %v", err)
 	}
 
-	if _, err := k.InImage(&install.Locked{}, p, "/app"); hub.KindOf(err) != hub.NotFound {
+	if _, err := k.InImage(&install.Locked{}, p, "/app"); core.KindOf(err) != core.NotFound {
 		t.Errorf("not locked: %v", err)
 	}
 }

@@ -10,14 +10,14 @@ import (
 	"path/filepath"
 
 	"github.com/mcphub/mcphub/internal/bundle"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/safehttp"
 )
 
 // open reads an archive from an offset: from the web, or from a file that the user named.
 func (k Keeper) open(ctx context.Context, identifier string, from int64) (io.ReadCloser, error) {
-	path, local := hub.FilePath(identifier)
+	path, local := core.FilePath(identifier)
 	if !local {
 		return k.download(ctx, identifier, from)
 	}
@@ -27,7 +27,7 @@ func (k Keeper) open(ctx context.Context, identifier string, from int64) (io.Rea
 	}
 
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
-		return nil, hub.Errorf(hub.NotFound, "the archive %s does not exist or is not a file", report.Clean(path)).WithHint("check the path")
+		return nil, core.Errorf(core.NotFound, "the archive %s does not exist or is not a file", report.Clean(path)).WithHint("check the path")
 	}
 
 	f, err := os.Open(path)
@@ -44,12 +44,12 @@ func (k Keeper) open(ctx context.Context, identifier string, from int64) (io.Rea
 
 func (k Keeper) download(ctx context.Context, url string, from int64) (io.ReadCloser, error) {
 	if k.Offline {
-		return nil, hub.Errorf(hub.NotFound, "its archive %s is not on this machine, and --offline is set", report.Clean(url))
+		return nil, core.Errorf(core.NotFound, "its archive %s is not on this machine, and --offline is set", report.Clean(url))
 	}
 
 	body, _, err := Open(ctx, k.Client(), url, from)
-	if he, ok := errors.AsType[*hub.Error](err); ok && errors.Is(err, safehttp.ErrPrivateAddress) {
-		return nil, hub.Errorf(hub.Forbidden, "its archive %s: %s", report.Clean(url), he.Message).
+	if he, ok := errors.AsType[*core.Error](err); ok && errors.Is(err, safehttp.ErrPrivateAddress) {
+		return nil, core.Errorf(core.Forbidden, "its archive %s: %s", report.Clean(url), he.Message).
 			WithHint("if you trust this address, set MCPM_PRIVATE_DOWNLOADS=1, or privateDownloads in ~/.mcpmrc").WithCause(err)
 	}
 
@@ -68,11 +68,11 @@ func (k Keeper) SHA256(ctx context.Context, identifier string) (string, error) {
 
 	n, err := io.Copy(sum, io.LimitReader(body, limit+1))
 	if err != nil {
-		return "", hub.Errorf(hub.Unavailable, "cannot read %s: %v", report.Clean(identifier), err).WithHint("try again").WithCause(err)
+		return "", core.Errorf(core.Unavailable, "cannot read %s: %v", report.Clean(identifier), err).WithHint("try again").WithCause(err)
 	}
 
 	if n > limit {
-		return "", hub.Errorf(hub.TooLarge, "%s is larger than %d MB", report.Clean(identifier), limit>>20)
+		return "", core.Errorf(core.TooLarge, "%s is larger than %d MB", report.Clean(identifier), limit>>20)
 	}
 
 	return hex.EncodeToString(sum.Sum(nil)), nil

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/mcpb"
@@ -58,7 +58,7 @@ func Empty(m *manifest.Manifest) error {
 		return nil
 	}
 
-	err := hub.Errorf(hub.Forbidden, "it has no package or address to start it")
+	err := core.Errorf(core.Forbidden, "it has no package or address to start it")
 	if m.Repository != nil {
 		return err.WithHint("see its repository for other ways to start it: %s", report.Clean(m.Repository.URL))
 	}
@@ -104,10 +104,10 @@ func Startable(spec manifest.ServerSpec, e *install.Locked, goos string) error {
 
 	switch kind {
 	case model.RegistryTypeNuGet:
-		return hub.Errorf(hub.Forbidden, "mcpm does not support NuGet packages, because it cannot lock them").
+		return core.Errorf(core.Forbidden, "mcpm does not support NuGet packages, because it cannot lock them").
 			WithHint("look for a container image: mcpm search WORDS --package oci")
 	case model.RegistryTypeCargo:
-		return hub.Errorf(hub.Forbidden, "mcpm does not support cargo packages, because it cannot lock them").
+		return core.Errorf(core.Forbidden, "mcpm does not support cargo packages, because it cannot lock them").
 			WithHint("look for an archive: mcpm search WORDS --package mcpb")
 	case model.RegistryTypeMCPB:
 		if spec.Command != "" || e == nil {
@@ -120,7 +120,7 @@ func Startable(spec manifest.ServerSpec, e *install.Locked, goos string) error {
 		}
 
 		if d == nil {
-			return hub.Errorf(hub.NotFound, "its archive %s is not locked", report.Clean(spec.Package.Identifier)).WithHint("mcpm install")
+			return core.Errorf(core.NotFound, "its archive %s is not locked", report.Clean(spec.Package.Identifier)).WithHint("mcpm install")
 		}
 
 		_, _, err = d.Start.Program(goos)
@@ -130,7 +130,7 @@ func Startable(spec manifest.ServerSpec, e *install.Locked, goos string) error {
 		return nil
 	}
 
-	return hub.Errorf(hub.Forbidden, "this mcpm does not support packages of type %s", report.Clean(kind)).WithHint("update mcpm, or use another server")
+	return core.Errorf(core.Forbidden, "this mcpm does not support packages of type %s", report.Clean(kind)).WithHint("update mcpm, or use another server")
 }
 
 // StartableIn returns why no entry of an uninstalled server can start here, or nil.

@@ -14,7 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/sandbox"
 	"github.com/mcphub/mcphub/internal/sandbox/egress"
@@ -298,7 +298,7 @@ func (d *destinations) list() []string {
 
 // noSandbox returns the error about a sandbox that does not start. Builds never run without one.
 func noSandbox(err error) error {
-	e := hub.Errorf(hub.Unavailable, "builds need a sandbox, which does not work on this machine: %v", err).WithCause(errors.Join(ErrFailed, err))
+	e := core.Errorf(core.Unavailable, "builds need a sandbox, which does not work on this machine: %v", err).WithCause(errors.Join(ErrFailed, err))
 	if errors.Is(err, sandbox.ErrUnsupported) {
 		return e.WithHint("mcpm doctor shows what is missing; or use a version with compiled files for this machine")
 	}

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/sandbox"
@@ -54,7 +54,7 @@ func shell(ctx context.Context, t *testing.T, b *Builder, script string) (dir st
 
 // says returns the message, hint, and details of an error.
 func says(err error) string {
-	var e *hub.Error
+	var e *core.Error
 	if !errors.As(err, &e) {
 		return "unexpected error: " + err.Error()
 	}
@@ -95,7 +95,7 @@ func TestRun(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir, err := shell(t.Context(), t, newBuilder(t), c.script)
-			if c.says == "" && err != nil || c.says != "" && (hub.KindOf(err) != hub.Invalid || !strings.Contains(says(err), c.says)) {
+			if c.says == "" && err != nil || c.says != "" && (core.KindOf(err) != core.Invalid || !strings.Contains(says(err), c.says)) {
 				t.Errorf("%v, not %q", err, c.says)
 			}
 
@@ -157,7 +157,7 @@ func TestNoSandbox(t *testing.T) {
 		errors.New("no space left"):                             "mcpm doctor shows what is wrong",
 	} {
 		got := noSandbox(err)
-		if hub.KindOf(got) != hub.Unavailable || !errors.Is(got, ErrFailed) || !strings.Contains(says(got), err.Error()+"\nhint: "+hint) {
+		if core.KindOf(got) != core.Unavailable || !errors.Is(got, ErrFailed) || !strings.Contains(says(got), err.Error()+"\nhint: "+hint) {
 			t.Error(says(got))
 		}
 	}

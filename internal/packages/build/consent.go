@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/rogpeppe/go-internal/lockedfile"
@@ -97,7 +97,7 @@ func (c *Consent) Refused() bool {
 }
 
 // IsRefused reports whether an error means that the user did not allow a build.
-func IsRefused(err error) bool { return hub.KindOf(err) == install.RefusedKind }
+func IsRefused(err error) bool { return core.KindOf(err) == install.RefusedKind }
 
 func refusal(list []Package) error {
 	names := make([]string, len(list))
@@ -105,7 +105,7 @@ func refusal(list []Package) error {
 		names[i] = p.String()
 	}
 
-	return install.Refused("%s must be built on this machine, which needs your consent", hub.List(names)).
+	return install.Refused("%s must be built on this machine, which needs your consent", core.List(names)).
 		WithHint("run the command again with --allow-builds; builds run in a sandbox without network access")
 }
 
@@ -123,7 +123,7 @@ func read(h install.Home) ([]string, error) {
 	}
 
 	if err := input.Unmarshal(data, &out); err != nil {
-		return nil, hub.Errorf(hub.Invalid, "%s %v", path(h), err).WithHint("delete it; mcpm then asks again before it builds packages")
+		return nil, core.Errorf(core.Invalid, "%s %v", path(h), err).WithHint("delete it; mcpm then asks again before it builds packages")
 	}
 
 	return out.Allowed, nil

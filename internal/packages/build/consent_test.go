@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 )
 
@@ -35,7 +35,7 @@ func TestConsent(t *testing.T) {
 		asked = nil
 
 		err := c.To(t.Context(), list...)
-		if hub.KindOf(err) != hub.KindOf(want) || strings.Join(asked, ", ") != questions {
+		if core.KindOf(err) != core.KindOf(want) || strings.Join(asked, ", ") != questions {
 			t.Errorf("%s: asked about %q, %v", what, asked, err)
 		}
 	}
@@ -74,7 +74,7 @@ func TestConsent(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	check("a damaged file", &Consent{Home: home, Allow: true}, hub.Errorf(hub.Invalid, ""), "", a)
+	check("a damaged file", &Consent{Home: home, Allow: true}, core.Errorf(core.Invalid, ""), "", a)
 }
 
 // TestWithoutConsent: nothing runs without consent.
@@ -83,7 +83,7 @@ func TestWithoutConsent(t *testing.T) {
 	b.Consent.Allow = false
 
 	dir, err := shell(t.Context(), t, b, "echo >ran")
-	if hub.KindOf(err) != install.RefusedKind || !strings.Contains(says(err), "clock 1.0 must be built on this machine, which needs your consent\nhint: run the command again with --allow-builds") {
+	if core.KindOf(err) != install.RefusedKind || !strings.Contains(says(err), "clock 1.0 must be built on this machine, which needs your consent\nhint: run the command again with --allow-builds") {
 		t.Error(says(err))
 	}
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/report"
 )
@@ -51,14 +51,14 @@ var ErrFailed = errors.New("the build failed")
 
 // failed returns the error about a build that ended with an exit code or an error. hosts are those it tried to reach.
 func failed(p Package, said string, code int, err error, hosts []string) error {
-	var known *hub.Error
+	var known *core.Error
 	if errors.As(err, &known) || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
 		return err
 	}
 
-	e := hub.Errorf(hub.Invalid, "%s cannot be built: it ended with exit code %d", p, code).WithCause(ErrFailed)
+	e := core.Errorf(core.Invalid, "%s cannot be built: it ended with exit code %d", p, code).WithCause(ErrFailed)
 	if err != nil {
-		e = hub.Errorf(hub.Invalid, "%s cannot be built: %v", p, err).WithCause(ErrFailed)
+		e = core.Errorf(core.Invalid, "%s cannot be built: %v", p, err).WithCause(ErrFailed)
 	}
 
 	e = e.WithIssues(lastLines(said)).WithHint("use another version or another server; -v shows the output of the build")
@@ -72,7 +72,7 @@ func failed(p Package, said string, code int, err error, hosts []string) error {
 	}
 
 	if len(hosts) > 0 && err == nil {
-		e.Message = p.String() + " cannot be built without network access: it tried to reach " + hub.List(hosts)
+		e.Message = p.String() + " cannot be built without network access: it tried to reach " + core.List(hosts)
 	}
 
 	return e
@@ -82,7 +82,7 @@ func failed(p Package, said string, code int, err error, hosts []string) error {
 var important = lazyregexp.New(`(?i)\b(\w*error|fatal|exception|failed|cannot|not found|no such)\b`)
 
 // withLine returns the lines of an error with the one that explains it.
-func withLine(issues []hub.Issue, line string) []hub.Issue {
+func withLine(issues []core.Issue, line string) []core.Issue {
 	first := lastLines(line)
 	if len(first) == 0 || slices.Contains(issues, first[0]) {
 		return issues
@@ -102,8 +102,8 @@ func clean(said string) string {
 }
 
 // lastLines returns the last important lines of the output, or the last ones.
-func lastLines(said string) []hub.Issue {
-	var lines, errs []hub.Issue
+func lastLines(said string) []core.Issue {
+	var lines, errs []core.Issue
 
 	for line := range strings.Lines(said) {
 		line = strings.TrimRight(report.Clean(strings.ReplaceAll(line, "\t", "    ")), " ")
@@ -111,7 +111,7 @@ func lastLines(said string) []hub.Issue {
 			continue
 		}
 
-		issue := hub.Issue{Message: line[:min(len(line), lineLength)], Severity: hub.SeverityError}
+		issue := core.Issue{Message: line[:min(len(line), lineLength)], Severity: core.SeverityError}
 		if lines = append(lines, issue); important.MatchString(line) && !strings.Contains(line, "warning: ") {
 			errs = append(errs, issue)
 		}

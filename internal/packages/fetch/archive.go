@@ -9,7 +9,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 	"github.com/mcphub/mcphub/internal/packages/inflate"
 )
 

@@ -9,7 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 )
 
@@ -42,7 +42,7 @@ func (o Options) authorities() (*x509.CertPool, error) {
 	for _, p := range append(o.Trusted[:len(o.Trusted):len(o.Trusted)], o.Extra...) {
 		text, err := p.read()
 		if err == nil && !pool.AppendCertsFromPEM(text) {
-			err = hub.Errorf(hub.Invalid, "%s has no certificate in PEM format", p.name()).
+			err = core.Errorf(core.Invalid, "%s has no certificate in PEM format", p.name()).
 				WithHint("to convert a binary certificate: openssl x509 -inform der -in FILE -out FILE.pem")
 		}
 
@@ -97,7 +97,7 @@ func (p PEM) read() ([]byte, error) {
 		}
 
 		if int64(len(all))+info.Size() > maxPEM {
-			return nil, hub.Errorf(hub.TooLarge, "%s has more than %d MB", p.name(), maxPEM>>20).WithHint("set %s to a file with certificates", p.Setting)
+			return nil, core.Errorf(core.TooLarge, "%s has more than %d MB", p.name(), maxPEM>>20).WithHint("set %s to a file with certificates", p.Setting)
 		}
 
 		raw, err := os.ReadFile(path)
@@ -119,7 +119,7 @@ func (p PEM) unreadable(err error) error {
 		err = detail.Err
 	}
 
-	return hub.Errorf(hub.Invalid, "cannot read %s: %v", p.name(), err).WithHint("correct or remove the setting")
+	return core.Errorf(core.Invalid, "cannot read %s: %v", p.name(), err).WithHint("correct or remove the setting")
 }
 
 // ClientCertificate identifies the user to a registry.
@@ -144,12 +144,12 @@ func (c ClientCertificate) load(*tls.CertificateRequestInfo) (*tls.Certificate, 
 	}
 
 	if bytes.Contains(key, []byte("ENCRYPTED")) {
-		return nil, hub.Errorf(hub.Invalid, "the key in %s has a password, which is not supported", c.Key.name()).WithHint("use a key without a password")
+		return nil, core.Errorf(core.Invalid, "the key in %s has a password, which is not supported", c.Key.name()).WithHint("use a key without a password")
 	}
 
 	pair, err := tls.X509KeyPair(certificate, key)
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "%s does not have a client certificate with its key: %v", c.Certificate.name(), err).WithHint("correct the setting")
+		return nil, core.Errorf(core.Invalid, "%s does not have a client certificate with its key: %v", c.Certificate.name(), err).WithHint("correct the setting")
 	}
 
 	return &pair, nil

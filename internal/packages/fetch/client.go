@@ -12,8 +12,8 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/neterr"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/neterr"
 )
 
 // Client sends requests to registries. It is safe for concurrent use.
@@ -25,7 +25,7 @@ type Client struct {
 	// Trace tells of each request; it may be nil.
 	Trace func(method, url, answer string, took time.Duration)
 
-	// Sleep waits before another attempt; the default is hub.Sleep.
+	// Sleep waits before another attempt; the default is core.Sleep.
 	Sleep func(ctx context.Context, d time.Duration) error
 }
 
@@ -76,7 +76,7 @@ func (c *Client) sleep(ctx context.Context, d time.Duration) error {
 		return c.Sleep(ctx, d)
 	}
 
-	return hub.Sleep(ctx, d)
+	return core.Sleep(ctx, d)
 }
 
 // busyError is the cause of failures that another attempt may solve.
@@ -91,7 +91,7 @@ func (e *busyError) Unwrap() error { return e.cause }
 func (c *Client) once(ctx context.Context, r Request, header http.Header, wanted []int) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, r.URL, nil)
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "%.200q is not a valid URL", r.URL)
+		return nil, core.Errorf(core.Invalid, "%.200q is not a valid URL", r.URL)
 	}
 
 	for _, h := range []http.Header{r.Header, header} {
@@ -138,13 +138,13 @@ func unreachable(ctx context.Context, at *url.URL, err error) error {
 		return ctx.Err()
 	}
 
-	var known *hub.Error
+	var known *core.Error
 	if errors.As(err, &known) {
 		return known
 	}
 
 	if reason, hint := neterr.Proxy(err); reason != "" {
-		return hub.Errorf(hub.Unavailable, "cannot reach the registry %s: %s", at.Host, reason).WithHint("%s", hint).WithCause(err)
+		return core.Errorf(core.Unavailable, "cannot reach the registry %s: %s", at.Host, reason).WithHint("%s", hint).WithCause(err)
 	}
 
 	var detail *url.Error
@@ -152,7 +152,7 @@ func unreachable(ctx context.Context, at *url.URL, err error) error {
 		err = detail.Err // without the URL, which may have credentials
 	}
 
-	return hub.Errorf(hub.Unavailable, "cannot reach the registry %s: %v", at.Host, err).
+	return core.Errorf(core.Unavailable, "cannot reach the registry %s: %v", at.Host, err).
 		WithHint("check your connection, proxy, and registry settings").WithCause(&busyError{cause: err})
 }
 
@@ -162,21 +162,21 @@ func refused(at *url.URL, res *http.Response) error {
 
 	switch code := res.StatusCode; {
 	case code == http.StatusNotFound || code == http.StatusGone:
-		return hub.Errorf(hub.NotFound, "the registry does not have %s", what)
+		return core.Errorf(core.NotFound, "the registry does not have %s", what)
 	case code == http.StatusUnauthorized:
-		return hub.Errorf(hub.Unauthenticated, "the registry asks for a password or token for %s", what).
+		return core.Errorf(core.Unauthenticated, "the registry asks for a password or token for %s", what).
 			WithHint("for npm, run npm login or put the token into .npmrc; for PyPI, use the configuration of uv or pip, or .netrc")
 	case code == http.StatusForbidden:
-		return hub.Errorf(hub.Forbidden, "the registry does not allow access to %s", what).WithHint("check the token in your configuration")
+		return core.Errorf(core.Forbidden, "the registry does not allow access to %s", what).WithHint("check the token in your configuration")
 	case code == http.StatusTooManyRequests || code >= http.StatusInternalServerError:
 		cause := fmt.Errorf("status %d", code)
 
-		return hub.Errorf(hub.Unavailable, "the registry %s does not work at the moment (status %d)", at.Host, code).WithHint("try again later").
-			WithCause(&busyError{after: hub.ParseRetryAfter(res.Header.Get("Retry-After"), time.Now()), cause: cause})
+		return core.Errorf(core.Unavailable, "the registry %s does not work at the moment (status %d)", at.Host, code).WithHint("try again later").
+			WithCause(&busyError{after: core.ParseRetryAfter(res.Header.Get("Retry-After"), time.Now()), cause: cause})
 	default:
 		_, hint := neterr.Status(res)
 
-		return hub.Errorf(hub.Unavailable, "the registry answered the request for %s with %s", what, neterr.Describe(res)).
+		return core.Errorf(core.Unavailable, "the registry answered the request for %s with %s", what, neterr.Describe(res)).
 			WithHint("%s", cmp.Or(hint, "check your registry settings"))
 	}
 }

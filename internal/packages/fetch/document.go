@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"github.com/klauspost/compress/gzip"
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 	"github.com/mcphub/mcphub/internal/packages/inflate"
 )
 
@@ -48,7 +48,7 @@ func (c *Client) Get(ctx context.Context, r Request) ([]byte, error) {
 	}
 
 	if c.Offline {
-		return nil, hub.Errorf(hub.Unavailable, "%s is not on this machine, and --offline is set", withoutUser(r.URL)).WithHint("run it again without --offline")
+		return nil, core.Errorf(core.Unavailable, "%s is not on this machine, and --offline is set", withoutUser(r.URL)).WithHint("run it again without --offline")
 	}
 
 	known, wanted := http.Header{"Accept-Encoding": {"gzip"}}, []int{http.StatusOK}
@@ -88,7 +88,7 @@ func (c *Client) Get(ctx context.Context, r Request) ([]byte, error) {
 	}
 
 	if len(body) > maxDocument {
-		return nil, hub.Errorf(hub.TooLarge, "%s is larger than %d MB", withoutUser(r.URL), maxDocument>>20)
+		return nil, core.Errorf(core.TooLarge, "%s is larger than %d MB", withoutUser(r.URL), maxDocument>>20)
 	}
 
 	save(path, next)

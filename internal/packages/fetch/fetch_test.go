@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/fetch"
 )
 
@@ -68,7 +68,7 @@ func TestGetCaches(t *testing.T) {
 
 	get("two", 3, 2)
 
-	if _, err := c.Get(t.Context(), fetch.Request{URL: base + "/other"}); hub.KindOf(err) != hub.Unavailable {
+	if _, err := c.Get(t.Context(), fetch.Request{URL: base + "/other"}); core.KindOf(err) != core.Unavailable {
 		t.Errorf("a document that is not here, with --offline: %v", err)
 	}
 }
@@ -89,25 +89,25 @@ func TestCredentialsApart(t *testing.T) {
 		t.Error(err)
 	}
 
-	if _, err := c.Get(t.Context(), fetch.Request{URL: base}); hub.KindOf(err) != hub.Unauthenticated {
+	if _, err := c.Get(t.Context(), fetch.Request{URL: base}); core.KindOf(err) != core.Unauthenticated {
 		t.Errorf("without a token: %v", err)
 	}
 }
 
 func TestStatus(t *testing.T) {
 	for status, want := range map[int]struct {
-		kind  hub.Kind
+		kind  core.Kind
 		asked int32
 	}{
-		http.StatusNotFound: {hub.NotFound, 1}, http.StatusUnauthorized: {hub.Unauthenticated, 1}, http.StatusForbidden: {hub.Forbidden, 1},
-		http.StatusTeapot: {hub.Unavailable, 1}, http.StatusTooManyRequests: {hub.Unavailable, 4}, http.StatusBadGateway: {hub.Unavailable, 4},
+		http.StatusNotFound: {core.NotFound, 1}, http.StatusUnauthorized: {core.Unauthenticated, 1}, http.StatusForbidden: {core.Forbidden, 1},
+		http.StatusTeapot: {core.Unavailable, 1}, http.StatusTooManyRequests: {core.Unavailable, 4}, http.StatusBadGateway: {core.Unavailable, 4},
 	} {
 		var asked atomic.Int32
 
 		c, base := client(t, func(w http.ResponseWriter, _ *http.Request) { asked.Add(1); w.WriteHeader(status) })
 
 		_, err := c.Get(t.Context(), fetch.Request{URL: base})
-		if hub.KindOf(err) != want.kind || asked.Load() != want.asked {
+		if core.KindOf(err) != want.kind || asked.Load() != want.asked {
 			t.Errorf("status %d: %v after %d requests", status, err, asked.Load())
 		}
 	}

@@ -7,14 +7,14 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Open returns the bytes of a file while they arrive. When the connection breaks, it continues at the same position.
 // The caller compares the digest.
 func (c *Client) Open(ctx context.Context, r Request) (io.ReadCloser, error) {
 	if c.Offline {
-		return nil, hub.Errorf(hub.Unavailable, "%s is not on this machine, and --offline is set", withoutUser(r.URL)).WithHint("run it again without --offline")
+		return nil, core.Errorf(core.Unavailable, "%s is not on this machine, and --offline is set", withoutUser(r.URL)).WithHint("run it again without --offline")
 	}
 
 	res, err := c.send(ctx, r, http.Header{"Accept-Encoding": {"identity"}}, http.StatusOK)
@@ -61,7 +61,7 @@ func (f *file) Read(b []byte) (int, error) {
 		}
 
 		if f.left--; f.left < 0 {
-			return 0, hub.Errorf(hub.Unavailable, "the download of %s stopped after %d bytes: %v", withoutUser(f.r.URL), f.at, err).WithHint("try again")
+			return 0, core.Errorf(core.Unavailable, "the download of %s stopped after %d bytes: %v", withoutUser(f.r.URL), f.at, err).WithHint("try again")
 		}
 
 		if err := f.resume(); err != nil {
@@ -89,7 +89,7 @@ func (f *file) resume() error {
 
 	if res.StatusCode == http.StatusPartialContent {
 		if want := fmt.Sprintf("bytes %d-", f.at); !strings.HasPrefix(res.Header.Get("Content-Range"), want) {
-			return hub.Errorf(hub.Unavailable, "the registry sent another part of %s than requested", withoutUser(f.r.URL)).WithHint("try again")
+			return core.Errorf(core.Unavailable, "the registry sent another part of %s than requested", withoutUser(f.r.URL)).WithHint("try again")
 		}
 
 		return nil

@@ -7,7 +7,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 )
 
@@ -27,7 +27,7 @@ func ReadSettings(path string) (string, error) {
 	}
 
 	if err == nil && info.Size() > maxSettings {
-		return "", hub.Errorf(hub.TooLarge, "%s has %d bytes; the limit is %d", path, info.Size(), maxSettings)
+		return "", core.Errorf(core.TooLarge, "%s has %d bytes; the limit is %d", path, info.Size(), maxSettings)
 	}
 
 	if err != nil {
@@ -48,7 +48,7 @@ func ReadSettings(path string) (string, error) {
 
 	for line := range strings.Lines(lines) {
 		if start := strings.TrimSpace(line); err != nil && !strings.HasPrefix(start, "#") && !strings.HasPrefix(start, ";") && strings.ContainsAny(start, undecodable+"\x00") {
-			return lines, hub.Errorf(hub.Invalid, "%s %v", path, err).WithHint(input.SaveAsUTF8)
+			return lines, core.Errorf(core.Invalid, "%s %v", path, err).WithHint(input.SaveAsUTF8)
 		}
 	}
 

@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"golang.org/x/net/http/httpproxy"
 )
 
@@ -74,7 +74,7 @@ func checkProxy(address string) error {
 		return nil
 	}
 
-	return hub.Errorf(hub.Invalid, "the proxy %.200q is not supported", address[strings.LastIndexByte(address, '@')+1:]).
+	return core.Errorf(core.Invalid, "the proxy %.200q is not supported", address[strings.LastIndexByte(address, '@')+1:]).
 		WithHint("correct the proxy in your environment or package manager: http://HOST:PORT")
 }
 
@@ -170,11 +170,11 @@ func (t *transport) explain(u *url.URL, err error) error {
 		return t.untrusted(u, untrusted.Err)
 	case errors.As(err, &remote) && slices.ContainsFunc(aboutClients, func(a tls.AlertError) bool { return remote.Err != nil && remote.Err.Error() == a.Error() }):
 		if closest(u, t.options.Clients, ClientCertificate.registry) >= 0 {
-			return hub.Errorf(hub.Unauthenticated, "the registry %s does not accept your client certificate: %v", u.Host, remote.Err).
+			return core.Errorf(core.Unauthenticated, "the registry %s does not accept your client certificate: %v", u.Host, remote.Err).
 				WithHint("check whether it is the right one and has not expired").WithCause(err)
 		}
 
-		return hub.Errorf(hub.Unauthenticated, "the registry %s refused the connection without a client certificate: %v", u.Host, remote.Err).
+		return core.Errorf(core.Unauthenticated, "the registry %s refused the connection without a client certificate: %v", u.Host, remote.Err).
 			WithHint("set one for this registry in the configuration of your package manager; mcpm reads it").WithCause(err)
 	}
 
@@ -188,7 +188,7 @@ func (t *transport) untrusted(u *url.URL, err error) error {
 		invalid x509.CertificateInvalidError
 	)
 
-	e := hub.Errorf(hub.Unavailable, "the certificate of %s is not accepted: %v", u.Host, err).WithCause(err)
+	e := core.Errorf(core.Unavailable, "the certificate of %s is not accepted: %v", u.Host, err).WithCause(err)
 	if errors.As(err, &name) || errors.As(err, &invalid) {
 		return e.WithHint("check the address of the registry and the clock of this machine")
 	}

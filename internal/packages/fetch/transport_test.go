@@ -23,7 +23,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"golang.org/x/net/http/httpproxy"
 )
 
@@ -226,7 +226,7 @@ func TestLogin(t *testing.T) {
 		"public":           {refusal: http.StatusOK, user: "ana", password: "s", want: "hello", finds: 0},
 		"wrong password":   {refusal: http.StatusUnauthorized, user: "ana", password: "x", want: "asks for a password or token", finds: 1},
 		"no password":      {refusal: http.StatusUnauthorized, want: "asks for a password or token", finds: 1},
-		"no keyring":       {refusal: http.StatusUnauthorized, err: hub.Errorf(hub.NotFound, "no keyring"), want: "no keyring", finds: 3},
+		"no keyring":       {refusal: http.StatusUnauthorized, err: core.Errorf(core.NotFound, "no keyring"), want: "no keyring", finds: 3},
 		"another registry": {refusal: http.StatusUnauthorized, user: "ana", password: "s", registry: "https://a.example", want: "asks for a password or token", finds: 0},
 	} {
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -287,7 +287,7 @@ func TestProxies(t *testing.T) {
 		"socks4://127.0.0.1": false, "http://ana:secret@": false, "http://ana:secret@a b": false, "file:///etc/proxy": false,
 	} {
 		_, err := NewTransport(Options{Proxies: httpproxy.Config{HTTPSProxy: proxy}})
-		if ok != (err == nil) || err != nil && (hub.KindOf(err) != hub.Invalid || strings.Contains(err.Error(), "secret")) {
+		if ok != (err == nil) || err != nil && (core.KindOf(err) != core.Invalid || strings.Contains(err.Error(), "secret")) {
 			t.Errorf("%q: %v", proxy, err)
 		}
 	}

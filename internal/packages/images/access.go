@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/google/go-containerregistry/pkg/authn"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // user is the user name for a hub's registry. The password identifies the account.
@@ -86,7 +86,7 @@ func (a Access) RoundTrip(r *http.Request) (*http.Response, error) {
 
 	secure := func(h string) bool { return strings.HasPrefix(h, "https://") && strings.ToLower(HostOf(h)) == host }
 	if r.URL.Scheme == "http" && slices.ContainsFunc(a.Hubs, secure) {
-		return nil, hub.Errorf(hub.Unavailable, "cannot connect to the hub at https://%s without TLS", host)
+		return nil, core.Errorf(core.Unavailable, "cannot connect to the hub at https://%s without TLS", host)
 	}
 
 	return a.HTTP.RoundTrip(r)

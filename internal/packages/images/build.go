@@ -13,8 +13,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 	"github.com/mcphub/mcphub/internal/bundle"
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/sandbox/engine"
 )
@@ -33,7 +33,7 @@ func Build(ctx context.Context, client *engine.Client, r Recipe, told func(strin
 	go func() { out.CloseWithError(bundle.WriteTar(out, r.Root, "", r.Files)) }()
 
 	if err := client.Build(ctx, in, called, told); err != nil {
-		return nil, nil, hub.Errorf(hub.Invalid, "cannot build the Dockerfile: %s", report.Clean(err.Error())).
+		return nil, nil, core.Errorf(core.Invalid, "cannot build the Dockerfile: %s", report.Clean(err.Error())).
 			WithHint("to ignore the Dockerfile, use --assemble").WithCause(err)
 	}
 
@@ -56,7 +56,7 @@ func Build(ctx context.Context, client *engine.Client, r Recipe, told func(strin
 // saved reads an image that an engine built.
 func saved(ctx context.Context, client *engine.Client, called string, file *os.File, r Recipe) (*Image, error) {
 	if err := client.Save(ctx, called, file, maxBuilt); err != nil {
-		return nil, hub.Errorf(hub.Unavailable, "cannot read the new image from the container engine: %v", err).WithCause(err)
+		return nil, core.Errorf(core.Unavailable, "cannot read the new image from the container engine: %v", err).WithCause(err)
 	}
 
 	if err := file.Close(); err != nil {
@@ -81,7 +81,7 @@ func saved(ctx context.Context, client *engine.Client, called string, file *os.F
 	}
 
 	if len(conf.Config.Entrypoint) == 0 && len(conf.Config.Cmd) == 0 {
-		return nil, hub.Errorf(hub.Invalid, "the Dockerfile has no ENTRYPOINT").WithHint(`add a line such as ENTRYPOINT ["/weather"]`)
+		return nil, core.Errorf(core.Invalid, "the Dockerfile has no ENTRYPOINT").WithHint(`add a line such as ENTRYPOINT ["/weather"]`)
 	}
 
 	conf = conf.DeepCopy()

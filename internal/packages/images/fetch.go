@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/sandbox/engine"
 )
@@ -84,7 +84,7 @@ func (f Fetcher) over(ctx context.Context, client *engine.Client, r Reference, r
 	}
 
 	if err := client.Pull(ctx, r.Repository, version, login, bar.Set); err != nil {
-		return hub.Errorf(hub.Unavailable, "cannot download its image %s: %s", ref, report.Clean(err.Error())).
+		return core.Errorf(core.Unavailable, "cannot download its image %s: %s", ref, report.Clean(err.Error())).
 			WithHint("if it is private, run mcpm login (images on your hub) or docker login %s", host).WithCause(err)
 	}
 
@@ -92,14 +92,14 @@ func (f Fetcher) over(ctx context.Context, client *engine.Client, r Reference, r
 	defer cancel()
 
 	if _, err = client.Image(again, ref); err != nil {
-		return hub.Errorf(hub.Unavailable, "its image %s is missing after the download: %v", ref, err).WithCause(err)
+		return core.Errorf(core.Unavailable, "its image %s is missing after the download: %v", ref, err).WithCause(err)
 	}
 
 	return nil
 }
 
 func notHere(ref string) error {
-	return hub.Errorf(hub.NotFound, "its image %s is not on this machine, and --offline is set", ref)
+	return core.Errorf(core.NotFound, "its image %s is not on this machine, and --offline is set", ref)
 }
 
 // by pulls with the engine's program, which uses the credentials of docker login.
@@ -129,7 +129,7 @@ func (f Fetcher) by(ctx context.Context, ref, label string) error {
 
 	pull.Stderr = &said
 	if err := pull.Run(); err != nil {
-		return hub.Errorf(hub.Unavailable, "cannot download its image %s: %.300s", ref, report.Clean(said.String())).
+		return core.Errorf(core.Unavailable, "cannot download its image %s: %.300s", ref, report.Clean(said.String())).
 			WithHint("check whether %s pull works", f.Program).WithCause(err)
 	}
 

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/images"
 	"github.com/mcphub/mcphub/internal/report"
 	"github.com/mcphub/mcphub/internal/sandbox/engine"
@@ -77,7 +77,7 @@ func TestFetch(t *testing.T) {
 	mine, others := "hub.example.com/acme/db"+digest, "ghcr.io/acme/db"+digest
 
 	f.Offline = true
-	if err := f.Fetch(t.Context(), mine, "db"); hub.KindOf(err) != hub.NotFound {
+	if err := f.Fetch(t.Context(), mine, "db"); core.KindOf(err) != core.NotFound {
 		t.Errorf("offline: %v", err)
 	}
 
@@ -92,7 +92,7 @@ func TestFetch(t *testing.T) {
 		t.Errorf("logins: %q", logins)
 	}
 
-	if err := f.Fetch(t.Context(), "ghcr.io/acme/broken"+digest, "db"); hub.KindOf(err) != hub.Unavailable || !strings.Contains(err.Error(), "unauthorized") || strings.Contains(err.Error(), "\x1b") {
+	if err := f.Fetch(t.Context(), "ghcr.io/acme/broken"+digest, "db"); core.KindOf(err) != core.Unavailable || !strings.Contains(err.Error(), "unauthorized") || strings.Contains(err.Error(), "\x1b") {
 		t.Errorf("what failed: %v", err)
 	}
 

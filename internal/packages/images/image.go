@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/name"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/google/go-containerregistry/pkg/v1/remote/transport"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // timeout limits all requests for one image.
@@ -30,7 +30,7 @@ type Reference struct {
 func Parse(ref string) (Reference, error) {
 	parsed, err := name.ParseReference(ref, name.WeakValidation)
 	if err != nil || strings.HasPrefix(ref, "-") { // an option of docker
-		return Reference{}, hub.Errorf(hub.Invalid, "%.120q is not a valid container image", ref)
+		return Reference{}, core.Errorf(core.Invalid, "%.120q is not a valid container image", ref)
 	}
 
 	repository := parsed.Context().Name()
@@ -48,7 +48,7 @@ func (r Reference) At(digest string) string { return r.Repository + "@" + digest
 func Registry(r Reference) (string, error) {
 	repository, err := name.NewRepository(r.Repository, name.WeakValidation)
 	if err != nil {
-		return "", hub.Errorf(hub.Invalid, "%.120q is not a valid container image", r.Repository).WithCause(err)
+		return "", core.Errorf(core.Invalid, "%.120q is not a valid container image", r.Repository).WithCause(err)
 	}
 
 	return repository.RegistryStr(), nil
@@ -64,7 +64,7 @@ func Resolve(ctx context.Context, r Reference, rt http.RoundTripper, keys authn.
 
 	tag, err := name.NewTag(r.Repository+":"+r.Tag, name.WeakValidation)
 	if err != nil {
-		return "", hub.Errorf(hub.Invalid, "%s:%s is not a valid container image", r.Repository, r.Tag)
+		return "", core.Errorf(core.Invalid, "%s:%s is not a valid container image", r.Repository, r.Tag)
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, timeout)
@@ -76,7 +76,7 @@ func Resolve(ctx context.Context, r Reference, rt http.RoundTripper, keys authn.
 	}
 
 	if err == nil {
-		return "", hub.Errorf(hub.Invalid, "the digest of %s is %s; only sha256 is supported", tag, found.Digest)
+		return "", core.Errorf(core.Invalid, "the digest of %s is %s; only sha256 is supported", tag, found.Digest)
 	}
 
 	return "", unanswered(tag, err)
@@ -86,9 +86,9 @@ func Resolve(ctx context.Context, r Reference, rt http.RoundTripper, keys authn.
 func unanswered(ref name.Reference, err error) error {
 	var refused *transport.Error
 	if errors.As(err, &refused) && (refused.StatusCode == http.StatusNotFound || refused.StatusCode == http.StatusUnauthorized || refused.StatusCode == http.StatusForbidden) {
-		return hub.Errorf(hub.NotFound, "the image %s does not exist or is private (status %d)", ref, refused.StatusCode).
+		return core.Errorf(core.NotFound, "the image %s does not exist or is private (status %d)", ref, refused.StatusCode).
 			WithHint("if it is private: docker login %s", ref.Context().RegistryStr()).WithCause(err)
 	}
 
-	return hub.Errorf(hub.Unavailable, "the registry of the image %s does not respond: %v", ref, err).WithHint("try again").WithCause(err)
+	return core.Errorf(core.Unavailable, "the registry of the image %s does not respond: %v", ref, err).WithHint("try again").WithCause(err)
 }

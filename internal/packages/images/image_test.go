@@ -19,7 +19,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
 	"github.com/google/go-containerregistry/pkg/v1/random"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/images"
 )
 
@@ -38,7 +38,7 @@ func TestParse(t *testing.T) {
 	}
 
 	for _, bad := range []string{"", "UPPER/case", "a b", "x/y@sha256:short", "--privileged", "x:y:z", "x/y;rm"} {
-		if got, err := images.Parse(bad); hub.KindOf(err) != hub.Invalid {
+		if got, err := images.Parse(bad); core.KindOf(err) != core.Invalid {
 			t.Errorf("%q is %+v %v", bad, got, err)
 		}
 	}
@@ -87,13 +87,13 @@ func TestResolve(t *testing.T) {
 		}
 	}
 
-	if _, err := resolve(host + "/acme/db:9.9"); hub.KindOf(err) != hub.NotFound {
+	if _, err := resolve(host + "/acme/db:9.9"); core.KindOf(err) != core.NotFound {
 		t.Errorf("a tag that is not there: %v", err)
 	}
 
 	s.Close()
 
-	if _, err := resolve(host + "/acme/db:1.0"); hub.KindOf(err) != hub.Unavailable {
+	if _, err := resolve(host + "/acme/db:1.0"); core.KindOf(err) != core.Unavailable {
 		t.Errorf("a registry that is down: %v", err)
 	}
 
@@ -139,7 +139,7 @@ func TestLabels(t *testing.T) {
 		t.Errorf("%v %v", labels, err)
 	}
 
-	if _, err := images.Labels(t.Context(), ref, "sha256:"+strings.Repeat("0", 64), http.DefaultTransport, authn.DefaultKeychain); hub.KindOf(err) != hub.NotFound {
+	if _, err := images.Labels(t.Context(), ref, "sha256:"+strings.Repeat("0", 64), http.DefaultTransport, authn.DefaultKeychain); core.KindOf(err) != core.NotFound {
 		t.Errorf("an image that is not there: %v", err)
 	}
 
@@ -154,7 +154,7 @@ func TestLabels(t *testing.T) {
 	}
 	defer answer.Body.Close()
 
-	if _, err := images.Labels(t.Context(), ref, sum, http.DefaultTransport, authn.DefaultKeychain); hub.KindOf(err) != hub.Invalid {
+	if _, err := images.Labels(t.Context(), ref, sum, http.DefaultTransport, authn.DefaultKeychain); core.KindOf(err) != core.Invalid {
 		t.Errorf("a huge configuration: %v", err)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/name"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // maxConfig is the maximum size of an image configuration in bytes.
@@ -39,7 +39,7 @@ func Labels(ctx context.Context, r Reference, digest string, rt http.RoundTrippe
 func Open(ctx context.Context, r Reference, digest string, rt http.RoundTripper, keys authn.Keychain) (v1.Image, error) {
 	at, err := name.NewDigest(r.At(digest), name.WeakValidation)
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "%.200q is not a valid container image", r.At(digest)).WithCause(err)
+		return nil, core.Errorf(core.Invalid, "%.200q is not a valid container image", r.At(digest)).WithCause(err)
 	}
 
 	found, err := remote.Get(at, remote.WithContext(ctx), remote.WithTransport(rt), remote.WithAuthFromKeychain(keys))
@@ -53,7 +53,7 @@ func Open(ctx context.Context, r Reference, digest string, rt http.RoundTripper,
 	}
 
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "%s is not a Linux image: %v", at, err).WithCause(err)
+		return nil, core.Errorf(core.Invalid, "%s is not a Linux image: %v", at, err).WithCause(err)
 	}
 
 	m, err := img.Manifest()
@@ -62,7 +62,7 @@ func Open(ctx context.Context, r Reference, digest string, rt http.RoundTripper,
 	}
 
 	if m.Config.Size > maxConfig || !m.Config.MediaType.IsConfig() {
-		return nil, hub.Errorf(hub.Invalid, "%s has an unsupported configuration (%d bytes, type %.80q; the limit is %d bytes)", at, m.Config.Size, string(m.Config.MediaType), maxConfig)
+		return nil, core.Errorf(core.Invalid, "%s has an unsupported configuration (%d bytes, type %.80q; the limit is %d bytes)", at, m.Config.Size, string(m.Config.MediaType), maxConfig)
 	}
 
 	if _, err := img.ConfigFile(); err != nil {
@@ -92,5 +92,5 @@ func platform(found *remote.Descriptor) (v1.Image, error) {
 		}
 	}
 
-	return nil, hub.Errorf(hub.Invalid, "it does not support %s or amd64", runtime.GOARCH)
+	return nil, core.Errorf(core.Invalid, "it does not support %s or amd64", runtime.GOARCH)
 }

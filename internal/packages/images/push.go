@@ -11,7 +11,7 @@ import (
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/google/go-containerregistry/pkg/v1/remote/transport"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/report"
 )
 
@@ -34,7 +34,7 @@ func basesFor(ctx context.Context, a Access, ref string) (map[string]v1.Image, e
 	}
 
 	if parsed.Digest == "" {
-		e := hub.Errorf(hub.Invalid, "the base image %s has no digest", ref)
+		e := core.Errorf(core.Invalid, "the base image %s has no digest", ref)
 		if d, err := Resolve(ctx, parsed, a, a); err == nil {
 			return nil, e.WithHint("--base %s", parsed.At(d))
 		}
@@ -44,7 +44,7 @@ func basesFor(ctx context.Context, a Access, ref string) (map[string]v1.Image, e
 
 	at, err := name.NewDigest(parsed.At(parsed.Digest), name.WeakValidation)
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "%.120q is not the name of a container image", ref).WithCause(err)
+		return nil, core.Errorf(core.Invalid, "%.120q is not the name of a container image", ref).WithCause(err)
 	}
 
 	got, err := remote.Get(at, a.options(ctx)...)
@@ -97,7 +97,7 @@ func basesFor(ctx context.Context, a Access, ref string) (map[string]v1.Image, e
 func Push(ctx context.Context, a Access, repository, tag string, img *Image, progress func(done, of int64)) error {
 	to, err := name.NewTag(repository+":"+tag, name.WeakValidation)
 	if err != nil {
-		return hub.Errorf(hub.Invalid, "%s:%s is not a valid image name", repository, tag).WithCause(err)
+		return core.Errorf(core.Invalid, "%s:%s is not a valid image name", repository, tag).WithCause(err)
 	}
 
 	updates := make(chan v1.Update, 64)
@@ -128,7 +128,7 @@ func Push(ctx context.Context, a Access, repository, tag string, img *Image, pro
 func refused(err error, what string) error {
 	var t *transport.Error
 	if !errors.As(err, &t) {
-		return hub.Errorf(hub.Unavailable, "%s: %s", what, report.Clean(err.Error())).WithHint("try again").WithCause(err)
+		return core.Errorf(core.Unavailable, "%s: %s", what, report.Clean(err.Error())).WithHint("try again").WithCause(err)
 	}
 
 	why := http.StatusText(t.StatusCode)
@@ -136,18 +136,18 @@ func refused(err error, what string) error {
 		why = report.Clean(t.Errors[0].Message)
 	}
 
-	kind, hint := hub.Unavailable, "try again"
+	kind, hint := core.Unavailable, "try again"
 
 	switch t.StatusCode {
 	case http.StatusUnauthorized:
-		kind, hint = hub.Unauthenticated, "run mcpm login for your hub, or docker login for another registry"
+		kind, hint = core.Unauthenticated, "run mcpm login for your hub, or docker login for another registry"
 	case http.StatusForbidden, http.StatusMethodNotAllowed:
-		kind, hint = hub.Forbidden, "to see your namespaces and limits: mcpm whoami --images"
+		kind, hint = core.Forbidden, "to see your namespaces and limits: mcpm whoami --images"
 	case http.StatusNotFound:
-		kind, hint = hub.NotFound, "check its name and your permissions"
+		kind, hint = core.NotFound, "check its name and your permissions"
 	case http.StatusConflict:
-		kind, hint = hub.Conflict, "publish a new version"
+		kind, hint = core.Conflict, "publish a new version"
 	}
 
-	return hub.Errorf(kind, "%s: %s", what, why).WithHint("%s", hint).WithCause(err)
+	return core.Errorf(kind, "%s: %s", what, why).WithHint("%s", hint).WithCause(err)
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
 	"github.com/google/go-containerregistry/pkg/v1/types"
 	"github.com/mcphub/mcphub/internal/bundle"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Home is the directory of a server's files in an assembled image.
@@ -105,7 +105,7 @@ func Assemble(ctx context.Context, a Access, r Recipe) (*Image, error) {
 	}
 
 	if len(out.Platforms) == 0 {
-		return nil, hub.Errorf(hub.Invalid, "the base image, program, and files have no common platform").
+		return nil, core.Errorf(core.Invalid, "the base image, program, and files have no common platform").
 			WithHint("the base image %s and all compiled files must support linux/amd64 or linux/arm64", r.Base)
 	}
 
@@ -189,15 +189,15 @@ func (r Recipe) builds(root *os.Root, file string) (map[string][]bundle.File, er
 		case !compiled && arch == "" && r.Base != "" && isScript(root, f.Path):
 			return nil, nil // a script works on all platforms of the base image
 		case r.Base != "" && (!compiled || p.arch == ""):
-			return nil, hub.Errorf(hub.Invalid, "%s is not a Linux program for amd64 or arm64", f.Path).
+			return nil, core.Errorf(core.Invalid, "%s is not a Linux program for amd64 or arm64", f.Path).
 				WithHint("build it with GOOS=linux; scripts need a #! line")
 		case !compiled || p.arch == "":
-			return nil, hub.Errorf(hub.Invalid, "%s is not a Linux program for amd64 or arm64", f.Path).
+			return nil, core.Errorf(core.Invalid, "%s is not a Linux program for amd64 or arm64", f.Path).
 				WithHint("build it with GOOS=linux, or use --base for an image that can start it")
 		case arch != "" && arch != p.arch:
-			return nil, hub.Errorf(hub.Invalid, "%s is a program for %s", f.Path, p.arch).WithHint("build it with GOARCH=%s", arch)
+			return nil, core.Errorf(core.Invalid, "%s is a program for %s", f.Path, p.arch).WithHint("build it with GOARCH=%s", arch)
 		case p.loader && r.Base == "":
-			return nil, hub.Errorf(hub.Invalid, "%s needs system libraries, which the image does not have", f.Path).
+			return nil, core.Errorf(core.Invalid, "%s needs system libraries, which the image does not have", f.Path).
 				WithHint("build it with CGO_ENABLED=0, or use --base for an image that has them")
 		}
 
@@ -211,7 +211,7 @@ func (r Recipe) builds(root *os.Root, file string) (map[string][]bundle.File, er
 			return nil, nil
 		}
 
-		return nil, hub.Errorf(hub.Invalid, "its command %q is not in its files; it needs a base image", r.Command).
+		return nil, core.Errorf(core.Invalid, "its command %q is not in its files; it needs a base image", r.Command).
 			WithHint("use --base IMAGE@sha256:..., for example of node or python")
 	}
 

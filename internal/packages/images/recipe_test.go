@@ -23,7 +23,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/google/go-containerregistry/pkg/v1/validate"
 	"github.com/mcphub/mcphub/internal/bundle"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/images"
 )
 
@@ -190,7 +190,7 @@ func TestAssembleRefused(t *testing.T) {
 		"--base IMAGE@sha256": recipe(t, map[string]string{"index.js": "x"}, "node", "${bundle}/index.js"),
 	} {
 		_, err := images.Assemble(t.Context(), images.Access{}, r)
-		if e, ok := err.(*hub.Error); !ok || e.Kind != hub.Invalid || !strings.Contains(e.Hint, want) {
+		if e, ok := err.(*core.Error); !ok || e.Kind != core.Invalid || !strings.Contains(e.Hint, want) {
 			t.Errorf("%s: %v", want, err)
 		}
 	}
@@ -236,7 +236,7 @@ func TestAssembleOnBase(t *testing.T) {
 	r.Base = host + "/library/node:22"
 
 	byDigest := host + "/library/node@" + d.String()
-	if _, err := images.Assemble(t.Context(), access, r); err == nil || !strings.Contains(err.(*hub.Error).Hint, byDigest) {
+	if _, err := images.Assemble(t.Context(), access, r); err == nil || !strings.Contains(err.(*core.Error).Hint, byDigest) {
 		t.Errorf("a base by tag: %v", err)
 	}
 

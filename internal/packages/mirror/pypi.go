@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 )
 
 // pypiCache has a page for each project in pages, and wheels and source distributions in files.

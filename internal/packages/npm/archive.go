@@ -15,7 +15,7 @@ import (
 	"strings"
 
 	"github.com/klauspost/compress/gzip"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 	"github.com/mcphub/mcphub/internal/packages/fetch"
@@ -68,7 +68,7 @@ func (e *Engine) get(ctx context.Context, x archive) (*contentstore.Pack, error)
 func (e *Engine) load(ctx context.Context, x archive) (*contentstore.Pack, error) {
 	want, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(x.integrity, "sha512-"))
 	if err != nil || len(want) != sha512.Size {
-		return nil, hub.Errorf(hub.Invalid, "%s %s has no strong digest", x.name, x.version).WithHint("use another version")
+		return nil, core.Errorf(core.Invalid, "%s %s has no strong digest", x.name, x.version).WithHint("use another version")
 	}
 
 	id := hex.EncodeToString(want[:20])
@@ -95,7 +95,7 @@ func (e *Engine) load(ctx context.Context, x archive) (*contentstore.Pack, error
 
 	return e.Store.UnpackNew(id, func(to *contentstore.Packer) error {
 		if err := unpack(body, to, x); err != nil {
-			return hub.Errorf(hub.Invalid, "%s %s cannot be unpacked: %v", x.name, x.version, err).WithCause(err).WithHint("use another version")
+			return core.Errorf(core.Invalid, "%s %s cannot be unpacked: %v", x.name, x.version, err).WithCause(err).WithHint("use another version")
 		}
 
 		return nil
@@ -114,7 +114,7 @@ func (e *Engine) download(ctx context.Context, x archive, want []byte, arrived f
 	if got := sum.Sum(nil); !bytes.Equal(got, want) {
 		body.Close()
 
-		return nil, hub.Errorf(hub.Integrity, "%s %s is not what was locked", x.name, x.version).WithIssues([]hub.Issue{
+		return nil, core.Errorf(core.Integrity, "%s %s is not what was locked", x.name, x.version).WithIssues([]core.Issue{
 			{Message: "locked    " + x.integrity}, {Message: "received  sha512-" + base64.StdEncoding.EncodeToString(got)},
 		}).WithHint("the files in the registry do not match the lockfile; contact the publisher")
 	}
@@ -158,7 +158,7 @@ func unpackTar(files entries, to *contentstore.Packer, x archive) error {
 		case err != nil:
 			return err
 		case n > maxEntries:
-			return hub.Errorf(hub.TooLarge, "it has more than %d files", maxEntries)
+			return core.Errorf(core.TooLarge, "it has more than %d files", maxEntries)
 		case head.Typeflag != tar.TypeReg:
 			continue
 		}

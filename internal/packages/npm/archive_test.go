@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 	"github.com/mcphub/mcphub/internal/packages/fetch"
 )
@@ -76,7 +76,7 @@ func TestLargeArchives(t *testing.T) {
 			sum[0]++
 
 			_, err = e.load(t.Context(), archive{url: s.URL, integrity: "sha512-" + base64.StdEncoding.EncodeToString(sum[:])})
-			if left, _ := filepath.Glob(filepath.Join(e.Store.Dir, "tmp", "*")); hub.KindOf(err) != hub.Integrity || len(left) != 0 {
+			if left, _ := filepath.Glob(filepath.Join(e.Store.Dir, "tmp", "*")); core.KindOf(err) != core.Integrity || len(left) != 0 {
 				t.Errorf("with another digest: %v, and %v is left", err, left)
 			}
 		})

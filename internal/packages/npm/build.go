@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 	"github.com/mcphub/mcphub/internal/packages/build"
 )
 
@@ -97,7 +97,7 @@ func (e *Engine) run(ctx context.Context, s *scripted, b *contentstore.Builder) 
 	}
 
 	if found, err := e.Host.compiled(home); s.gyp && (err != nil || !found) {
-		return nil, errors.Join(err, hub.Errorf(hub.Invalid, "%s cannot be built: its install scripts compiled nothing", s.source).WithHint("use another version or another server"))
+		return nil, errors.Join(err, core.Errorf(core.Invalid, "%s cannot be built: its install scripts compiled nothing", s.source).WithHint("use another version or another server"))
 	}
 
 	return e.take(s, home, original)
@@ -106,7 +106,7 @@ func (e *Engine) run(ctx context.Context, s *scripted, b *contentstore.Builder) 
 // lacks returns what this machine lacks to run the scripts.
 func (s *scripted) lacks(p Programs) error {
 	wrong := func(what, hint string) error {
-		return hub.Errorf(hub.NotFound, "%s cannot be built: it needs %s", s.source, what).WithHint("%s", hint)
+		return core.Errorf(core.NotFound, "%s cannot be built: it needs %s", s.source, what).WithHint("%s", hint)
 	}
 
 	switch {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/fetch"
 )
 
@@ -54,12 +54,12 @@ func TestNpmrc(t *testing.T) {
 		}
 	}
 
-	for text, want := range map[string]hub.Kind{
-		"registry=https://caf\xe9.example":            hub.Invalid,
-		"r\x00e\x00g\x00i\x00s\x00=\x00a\x00\xe9\x00": hub.Invalid,
-		"registry=a\n;" + strings.Repeat("x", 1<<20):  hub.TooLarge,
+	for text, want := range map[string]core.Kind{
+		"registry=https://caf\xe9.example":            core.Invalid,
+		"r\x00e\x00g\x00i\x00s\x00=\x00a\x00\xe9\x00": core.Invalid,
+		"registry=a\n;" + strings.Repeat("x", 1<<20):  core.TooLarge,
 	} {
-		if c, _ := configured(t, text); hub.KindOf(c.Err()) != want {
+		if c, _ := configured(t, text); core.KindOf(c.Err()) != want {
 			t.Errorf("%.40q: %v, want %s", text, c.Err(), want)
 		}
 	}

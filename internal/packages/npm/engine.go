@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 	"github.com/mcphub/mcphub/internal/packages/build"
@@ -149,7 +149,7 @@ func (w *withBundles) bundled(ctx context.Context, m *Manifest) (map[string]*Man
 
 		inner := &Manifest{}
 		if err := json.Unmarshal(input.Decoded(raw), inner); err != nil {
-			return nil, hub.Errorf(hub.Invalid, "%s %s contains an invalid %s", m.Name, m.Version, file)
+			return nil, core.Errorf(core.Invalid, "%s %s contains an invalid %s", m.Name, m.Version, file)
 		}
 
 		out[dir] = inner

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 	"golang.org/x/sync/errgroup"
 )
@@ -70,12 +70,12 @@ func parse(packages map[string]json.RawMessage) (*node, map[*node]*locked, error
 	for _, at := range paths {
 		l := &locked{}
 		if err := json.Unmarshal(packages[at], l); err != nil {
-			return nil, nil, hub.Errorf(hub.Invalid, "invalid locked package %.80q: %v", at, err)
+			return nil, nil, core.Errorf(core.Invalid, "invalid locked package %.80q: %v", at, err)
 		}
 
 		parent, name := root.inner(at)
 		if parent == nil {
-			return nil, nil, hub.Errorf(hub.Invalid, "the locked package %.80q has no parent", at)
+			return nil, nil, core.Errorf(core.Invalid, "the locked package %.80q has no parent", at)
 		}
 
 		if l.Name == "" {

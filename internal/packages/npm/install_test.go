@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 	"github.com/mcphub/mcphub/internal/packages/fetch"
 	"github.com/mcphub/mcphub/internal/packages/npm/npmtest"
@@ -123,7 +123,7 @@ func TestChangedArchive(t *testing.T) {
 
 		return out
 	})
-	if _, err := installTo(t, other, packages); hub.KindOf(err) != hub.Integrity || !strings.Contains(err.Error(), "x 1.0.0 is not what was locked") {
+	if _, err := installTo(t, other, packages); core.KindOf(err) != core.Integrity || !strings.Contains(err.Error(), "x 1.0.0 is not what was locked") {
 		t.Errorf("%v", err)
 	}
 }

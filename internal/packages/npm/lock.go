@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // inner returns the parent and the name for a path in an archive, such as node_modules/a/node_modules/b. The parent is
@@ -60,7 +60,7 @@ func lock(root *node) (map[string]json.RawMessage, error) {
 		}
 
 		if n.loopsTo != nil {
-			errs = errors.Join(errs, hub.Errorf(hub.Invalid, "%s needs itself through versions that exclude each other", n.title()).WithHint("use another version"))
+			errs = errors.Join(errs, core.Errorf(core.Invalid, "%s needs itself through versions that exclude each other", n.title()).WithHint("use another version"))
 			return
 		}
 

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // rule is a member of "overrides" in the package.json of a project, or all of them:
@@ -48,7 +48,7 @@ func parseOverrides(raw []byte, own map[string]string) (*rule, error) {
 }
 
 func badOverride(format string, args ...any) error {
-	return hub.Errorf(hub.Invalid, "overrides in package.json: "+format, args...).WithHint(`write them like {"qs": "6.11.0", "express": {"debug": "4"}}`)
+	return core.Errorf(core.Invalid, "overrides in package.json: "+format, args...).WithHint(`write them like {"qs": "6.11.0", "express": {"debug": "4"}}`)
 }
 
 // members reads the rest of an object.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // overridden is a registry in which a and b both need c, which needs d.
@@ -89,7 +89,7 @@ func TestRefusedOverrides(t *testing.T) {
 		strings.Repeat(`{"d": `, maxRuleDepth+1) + `"1"` + strings.Repeat("}", maxRuleDepth+1): "limits",
 	} {
 		_, err := withOverrides(t, newShelf(t, overridden), "a@1", overrides)
-		if hub.KindOf(err) != hub.Invalid || !strings.Contains(fmt.Sprint(err), want) {
+		if core.KindOf(err) != core.Invalid || !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%.40s: got %v, want %q", overrides, err, want)
 		}
 	}
@@ -103,7 +103,7 @@ func FuzzOverrides(f *testing.F) {
 
 	f.Fuzz(func(t *testing.T, overrides string) {
 		packages, err := withOverrides(t, newShelf(t, overridden+"\nd@3.1.0 a@1 b@1"), "a@1 b@1 e@1 p@1", overrides)
-		if hub.KindOf(err) == hub.TooLarge || err == nil && len(packages) < 4 {
+		if core.KindOf(err) == core.TooLarge || err == nil && len(packages) < 4 {
 			t.Errorf("%d packages, %v", len(packages), err)
 		}
 	})

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	fastjson "github.com/segmentio/encoding/json"
 )
 
@@ -203,11 +203,11 @@ func parsePackument(raw []byte) (*packument, error) {
 	p := &packument{parsed: map[string]*Manifest{}}
 	if _, err := fastjson.Parse(raw, p, fastjson.ZeroCopy); err != nil { // five times as fast as encoding/json
 		if bytes.HasPrefix(bytes.TrimSpace(raw), []byte("<")) {
-			return nil, hub.Errorf(hub.Unavailable, "the registry sent a web page instead of the description of a package").
+			return nil, core.Errorf(core.Unavailable, "the registry sent a web page instead of the description of a package").
 				WithHint("if a proxy or your network requires a sign-in, sign in; otherwise check the address of the registry in .npmrc")
 		}
 
-		return nil, hub.Errorf(hub.Unavailable, "the registry sent an invalid description of a package: %v", err).WithHint("check your registry settings")
+		return nil, core.Errorf(core.Unavailable, "the registry sent an invalid description of a package: %v", err).WithHint("check your registry settings")
 	}
 
 	return p, nil

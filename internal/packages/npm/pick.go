@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/resolve"
 )
 
@@ -45,7 +45,7 @@ func (p *packument) pick(s spec, by preferences) (*Manifest, error) {
 // highest. Versions that are deprecated, need another Node.js, or are avoided come last.
 func (p *packument) best(s spec, by preferences) (*Manifest, error) {
 	missing := func() error {
-		return hub.Errorf(hub.NotFound, "the registry has no version of %s that fits %q", s.name, s.text).WithHint("use another version")
+		return core.Errorf(core.NotFound, "the registry has no version of %s that fits %q", s.name, s.text).WithHint("use another version")
 	}
 
 	if tag := s.rng.Tag(); tag != "" && !s.any {

@@ -1,6 +1,6 @@
 package npm
 
-import "github.com/mcphub/mcphub/internal/hub"
+import "github.com/mcphub/mcphub/internal/core"
 
 // placement puts one package into the tree, followed by its peers.
 type placement struct {
@@ -52,7 +52,7 @@ func (b *builder) place(pkg *node, e *edge, parent *placement) (*placement, erro
 
 	if p.chosen == nil {
 		if p.mine() {
-			return nil, hub.Errorf(hub.Conflict, "%s needs %s %s, which does not fit to the other packages", e.from.title(), e.name, e.spec.text).
+			return nil, core.Errorf(core.Conflict, "%s needs %s %s, which does not fit to the other packages", e.from.title(), e.name, e.spec.text).
 				WithHint("use another version")
 		}
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/fetch"
 )
 
@@ -72,8 +72,8 @@ func (r *registry) document(ctx context.Context, name, form string) ([]byte, err
 	at := r.config.For(name)
 
 	raw, err := r.fetch.Get(ctx, fetch.Request{URL: at.URL + "/" + escaped(name), Accept: form, Header: at.header()})
-	if hub.KindOf(err) == hub.NotFound {
-		return nil, hub.Errorf(hub.NotFound, "there is no npm package %s", name).WithHint("check the name, and the registry settings of npm")
+	if core.KindOf(err) == core.NotFound {
+		return nil, core.Errorf(core.NotFound, "there is no npm package %s", name).WithHint("check the name, and the registry settings of npm")
 	}
 
 	return raw, err
@@ -90,7 +90,7 @@ func (r *registry) check(ctx context.Context, name, version string) error {
 		return err
 	}
 
-	return hub.Errorf(hub.Forbidden, "npm:%s %s was published on %s, which is too new", name, version, p.Time[version].UTC().Format("2006-01-02 15:04")).
+	return core.Errorf(core.Forbidden, "npm:%s %s was published on %s, which is too new", name, version, p.Time[version].UTC().Format("2006-01-02 15:04")).
 		WithHint("your setting minimumReleaseAge does not allow it yet; to except this package, add npm:%s to minimumReleaseAgeExclude", name)
 }
 
@@ -100,7 +100,7 @@ func escaped(name string) string { return strings.Replace(name, "/", "%2f", 1) }
 // pick implements source.
 func (r *registry) pick(ctx context.Context, s spec) (*Manifest, error) {
 	if s.bad {
-		return nil, hub.Errorf(hub.Invalid, "%s is needed from %.120q, which is not in a registry", s.name, s.text).WithHint("use another version")
+		return nil, core.Errorf(core.Invalid, "%s is needed from %.120q, which is not in a registry", s.name, s.text).WithHint("use another version")
 	}
 
 	p, err := r.packument(ctx, s.name)

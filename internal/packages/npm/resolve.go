@@ -11,7 +11,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // MaxPackages is the maximum number of packages in a tree.
@@ -57,7 +57,7 @@ func buildTree(ctx context.Context, from source, name string, own *Manifest, ove
 		}
 
 		if b.count > MaxPackages {
-			return nil, hub.Errorf(hub.TooLarge, "%s needs more than %d packages", name, MaxPackages)
+			return nil, core.Errorf(core.TooLarge, "%s needs more than %d packages", name, MaxPackages)
 		}
 	}
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // shelf is a registry. Each line is a version: "a@1.0.0 b@^1 ?c@2 peer:d@1 peer?:e@1", where ? marks optional ones.
@@ -84,7 +84,7 @@ func split(s string) (name, version string) {
 func (s shelf) pick(_ context.Context, x spec) (*Manifest, error) {
 	p := s[x.name]
 	if p == nil {
-		return nil, hub.Errorf(hub.NotFound, "no package %s", x.name)
+		return nil, core.Errorf(core.NotFound, "no package %s", x.name)
 	}
 
 	return p.pick(x, preferences{node: func() string { return "20.0.0" }})
@@ -176,22 +176,22 @@ func TestBuild(t *testing.T) {
 func TestBuildFails(t *testing.T) {
 	for name, c := range map[string]struct {
 		shelf string
-		kind  hub.Kind
+		kind  core.Kind
 		want  string
 	}{
-		"no such package": {`b@1.0.0`, hub.NotFound, "no package a"},
+		"no such package": {`b@1.0.0`, core.NotFound, "no package a"},
 		"a circle that never ends": {`a@1.0.0 b@1
 			b@1.0.0 a@2
 			a@2.0.0 b@2
-			b@2.0.0 a@1`, hub.Invalid, "versions that exclude each other"},
-		"no such version": {"a@1.0.0 b@^3\nb@1.0.0", hub.NotFound, `no version of b that fits "^3" (needed by a 1.0.0)`},
+			b@2.0.0 a@1`, core.Invalid, "versions that exclude each other"},
+		"no such version": {"a@1.0.0 b@^3\nb@1.0.0", core.NotFound, `no version of b that fits "^3" (needed by a 1.0.0)`},
 	} {
 		root, err := buildTree(t.Context(), newShelf(t, c.shelf), "a", &Manifest{Dependencies: dependencies{{"a", "1.0.0"}}}, nil)
 		if err == nil {
 			_, err = lock(root)
 		}
 
-		if hub.KindOf(err) != c.kind || !strings.Contains(fmt.Sprint(err), c.want) {
+		if core.KindOf(err) != c.kind || !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

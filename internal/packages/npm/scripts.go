@@ -16,7 +16,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 	"github.com/mcphub/mcphub/internal/packages/build"
@@ -46,7 +46,7 @@ func (e *Engine) RunScripts(ctx context.Context, packages map[string]json.RawMes
 		}
 
 		if err := json.Unmarshal(packages[at], &l); err != nil {
-			return nil, hub.Errorf(hub.Invalid, "invalid locked package %.80q: %v", at, err)
+			return nil, core.Errorf(core.Invalid, "invalid locked package %.80q: %v", at, err)
 		}
 
 		if l.Optional {
@@ -207,7 +207,7 @@ func (e *Engine) build(ctx context.Context, missing []*scripted, b *contentstore
 
 	if len(ask) > 0 {
 		if e.Build == nil {
-			return hub.Errorf(hub.Invalid, "%s has no compiled files for this machine, and cannot be built here", ask[0]).WithHint("use another version or another server")
+			return core.Errorf(core.Invalid, "%s has no compiled files for this machine, and cannot be built here", ask[0]).WithHint("use another version or another server")
 		}
 
 		if err := e.Build.Consent.To(ctx, ask...); err != nil {

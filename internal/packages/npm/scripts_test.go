@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	machine "github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/packages/build"
 	"github.com/mcphub/mcphub/internal/report"
@@ -194,17 +194,17 @@ func TestScriptsFail(t *testing.T) {
 		files   map[string]string
 		refuse  bool
 		lacking func(*Programs)
-		kind    hub.Kind
+		kind    core.Kind
 		says    string
 	}{
 		"no consent":        {native, true, nil, machine.RefusedKind, "y 1.4.0 must be built on this machine, which needs your consent"},
-		"fails":             {script("exit 7"), false, nil, hub.Invalid, "y 1.4.0 cannot be built: it ended with exit code 7"},
-		"compiles nothing":  {script("true"), false, nil, hub.Invalid, "its install scripts compiled nothing"},
-		"changes others":    {script("echo >../x/shared.js"), false, nil, hub.Invalid, "it ended with exit code"},
-		"without node-gyp":  {native, false, func(p *Programs) { p.NodeGyp = "" }, hub.NotFound, "it needs node-gyp"},
-		"without headers":   {native, false, func(p *Programs) { p.Headers = "" }, hub.NotFound, "it needs the header files of Node.js"},
-		"without Python":    {native, false, func(p *Programs) { p.Python = "" }, hub.NotFound, "it needs Python 3"},
-		"without a program": {native, false, func(p *Programs) { p.Node = "" }, hub.NotFound, "it needs Node.js"},
+		"fails":             {script("exit 7"), false, nil, core.Invalid, "y 1.4.0 cannot be built: it ended with exit code 7"},
+		"compiles nothing":  {script("true"), false, nil, core.Invalid, "its install scripts compiled nothing"},
+		"changes others":    {script("echo >../x/shared.js"), false, nil, core.Invalid, "it ended with exit code"},
+		"without node-gyp":  {native, false, func(p *Programs) { p.NodeGyp = "" }, core.NotFound, "it needs node-gyp"},
+		"without headers":   {native, false, func(p *Programs) { p.Headers = "" }, core.NotFound, "it needs the header files of Node.js"},
+		"without Python":    {native, false, func(p *Programs) { p.Python = "" }, core.NotFound, "it needs Python 3"},
+		"without a program": {native, false, func(p *Programs) { p.Node = "" }, core.NotFound, "it needs Node.js"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e, _ := builds(t, c.files, !c.refuse)
@@ -215,7 +215,7 @@ func TestScriptsFail(t *testing.T) {
 				e.Programs = func(context.Context) (Programs, error) { return p, nil }
 			}
 
-			if _, _, err := runScripts(t, e); hub.KindOf(err) != c.kind || !strings.Contains(err.Error(), c.says) {
+			if _, _, err := runScripts(t, e); core.KindOf(err) != c.kind || !strings.Contains(err.Error(), c.says) {
 				t.Errorf("%v", err)
 			}
 		})
@@ -224,7 +224,7 @@ func TestScriptsFail(t *testing.T) {
 	e, _ := builds(t, native, true)
 	e.Build = nil
 
-	if _, _, err := runScripts(t, e); hub.KindOf(err) != hub.Invalid || !strings.Contains(err.Error(), "y 1.4.0 has no compiled files for this machine, and cannot be built here") {
+	if _, _, err := runScripts(t, e); core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), "y 1.4.0 has no compiled files for this machine, and cannot be built here") {
 		t.Errorf("a system without a sandbox: %v", err)
 	}
 }

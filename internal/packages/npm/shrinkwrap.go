@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"golang.org/x/sync/errgroup"
 )
@@ -37,7 +37,7 @@ func parseShrinkwrap(raw []byte) (map[string]pin, error) {
 	}
 
 	if len(raw) > maxManifest {
-		return nil, hub.Errorf(hub.TooLarge, "it has more than %d MB", maxManifest>>20)
+		return nil, core.Errorf(core.TooLarge, "it has more than %d MB", maxManifest>>20)
 	}
 
 	if err := json.Unmarshal(input.Decoded(raw), &file); err != nil {
@@ -58,7 +58,7 @@ func parseShrinkwrap(raw []byte) (map[string]pin, error) {
 	})
 
 	if len(pins) > MaxPackages {
-		return nil, hub.Errorf(hub.TooLarge, "it has more than %d packages", MaxPackages)
+		return nil, core.Errorf(core.TooLarge, "it has more than %d packages", MaxPackages)
 	}
 
 	for at := range pins {
@@ -74,7 +74,7 @@ func checkPinPath(at string) error {
 	const longest = 4096 // systems allow no longer ones
 
 	if len(at) > longest {
-		return hub.Errorf(hub.TooLarge, "the path %.80q has more than %d bytes", at, longest)
+		return core.Errorf(core.TooLarge, "the path %.80q has more than %d bytes", at, longest)
 	}
 
 	return nil
@@ -105,7 +105,7 @@ func (w *withBundles) pinned(ctx context.Context, m *Manifest) (map[string]*Mani
 	}
 
 	raw, err := pack.Read(shrinkwrapFile)
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return nil, nil
 	}
 
@@ -115,7 +115,7 @@ func (w *withBundles) pinned(ctx context.Context, m *Manifest) (map[string]*Mani
 
 	pins, err := parseShrinkwrap(raw)
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "%s %s contains an invalid %s: %v", m.Name, m.Version, shrinkwrapFile, err).WithHint("use another version")
+		return nil, core.Errorf(core.Invalid, "%s %s contains an invalid %s: %v", m.Name, m.Version, shrinkwrapFile, err).WithHint("use another version")
 	}
 
 	var (
@@ -154,12 +154,12 @@ func (w *withBundles) describe(ctx context.Context, of *Manifest, at string, p p
 	m, err := w.registry.pick(ctx, s)
 
 	switch {
-	case p.Optional && hub.KindOf(err) == hub.NotFound:
+	case p.Optional && core.KindOf(err) == core.NotFound:
 		return nil, nil
 	case err != nil:
 		return nil, err
 	case strings.Contains(p.Integrity, "sha512-") && !strings.Contains(p.Integrity, m.Dist.Integrity):
-		return nil, hub.Errorf(hub.Integrity, "%s %s in the registry is not the one in the %s of %s %s", m.Name, m.Version, shrinkwrapFile, of.Name, of.Version).
+		return nil, core.Errorf(core.Integrity, "%s %s in the registry is not the one in the %s of %s %s", m.Name, m.Version, shrinkwrapFile, of.Name, of.Version).
 			WithHint("check your registry settings, and tell the publisher")
 	}
 

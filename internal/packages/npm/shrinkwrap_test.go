@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/npm/npmtest"
 )
 
@@ -74,23 +74,23 @@ func TestShipped(t *testing.T) {
 
 func TestRefusedShrinkwrap(t *testing.T) {
 	for text, want := range map[string]struct {
-		kind hub.Kind
+		kind core.Kind
 		text string
 	}{
-		`{"packages": [`: {hub.Invalid, "invalid npm-shrinkwrap.json"},
-		`{"packages": {"node_modules/y": {"version": "1.4.0", "integrity": "sha512-other"}}}`: {hub.Integrity, "y 1.4.0 in the registry is not the one"},
-		`{"packages": {"node_modules/y": {"version": "1.7.0"}}}`:                              {hub.NotFound, "no version of y"},
-		`{"packages": {"node_modules/../y": {"version": "1.4.0"}}}`:                           {hub.Invalid, "not in a registry"},
-		`{"packages": {"` + strings.Repeat("node_modules/y/", 400) + `": {}}}`:                {hub.Invalid, "more than 4096 bytes"},
-		strings.Repeat(`{"dependencies": {"y": `, 400) + "{}" + strings.Repeat("}}", 400):     {hub.Invalid, "more than 4096 bytes"},
+		`{"packages": [`: {core.Invalid, "invalid npm-shrinkwrap.json"},
+		`{"packages": {"node_modules/y": {"version": "1.4.0", "integrity": "sha512-other"}}}`: {core.Integrity, "y 1.4.0 in the registry is not the one"},
+		`{"packages": {"node_modules/y": {"version": "1.7.0"}}}`:                              {core.NotFound, "no version of y"},
+		`{"packages": {"node_modules/../y": {"version": "1.4.0"}}}`:                           {core.Invalid, "not in a registry"},
+		`{"packages": {"` + strings.Repeat("node_modules/y/", 400) + `": {}}}`:                {core.Invalid, "more than 4096 bytes"},
+		strings.Repeat(`{"dependencies": {"y": `, 400) + "{}" + strings.Repeat("}}", 400):     {core.Invalid, "more than 4096 bytes"},
 	} {
 		_, err := engine(t, Host{}, wrapped(text)).Resolve(t.Context(), "x", "1.0.0")
-		if hub.KindOf(err) != want.kind || !strings.Contains(fmt.Sprint(err), want.text) {
+		if core.KindOf(err) != want.kind || !strings.Contains(fmt.Sprint(err), want.text) {
 			t.Errorf("%.60s: got %v, want %q", text, err, want.text)
 		}
 	}
 
-	if _, err := parseShrinkwrap(make([]byte, maxManifest+1)); hub.KindOf(err) != hub.TooLarge {
+	if _, err := parseShrinkwrap(make([]byte, maxManifest+1)); core.KindOf(err) != core.TooLarge {
 		t.Errorf("a large file: got %v", err)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // entries are those of a tar archive. next returns io.EOF after the last one.
@@ -32,7 +32,7 @@ type limited struct {
 // Read implements io.Reader.
 func (l *limited) Read(b []byte) (int, error) {
 	if l.left <= 0 {
-		return 0, hub.Errorf(hub.TooLarge, "it has more than %d GB", maxUnpacked>>30)
+		return 0, core.Errorf(core.TooLarge, "it has more than %d GB", maxUnpacked>>30)
 	}
 
 	n, err := l.r.Read(b[:min(int64(len(b)), l.left)])
@@ -89,7 +89,7 @@ func (t *tarText) next() (*tar.Header, io.Reader, error) {
 
 		for key := range head.PAXRecords {
 			if strings.HasPrefix(key, "GNU.sparse") {
-				return nil, nil, hub.Errorf(hub.Invalid, "%.200q is a sparse file", head.Name)
+				return nil, nil, core.Errorf(core.Invalid, "%.200q is a sparse file", head.Name)
 			}
 		}
 

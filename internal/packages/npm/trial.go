@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // newTrial creates a root with the dependencies of a package, in which peers are chosen before they are placed.
@@ -61,7 +61,7 @@ func (b *builder) get(ctx context.Context, e *edge) (*node, error) {
 		return newNode(e.name, m).follow(e.rules), nil
 	}
 
-	if k := hub.KindOf(err); !e.kind.isOptional() || k != hub.NotFound && k != hub.Invalid {
+	if k := core.KindOf(err); !e.kind.isOptional() || k != core.NotFound && k != core.Invalid {
 		return nil, e.neededBy(err)
 	}
 
@@ -75,7 +75,7 @@ func (b *builder) get(ctx context.Context, e *edge) (*node, error) {
 func (e *edge) neededBy(err error) error {
 	from := cmp.Or(e.from.source, e.from)
 
-	known, ok := errors.AsType[*hub.Error](err)
+	known, ok := errors.AsType[*core.Error](err)
 	if !ok || from.m == nil || from.m.Name == "" {
 		return err
 	}
@@ -147,7 +147,7 @@ func (b *builder) fetchPeers(ctx context.Context, n, trial *node, required map[*
 		}
 
 		if trial.source.parent == nil && required[e.from] {
-			return hub.Errorf(hub.Conflict, "%s expects %s %s, which does not fit to the other packages", n.title(), e.name, e.spec.text).WithHint("use another version")
+			return core.Errorf(core.Conflict, "%s expects %s %s, which does not fit to the other packages", n.title(), e.name, e.spec.text).WithHint("use another version")
 		}
 	}
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 )
 
@@ -38,7 +38,7 @@ func (e *Engine) load(ctx context.Context, f *file) (*contentstore.Pack, error) 
 
 // about adds the name of a wheel to an error about it.
 func about(f *file, err error) error {
-	known, ok := err.(*hub.Error) //nolint:errorlint // only errors of package wheel
+	known, ok := err.(*core.Error) //nolint:errorlint // only errors of package wheel
 	if !ok || strings.Contains(known.Message, f.name) {
 		return err
 	}

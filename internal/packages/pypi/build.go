@@ -15,7 +15,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 	"github.com/mcphub/mcphub/internal/packages/build"
 	"github.com/mcphub/mcphub/internal/packages/pypi/pep508"
@@ -69,7 +69,7 @@ func (e *Engine) unpacked(ctx context.Context, f *file) (*contentstore.Pack, err
 	}
 
 	if e.Build == nil {
-		return nil, hub.Errorf(hub.Invalid, "%s has only a source distribution, which cannot be built here", f.source)
+		return nil, core.Errorf(core.Invalid, "%s has only a source distribution, which cannot be built here", f.source)
 	}
 
 	return e.build(ctx, f)
@@ -222,12 +222,12 @@ func (w *workshop) equip(ctx context.Context, requires []string) error {
 
 // explain says that an error is about the build tools.
 func (w *workshop) explain(err error) error {
-	var known *hub.Error
+	var known *core.Error
 	if !errors.As(err, &known) {
 		return err
 	}
 
-	return hub.Errorf(known.Kind, "%s cannot be built: %s", w.of.source, known.Message).WithHint("%s", known.Hint).WithIssues(known.Issues).WithCause(build.ErrFailed)
+	return core.Errorf(known.Kind, "%s cannot be built: %s", w.of.source, known.Message).WithHint("%s", known.Hint).WithIssues(known.Issues).WithCause(build.ErrFailed)
 }
 
 // close removes the build tools.
@@ -367,7 +367,7 @@ func (w *workshop) call(ctx context.Context, hook string, v any) error {
 	defer f.Close()
 
 	if err := json.NewDecoder(f).Decode(v); err != nil {
-		return hub.Errorf(hub.Invalid, "%s cannot be built: its build backend returned an invalid result: %v", w.of.source, err).WithCause(build.ErrFailed)
+		return core.Errorf(core.Invalid, "%s cannot be built: its build backend returned an invalid result: %v", w.of.source, err).WithCause(build.ErrFailed)
 	}
 
 	return nil
@@ -383,11 +383,11 @@ func openResult(dir, name string) (*os.File, error) {
 
 	info, err := root.Lstat(name)
 	if err == nil && !info.Mode().IsRegular() {
-		err = hub.Errorf(hub.Invalid, "%.100q is not a file", name)
+		err = core.Errorf(core.Invalid, "%.100q is not a file", name)
 	}
 
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "the build has no result: %v", err).WithCause(build.ErrFailed)
+		return nil, core.Errorf(core.Invalid, "the build has no result: %v", err).WithCause(build.ErrFailed)
 	}
 
 	return root.Open(name)
@@ -407,7 +407,7 @@ func (w *workshop) take(name string) (*contentstore.Pack, error) {
 	}
 
 	wrong := func(err error) error {
-		return hub.Errorf(hub.Invalid, "%s cannot be built: the new wheel is invalid: %v", w.of.source, err).WithCause(build.ErrFailed)
+		return core.Errorf(core.Invalid, "%s cannot be built: the new wheel is invalid: %v", w.of.source, err).WithCause(build.ErrFailed)
 	}
 
 	raw, err := wheel.ReadMetadata(f, info.Size())

@@ -21,7 +21,7 @@ import (
 	"testing"
 
 	"github.com/klauspost/compress/gzip"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	machine "github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 	"github.com/mcphub/mcphub/internal/packages/build"
@@ -312,7 +312,7 @@ func TestBuildFails(t *testing.T) {
 			w["a 1.0"] = a
 
 			e, asked := builds(t, w, true)
-			if _, err := e.Resolve(t.Context(), Package{Name: "a"}); hub.KindOf(err) != hub.Invalid || !strings.Contains(says(err), c.says) || len(*asked) != 1 {
+			if _, err := e.Resolve(t.Context(), Package{Name: "a"}); core.KindOf(err) != core.Invalid || !strings.Contains(says(err), c.says) || len(*asked) != 1 {
 				t.Errorf("%s, asked about %q", says(err), *asked)
 			}
 		})
@@ -340,7 +340,7 @@ func TestSourceDigest(t *testing.T) {
 		w.ServeHTTP(out, r)
 	}), true)
 
-	if _, err := e.Resolve(t.Context(), Package{Name: "a"}); hub.KindOf(err) != hub.Integrity || files.Load() == 0 {
+	if _, err := e.Resolve(t.Context(), Package{Name: "a"}); core.KindOf(err) != core.Integrity || files.Load() == 0 {
 		t.Error(says(err))
 	}
 }

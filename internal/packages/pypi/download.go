@@ -6,7 +6,7 @@ import (
 	"encoding/hex"
 	"hash"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/fetch"
 )
 
@@ -28,9 +28,9 @@ func download(ctx context.Context, client *fetch.Client, list []Index, f *file) 
 	}
 
 	if a.Size > maxWheel {
-		err = hub.Errorf(hub.TooLarge, "%s is larger than %d GB", f.name, maxWheel>>30)
+		err = core.Errorf(core.TooLarge, "%s is larger than %d GB", f.name, maxWheel>>30)
 	} else if got := hex.EncodeToString(sum.Sum(nil)); got != f.sha256 {
-		err = hub.Errorf(hub.Integrity, "%s has the digest sha256:%s, but the package index says sha256:%s", f.name, got, f.sha256).
+		err = core.Errorf(core.Integrity, "%s has the digest sha256:%s, but the package index says sha256:%s", f.name, got, f.sha256).
 			WithHint("try again; if it happens again, contact the publisher")
 	}
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/pypi/pep508"
 	"github.com/mcphub/mcphub/internal/resolve/pubgrub"
 )
@@ -16,7 +16,7 @@ const maxReasons = 8
 // failed converts an error of the search.
 func (s *search) failed(err error) error {
 	if errors.Is(err, pubgrub.ErrLimit) || errors.Is(err, errTries) {
-		return hub.Errorf(hub.TooLarge, "found no versions of the packages that %s needs in the available time", s.title()).WithHint("ask for an exact version")
+		return core.Errorf(core.TooLarge, "found no versions of the packages that %s needs in the available time", s.title()).WithHint("ask for an exact version")
 	}
 
 	if errors.Is(err, context.Canceled) && s.ctx.Err() != nil {
@@ -74,7 +74,7 @@ func (s *search) explain(conflict *pubgrub.Clause) error {
 
 	seen, several := map[string]bool{}, false
 
-	var issues []hub.Issue
+	var issues []core.Issue
 
 	for _, i := range conflict.Facts() {
 		f := &s.facts[i]
@@ -91,15 +91,15 @@ func (s *search) explain(conflict *pubgrub.Clause) error {
 
 		if text := f.why.Error(); !seen[text] && len(issues) < maxReasons {
 			seen[text] = true
-			issues = append(issues, hub.Issue{Message: text, Severity: hub.SeverityError})
+			issues = append(issues, core.Issue{Message: text, Severity: core.SeverityError})
 		}
 	}
 
-	var known *hub.Error
+	var known *core.Error
 	if first != nil && !several && errors.As(first.why, &known) {
-		known = hub.Errorf(known.Kind, "%s", known.Message).WithHint("%s", known.Hint)
+		known = core.Errorf(known.Kind, "%s", known.Message).WithHint("%s", known.Hint)
 	} else {
-		known = hub.Errorf(hub.Conflict, "the packages that %s needs do not fit together", s.title()).WithHint("use another version or another server")
+		known = core.Errorf(core.Conflict, "the packages that %s needs do not fit together", s.title()).WithHint("use another version or another server")
 	}
 
 	return known.WithIssues(issues)
@@ -112,7 +112,7 @@ func (s *search) title() string {
 		names[i] = titleOf(r)
 	}
 
-	return hub.List(names)
+	return core.List(names)
 }
 
 // titleOf writes a requirement as "name 1.0" or "name >=1.0".
@@ -125,12 +125,12 @@ func titleOf(r pep508.Requirement) string {
 func requires(what string, r pep508.Requirement, none bool) error {
 	switch {
 	case what == "" && none:
-		return hub.Errorf(hub.NotFound, "the package index has no version %s", titleOf(r)).WithHint("use another version")
+		return core.Errorf(core.NotFound, "the package index has no version %s", titleOf(r)).WithHint("use another version")
 	case what == "":
-		return hub.Errorf(hub.Conflict, "%s is requested", titleOf(r))
+		return core.Errorf(core.Conflict, "%s is requested", titleOf(r))
 	case none:
-		return hub.Errorf(hub.Conflict, "%s needs %s, which the package index does not have", what, titleOf(r))
+		return core.Errorf(core.Conflict, "%s needs %s, which the package index does not have", what, titleOf(r))
 	}
 
-	return hub.Errorf(hub.Conflict, "%s needs %s", what, titleOf(r))
+	return core.Errorf(core.Conflict, "%s needs %s", what, titleOf(r))
 }

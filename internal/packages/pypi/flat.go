@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/fetch"
 	"github.com/mcphub/mcphub/internal/packages/pypi/pep508"
 )
@@ -59,7 +59,7 @@ func isOf(name, file string) bool {
 func filesIn(dir, name string) ([]*file, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "cannot read the directory with Python packages: %v", err).WithHint("correct find-links in the settings of uv or pip")
+		return nil, core.Errorf(core.Invalid, "cannot read the directory with Python packages: %v", err).WithHint("correct find-links in the settings of uv or pip")
 	}
 
 	var out []*file

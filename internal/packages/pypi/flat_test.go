@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 )
 
@@ -59,7 +59,7 @@ func TestFlat(t *testing.T) {
 		t.Fatal(says(err))
 	}
 
-	if _, err := e.Resolve(t.Context(), Package{Name: "missing"}); hub.KindOf(err) != hub.NotFound {
+	if _, err := e.Resolve(t.Context(), Package{Name: "missing"}); core.KindOf(err) != core.NotFound {
 		t.Errorf("a package that is nowhere: %v", err)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/fetch"
 	"github.com/mcphub/mcphub/internal/packages/pypi/pep508"
 	"github.com/mcphub/mcphub/internal/packages/pypi/wheel"
@@ -85,7 +85,7 @@ func askOnce[K comparable, T any](x *indexes, all map[K]*answer[T], key K, find 
 
 	a.once.Do(func() {
 		a.value, a.err = find()
-		if k := hub.KindOf(a.err); a.err == nil || k == hub.NotFound || k == hub.Invalid {
+		if k := core.KindOf(a.err); a.err == nil || k == core.NotFound || k == core.Invalid {
 			return
 		}
 
@@ -106,7 +106,7 @@ func (x *indexes) project(ctx context.Context, name string) (*project, error) {
 	x.mu.Unlock()
 
 	if many {
-		return nil, hub.Errorf(hub.TooLarge, "more than %d projects are needed", maxProjects).WithHint("use another version or another server")
+		return nil, core.Errorf(core.TooLarge, "more than %d projects are needed", maxProjects).WithHint("use another version or another server")
 	}
 
 	return ask(ctx, x, x.projects, name, func() (*project, error) {
@@ -148,7 +148,7 @@ func (x *indexes) files(ctx context.Context, name string) ([]*file, error) {
 		at := strings.TrimSuffix(index.URL, "/") + "/" + name + "/"
 
 		raw, err := x.get(ctx, fetch.Request{URL: at, Accept: accepted, Header: index.Header})
-		if hub.KindOf(err) == hub.NotFound {
+		if core.KindOf(err) == core.NotFound {
 			continue
 		}
 
@@ -165,7 +165,7 @@ func (x *indexes) files(ctx context.Context, name string) ([]*file, error) {
 	}
 
 	if len(all) == 0 && !found {
-		return nil, hub.Errorf(hub.NotFound, "there is no PyPI package %s", name).WithHint("check the name and the configured package indexes")
+		return nil, core.Errorf(core.NotFound, "there is no PyPI package %s", name).WithHint("check the name and the configured package indexes")
 	}
 
 	return all, nil
@@ -208,7 +208,7 @@ func (x *indexes) needs(ctx context.Context, p *project, r *release, f *file) (*
 
 		m, err := wheel.ParseMetadata(raw)
 		if err == nil && (m.Name != p.name || m.Version.Compare(r.version) != 0) {
-			return nil, hub.Errorf(hub.Invalid, "%.200s has the metadata of %s %s", f.name, m.Name, m.Version)
+			return nil, core.Errorf(core.Invalid, "%.200s has the metadata of %s %s", f.name, m.Name, m.Version)
 		}
 
 		return m, err
@@ -222,10 +222,10 @@ func (x *indexes) text(ctx context.Context, f *file) ([]byte, error) {
 	if f.metadata {
 		raw, err := x.get(ctx, fetch.Request{URL: f.url + ".metadata", Header: header})
 		if err == nil && len(raw) > maxMetadata {
-			return nil, hub.Errorf(hub.TooLarge, "the metadata of %s has %d bytes; the limit is %d", f.name, len(raw), maxMetadata)
+			return nil, core.Errorf(core.TooLarge, "the metadata of %s has %d bytes; the limit is %d", f.name, len(raw), maxMetadata)
 		}
 
-		if hub.KindOf(err) != hub.NotFound {
+		if core.KindOf(err) != core.NotFound {
 			return raw, err
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 	"github.com/mcphub/mcphub/internal/packages/pypi/pep508"
 	"github.com/mcphub/mcphub/internal/packages/pypi/wheel"
@@ -100,7 +100,7 @@ func needed(packages map[string]json.RawMessage, t *target) ([]*part, error) {
 	for _, key := range slices.Sorted(maps.Keys(packages)) {
 		p := &part{pack: make(chan *contentstore.Pack, 1)}
 		if err := json.Unmarshal(packages[key], &p.locked); err != nil {
-			return nil, hub.Errorf(hub.Invalid, "invalid locked package %.80q: %v", key, err)
+			return nil, core.Errorf(core.Invalid, "invalid locked package %.80q: %v", key, err)
 		}
 
 		name, _, _ := strings.Cut(key, " ")
@@ -118,7 +118,7 @@ func needed(packages map[string]json.RawMessage, t *target) ([]*part, error) {
 		}
 
 		if slices.ContainsFunc(out, func(other *part) bool { return other.name == p.name }) {
-			return nil, hub.Errorf(hub.Invalid, "the lockfile has two versions of %s for %s", p.name, t).WithHint("lock it again")
+			return nil, core.Errorf(core.Invalid, "the lockfile has two versions of %s for %s", p.name, t).WithHint("lock it again")
 		}
 
 		out = append(out, p)
@@ -156,7 +156,7 @@ func (x *indexes) locate(ctx context.Context, p *part, t *target) error {
 
 	i := slices.IndexFunc(project.releases, func(r *release) bool { return r.version.Compare(v) == 0 })
 	if i < 0 {
-		return hub.Errorf(hub.NotFound, "the package index does not have %s any more", what).WithHint("update the package, or use the index for which it was locked")
+		return core.Errorf(core.NotFound, "the package index does not have %s any more", what).WithHint("update the package, or use the index for which it was locked")
 	}
 
 	// Files that were added later do not count.
@@ -172,7 +172,7 @@ func (x *indexes) locate(ctx context.Context, p *part, t *target) error {
 	}
 
 	if known.first() == nil && project.releases[i].first() != nil {
-		return hub.Errorf(hub.Integrity, "the package index has other files of %s than the lockfile", what).WithHint("do not install it; contact the publisher")
+		return core.Errorf(core.Integrity, "the package index has other files of %s than the lockfile", what).WithHint("do not install it; contact the publisher")
 	}
 
 	p.file, err = t.wheel(project, known, true)

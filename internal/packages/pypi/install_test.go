@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 	"github.com/mcphub/mcphub/internal/packages/pypi/wheel"
 )
@@ -138,18 +138,18 @@ func TestInstallRefuses(t *testing.T) {
 	for name, tt := range map[string]struct {
 		index    http.Handler
 		packages map[string]json.RawMessage
-		kind     hub.Kind
+		kind     core.Kind
 		says     string
 	}{
-		"altered bytes":      {altered, l.Packages, hub.Integrity, "digest"},
-		"other files":        {normal, lock("", "sha256:"+sum), hub.Integrity, "other files"},
-		"a removed version":  {removed, l.Packages, hub.NotFound, "any more"},
-		"a removed project":  {world{}, l.Packages, hub.NotFound, "no PyPI package a"},
-		"another system":     {windows, nil, hub.Invalid, "no wheel for Python 3.11.7 on linux-x86_64"},
-		"a later Python":     {later, nil, hub.Invalid, "needs Python >=3.12"},
-		"two versions":       {normal, both, hub.Invalid, "two versions of a"},
-		"an invalid marker":  {normal, lock("x"), hub.Invalid, "marker"},
-		"an invalid package": {normal, map[string]json.RawMessage{"a": json.RawMessage("1")}, hub.Invalid, "invalid locked package"},
+		"altered bytes":      {altered, l.Packages, core.Integrity, "digest"},
+		"other files":        {normal, lock("", "sha256:"+sum), core.Integrity, "other files"},
+		"a removed version":  {removed, l.Packages, core.NotFound, "any more"},
+		"a removed project":  {world{}, l.Packages, core.NotFound, "no PyPI package a"},
+		"another system":     {windows, nil, core.Invalid, "no wheel for Python 3.11.7 on linux-x86_64"},
+		"a later Python":     {later, nil, core.Invalid, "needs Python >=3.12"},
+		"two versions":       {normal, both, core.Invalid, "two versions of a"},
+		"an invalid marker":  {normal, lock("x"), core.Invalid, "marker"},
+		"an invalid package": {normal, map[string]json.RawMessage{"a": json.RawMessage("1")}, core.Invalid, "invalid locked package"},
 	} {
 		e, _ := serve(t, tt.index)
 
@@ -165,7 +165,7 @@ func TestInstallRefuses(t *testing.T) {
 		}
 
 		e = &Engine{Fetch: e.Fetch, Indexes: e.Indexes, Store: contentstore.Store{Dir: t.TempDir()}, Python: linux()}
-		if _, err := install(t, e, tt.packages); hub.KindOf(err) != tt.kind || !strings.Contains(err.Error(), tt.says) {
+		if _, err := install(t, e, tt.packages); core.KindOf(err) != tt.kind || !strings.Contains(err.Error(), tt.says) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -178,22 +178,22 @@ func TestResolveRefuses(t *testing.T) {
 
 	for _, tt := range []struct {
 		p    Package
-		kind hub.Kind
+		kind core.Kind
 		says string
 	}{
-		{Package{Name: "nowhere"}, hub.NotFound, "there is no PyPI package nowhere"},
-		{Package{Name: "a", Version: "9"}, hub.NotFound, "the package index has no version a 9"},
-		{Package{Name: "source"}, hub.Invalid, "source 1.0 has only a source distribution, which cannot be built here"},
-		{Package{Name: "new"}, hub.Invalid, "new 1.0 needs Python >=3.12, and this is 3.11.7"},
-		{Package{Name: "win"}, hub.Invalid, "win 1.0 has no wheel for Python 3.11.7 on linux-x86_64"},
-		{Package{Name: "url"}, hub.Invalid, "url 1.0 needs a from http://127.0.0.1/a.whl, which is not a package index"},
-		{Package{Name: "x"}, hub.Conflict, "x 1.0 needs a >=2, which the package index does not have"},
-		{Package{Name: "y"}, hub.Invalid, "source 1.0 has only a source distribution"},
-		{Package{Name: "a", With: []string{"-r x"}}, hub.Invalid, `"-r x" is not a requirement`},
-		{Package{Name: "a", With: []string{"b @ http://127.0.0.1/b.whl"}}, hub.Invalid, "is not a PyPI package with a version"},
-		{Package{Name: "a", Version: "1 --x"}, hub.Invalid, "is not a version range"},
+		{Package{Name: "nowhere"}, core.NotFound, "there is no PyPI package nowhere"},
+		{Package{Name: "a", Version: "9"}, core.NotFound, "the package index has no version a 9"},
+		{Package{Name: "source"}, core.Invalid, "source 1.0 has only a source distribution, which cannot be built here"},
+		{Package{Name: "new"}, core.Invalid, "new 1.0 needs Python >=3.12, and this is 3.11.7"},
+		{Package{Name: "win"}, core.Invalid, "win 1.0 has no wheel for Python 3.11.7 on linux-x86_64"},
+		{Package{Name: "url"}, core.Invalid, "url 1.0 needs a from http://127.0.0.1/a.whl, which is not a package index"},
+		{Package{Name: "x"}, core.Conflict, "x 1.0 needs a >=2, which the package index does not have"},
+		{Package{Name: "y"}, core.Invalid, "source 1.0 has only a source distribution"},
+		{Package{Name: "a", With: []string{"-r x"}}, core.Invalid, `"-r x" is not a requirement`},
+		{Package{Name: "a", With: []string{"b @ http://127.0.0.1/b.whl"}}, core.Invalid, "is not a PyPI package with a version"},
+		{Package{Name: "a", Version: "1 --x"}, core.Invalid, "is not a version range"},
 	} {
-		if l, err := e.Resolve(t.Context(), tt.p); hub.KindOf(err) != tt.kind || !strings.Contains(says(err), tt.says) {
+		if l, err := e.Resolve(t.Context(), tt.p); core.KindOf(err) != tt.kind || !strings.Contains(says(err), tt.says) {
 			t.Errorf("%+v: %v, %s", tt.p, l, says(err))
 		}
 	}
@@ -226,12 +226,12 @@ func TestAge(t *testing.T) {
 
 	for name, text := range map[string]string{"a==2.0": "was published on", "c": "has no date"} {
 		name, version, _ := strings.Cut(name, "==")
-		if _, err := careful.Resolve(t.Context(), Package{Name: name, Version: version}); hub.KindOf(err) != hub.Forbidden || !strings.Contains(err.Error(), text) {
+		if _, err := careful.Resolve(t.Context(), Package{Name: name, Version: version}); core.KindOf(err) != core.Forbidden || !strings.Contains(err.Error(), text) {
 			t.Errorf("%s: %v", text, err)
 		}
 	}
 
-	if _, err := install(t, careful, l.Packages); hub.KindOf(err) != hub.Forbidden {
+	if _, err := install(t, careful, l.Packages); core.KindOf(err) != core.Forbidden {
 		t.Errorf("a new release from a lockfile: %v", err)
 	}
 }
@@ -339,7 +339,7 @@ func TestIndexes(t *testing.T) {
 	stored.Close()
 
 	first = &Engine{Fetch: first.Fetch, Indexes: []Index{{URL: at}}, Python: linux()}
-	if _, err := first.Resolve(t.Context(), Package{Name: "a"}); hub.KindOf(err) != hub.Unauthenticated {
+	if _, err := first.Resolve(t.Context(), Package{Name: "a"}); core.KindOf(err) != core.Unauthenticated {
 		t.Errorf("without credentials: %v", err)
 	}
 }

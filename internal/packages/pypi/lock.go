@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/pypi/pep508"
 	"github.com/mcphub/mcphub/internal/packages/pypi/wheel"
 )
@@ -112,7 +112,7 @@ func (g *grid) lock(version string) (*Lock, error) {
 	}
 
 	if len(out.Packages) > maxProjects {
-		return nil, hub.Errorf(hub.TooLarge, "%d packages are needed; the limit is %d", len(out.Packages), maxProjects)
+		return nil, core.Errorf(core.TooLarge, "%d packages are needed; the limit is %d", len(out.Packages), maxProjects)
 	}
 
 	return out, nil

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/build"
 	"github.com/mcphub/mcphub/internal/packages/pypi/pep508"
 	"github.com/mcphub/mcphub/internal/packages/pypi/wheel"
@@ -78,7 +78,7 @@ func newProject(name string, files []*file, before time.Time) *project {
 func parseFiles(name, at string, raw []byte) ([]*file, error) {
 	base, err := url.Parse(at)
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "%.200q is not a valid URL", at)
+		return nil, core.Errorf(core.Invalid, "%.200q is not a valid URL", at)
 	}
 
 	var files []*file
@@ -90,11 +90,11 @@ func parseFiles(name, at string, raw []byte) ([]*file, error) {
 	}
 
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "the index has an invalid page for %s: %v", name, err).WithHint("check the URL of the package index")
+		return nil, core.Errorf(core.Invalid, "the index has an invalid page for %s: %v", name, err).WithHint("check the URL of the package index")
 	}
 
 	if len(files) > maxProjectFiles {
-		return nil, hub.Errorf(hub.TooLarge, "%s has %d files; the limit is %d", name, len(files), maxProjectFiles)
+		return nil, core.Errorf(core.TooLarge, "%s has %d files; the limit is %d", name, len(files), maxProjectFiles)
 	}
 
 	return files, nil
@@ -163,7 +163,7 @@ func readJSON(base *url.URL, raw []byte) ([]*file, error) {
 	})
 
 	if s.bad {
-		return nil, hub.Errorf(hub.Invalid, "it is not valid JSON")
+		return nil, core.Errorf(core.Invalid, "it is not valid JSON")
 	}
 
 	return files, err
@@ -196,7 +196,7 @@ func resolve(base *url.URL, at string) (string, error) {
 	}
 
 	if u.Scheme != "http" && u.Scheme != "https" {
-		return "", hub.Errorf(hub.Invalid, "%.80q is not a web address", at)
+		return "", core.Errorf(core.Invalid, "%.80q is not a web address", at)
 	}
 
 	return u.String(), nil

@@ -3,7 +3,7 @@ package pypi
 import (
 	"context"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/pypi/pep508"
 )
 
@@ -24,7 +24,7 @@ func (e *Engine) ResolveProject(ctx context.Context, p Project) (*Lock, error) {
 		}
 
 		if r.URL != "" {
-			return nil, hub.Errorf(hub.Invalid, "cannot lock the dependency %.120q, which is not in a package index", text).
+			return nil, core.Errorf(core.Invalid, "cannot lock the dependency %.120q, which is not in a package index", text).
 				WithHint("copy its code into the project, or publish it to a package index")
 		}
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/pypi/pep508"
 	"github.com/mcphub/mcphub/internal/packages/pypi/wheel"
 )
@@ -34,7 +34,7 @@ func (p Package) requirements() ([]pep508.Requirement, error) {
 		}
 
 		if r.URL != "" {
-			return nil, hub.Errorf(hub.Invalid, "%.120q is not a PyPI package with a version", text)
+			return nil, core.Errorf(core.Invalid, "%.120q is not a PyPI package with a version", text)
 		}
 
 		out = append(out, r)
@@ -120,7 +120,7 @@ func (e *Engine) resolve(ctx context.Context, root []pep508.Requirement, name st
 	if name != "" { // all systems get the same version of the package itself
 		own := found[root[0].Name].release
 		if own == nil {
-			return nil, hub.Errorf(hub.NotFound, "%s is not in its own packages", name)
+			return nil, core.Errorf(core.NotFound, "%s is not in its own packages", name)
 		}
 
 		s.root, version = slices.Clone(root), own.version.String()
@@ -169,7 +169,7 @@ func (s *search) elsewhere(g *grid, targets []*target) error {
 		next := &search{ctx: s.ctx, x: s.x, t: t, root: s.root, era: s.era, all: s.all, sent: s.sent, prefer: g.preferred(), versions: s.versions, tries: triesElsewhere}
 
 		found, err := next.run()
-		if k := hub.KindOf(err); k == hub.NotFound || k == hub.Invalid || k == hub.Conflict || k == hub.TooLarge || k == hub.Forbidden {
+		if k := core.KindOf(err); k == core.NotFound || k == core.Invalid || k == core.Conflict || k == core.TooLarge || k == core.Forbidden {
 			continue
 		}
 

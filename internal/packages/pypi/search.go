@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/build"
 	"github.com/mcphub/mcphub/internal/packages/pypi/pep508"
 	"github.com/mcphub/mcphub/internal/resolve/pubgrub"
@@ -133,7 +133,7 @@ func (s *search) Expand(pkg, version int) ([]int, error) {
 		return nil, err // like uv; older releases would fail, too
 	}
 
-	if k := hub.KindOf(err); k == hub.Invalid || k == hub.TooLarge || k == hub.Malformed || k == hub.NotFound {
+	if k := core.KindOf(err); k == core.Invalid || k == core.TooLarge || k == core.Malformed || k == core.NotFound {
 		s.forbid(this, err) // another release may be valid
 		return nil, nil
 	}
@@ -143,7 +143,7 @@ func (s *search) Expand(pkg, version int) ([]int, error) {
 	}
 
 	if n.extra == "" && len(m.RequiresPython) > 0 && !s.t.supports(m.RequiresPython.String()) {
-		s.forbid(this, hub.Errorf(hub.Invalid, "%s needs Python %s, and this is %s", what, m.RequiresPython, s.t.version))
+		s.forbid(this, core.Errorf(core.Invalid, "%s needs Python %s, and this is %s", what, m.RequiresPython, s.t.version))
 		return nil, nil
 	}
 
@@ -216,13 +216,13 @@ func (s *search) require(this pubgrub.Term, what string, all []pep508.Requiremen
 
 	for _, r := range needed {
 		if r.URL != "" {
-			s.forbid(this, hub.Errorf(hub.Invalid, "%s needs %s from %.80s, which is not a package index", what, r.Name, r.URL))
+			s.forbid(this, core.Errorf(core.Invalid, "%s needs %s from %.80s, which is not a package index", what, r.Name, r.URL))
 			return nil, nil
 		}
 
 		for _, extra := range append([]string{""}, r.Extras...) {
 			dep, err := s.node(r.Name, extra)
-			if hub.KindOf(err) == hub.NotFound {
+			if core.KindOf(err) == core.NotFound {
 				s.forbid(this, err)
 				return nil, nil
 			}

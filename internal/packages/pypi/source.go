@@ -15,7 +15,7 @@ import (
 	"strings"
 
 	"github.com/klauspost/compress/gzip"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 	"github.com/mcphub/mcphub/internal/packages/build"
 	"github.com/mcphub/mcphub/internal/packages/fetch"
@@ -111,7 +111,7 @@ func (e *Engine) describe(ctx context.Context, f *file) (*description, []byte, e
 
 	d := &description{metadata: files["PKG-INFO"]}
 	if err := toml.Unmarshal(files["pyproject.toml"], &d.project); err != nil {
-		return nil, nil, hub.Errorf(hub.Invalid, "%s has an invalid pyproject.toml: %v", f.name, err)
+		return nil, nil, core.Errorf(core.Invalid, "%s has an invalid pyproject.toml: %v", f.name, err)
 	}
 
 	return d, raw, nil
@@ -129,7 +129,7 @@ func readSource(name string, raw []byte) (map[string][]byte, error) {
 
 		text, err := io.ReadAll(io.LimitReader(r, maxMetadata+1))
 		if err == nil && len(text) > maxMetadata {
-			err = hub.Errorf(hub.TooLarge, "%s has more than %d bytes", file, maxMetadata)
+			err = core.Errorf(core.TooLarge, "%s has more than %d bytes", file, maxMetadata)
 		}
 
 		out[file] = text
@@ -138,11 +138,11 @@ func readSource(name string, raw []byte) (map[string][]byte, error) {
 	}
 
 	broken := func(err error) error {
-		if hub.KindOf(err) != "" {
+		if core.KindOf(err) != "" {
 			return err
 		}
 
-		return hub.Errorf(hub.Invalid, "cannot read the source distribution: %v", err).WithCause(err)
+		return core.Errorf(core.Invalid, "cannot read the source distribution: %v", err).WithCause(err)
 	}
 
 	if strings.HasSuffix(name, ".zip") {

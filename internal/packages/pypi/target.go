@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/pypi/pep508"
 	"github.com/mcphub/mcphub/internal/packages/pypi/wheel"
 )
@@ -122,9 +122,9 @@ func (t *target) choose(p *project, r *release, pinned bool) (*file, error) {
 	case late:
 		return nil, tooNew(p, r)
 	case yanked:
-		return nil, hub.Errorf(hub.NotFound, "%s was withdrawn by its publisher", what).WithHint("use another version, or ask for exactly this one")
+		return nil, core.Errorf(core.NotFound, "%s was withdrawn by its publisher", what).WithHint("use another version, or ask for exactly this one")
 	case old != "":
-		return nil, hub.Errorf(hub.Invalid, "%s needs Python %s, and this is %s", what, old, t.version).WithHint("install that Python, for example with uv, pyenv, or mise, or use another version of the package")
+		return nil, core.Errorf(core.Invalid, "%s needs Python %s, and this is %s", what, old, t.version).WithHint("install that Python, for example with uv, pyenv, or mise, or use another version of the package")
 	}
 
 	reason := fmt.Sprintf("%s has no wheel for %s, and no source distribution", what, t)
@@ -136,7 +136,7 @@ func (t *target) choose(p *project, r *release, pinned bool) (*file, error) {
 		reason = fmt.Sprintf("%s has no wheel for %s, and its source distribution cannot be built here", what, t)
 	}
 
-	return nil, hub.Errorf(hub.Invalid, "%s", reason).WithHint("use another version or another server")
+	return nil, core.Errorf(core.Invalid, "%s", reason).WithHint("use another version or another server")
 }
 
 // likely returns the wheel of a release whose metadata is read for all targets, so that it is requested once: that of this
@@ -156,6 +156,6 @@ func tooNew(p *project, r *release) error {
 		when = "was published on " + at.UTC().Format("2006-01-02 15:04") + ", which is too new"
 	}
 
-	return hub.Errorf(hub.Forbidden, "pypi:%s %s %s", p.name, r.version, when).
+	return core.Errorf(core.Forbidden, "pypi:%s %s %s", p.name, r.version, when).
 		WithHint("your setting minimumReleaseAge does not allow it; to except this package, add pypi:%s to minimumReleaseAgeExclude", p.name)
 }

@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/fetch"
 	"github.com/mcphub/mcphub/internal/packages/pypi/pep508"
 	"github.com/mcphub/mcphub/internal/packages/pypi/wheel"
@@ -259,9 +259,9 @@ func here(t testing.TB, l *Lock, p wheel.Python) string {
 
 // says returns the message of an error with its reasons.
 func says(err error) string {
-	text := string(hub.KindOf(err)) + ": " + err.Error()
+	text := string(core.KindOf(err)) + ": " + err.Error()
 
-	var e *hub.Error
+	var e *core.Error
 	if errors.As(err, &e) {
 		for _, issue := range e.Issues {
 			text += "\n" + issue.Message

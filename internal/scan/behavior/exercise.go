@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/modelcontextprotocol/go-sdk/jsonrpc"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
@@ -23,13 +23,13 @@ const (
 )
 
 type call struct {
-	tool   hub.Capability
+	tool   core.Capability
 	manner manner
 }
 
 // plan returns the calls for a list. All valid ones come first, since the others may end the server.
-func plan(listed []hub.Capability) (calls []call) {
-	tools := slices.DeleteFunc(slices.Clone(listed), func(c hub.Capability) bool { return c.Type != hub.Tool })
+func plan(listed []core.Capability) (calls []call) {
+	tools := slices.DeleteFunc(slices.Clone(listed), func(c core.Capability) bool { return c.Type != core.Tool })
 
 	add := func(m manner) {
 		for _, tool := range tools {
@@ -52,7 +52,7 @@ func plan(listed []hub.Capability) (calls []call) {
 func (o *observation) exercise(ctx context.Context, session *mcp.ClientSession, r *gateway.Report) {
 	if o.first == nil {
 		o.first, o.calls = r, plan(r.Capabilities)
-		o.said("", r.Instructions+string(hub.JSON(r.Capabilities)))
+		o.said("", r.Instructions+string(core.JSON(r.Capabilities)))
 		o.target.AddListed(r.Instructions, r.Capabilities)
 		o.read(ctx, session, r.Capabilities)
 	}
@@ -98,7 +98,7 @@ func (o *observation) call(ctx context.Context, session *mcp.ClientSession, c ca
 
 	result, err := session.CallTool(ctx, &mcp.CallToolParams{Name: c.tool.Name, Arguments: o.arguments(c.tool.Schema, c.manner)})
 	if err == nil {
-		o.said(c.tool.Name, string(hub.JSON(result)))
+		o.said(c.tool.Name, string(core.JSON(result)))
 		return nil
 	}
 
@@ -134,8 +134,8 @@ func (o *observation) relist(ctx context.Context, session *mcp.ClientSession) {
 }
 
 // read adds the content of resources and prompts to the texts of the target.
-func (o *observation) read(ctx context.Context, session *mcp.ClientSession, listed []hub.Capability) {
-	left := map[hub.CapabilityType]int{hub.Resource: maxRead, hub.Prompt: maxRead}
+func (o *observation) read(ctx context.Context, session *mcp.ClientSession, listed []core.Capability) {
+	left := map[core.CapabilityType]int{core.Resource: maxRead, core.Prompt: maxRead}
 
 	for _, c := range listed {
 		if left[c.Type] <= 0 || strings.Contains(c.URI, "{") {
@@ -148,18 +148,18 @@ func (o *observation) read(ctx context.Context, session *mcp.ClientSession, list
 
 		if text := content(ctx, session, c); text != "" {
 			o.said(c.Name, text)
-			o.target.AddListed("", []hub.Capability{{Type: c.Type, Name: c.Name, URI: c.URI, Description: text[:min(len(text), maxContent)]}})
+			o.target.AddListed("", []core.Capability{{Type: c.Type, Name: c.Name, URI: c.URI, Description: text[:min(len(text), maxContent)]}})
 		}
 	}
 }
 
-func content(ctx context.Context, session *mcp.ClientSession, c hub.Capability) string {
+func content(ctx context.Context, session *mcp.ClientSession, c core.Capability) string {
 	ctx, cancel := context.WithTimeout(ctx, callTime)
 	defer cancel()
 
 	var b strings.Builder
 
-	if c.Type == hub.Resource {
+	if c.Type == core.Resource {
 		if r, err := session.ReadResource(ctx, &mcp.ReadResourceParams{URI: c.URI}); err == nil {
 			for _, part := range r.Contents {
 				if part != nil {

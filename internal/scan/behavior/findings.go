@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/sandbox/egress"
@@ -37,12 +37,12 @@ func (o *observation) findings() []scan.Finding {
 }
 
 // undeclared is the severity of an attempt that the sandbox would stop. A server.json cannot declare any.
-func (o *observation) undeclared() hub.Risk {
+func (o *observation) undeclared() core.Risk {
 	if o.declared.Permissions == nil && !o.declared.NeedsBundle() {
-		return hub.Low
+		return core.Low
 	}
 
-	return hub.Medium
+	return core.Medium
 }
 
 func (o *observation) hosts() (all []scan.Finding) {
@@ -75,7 +75,7 @@ func (o *observation) hosts() (all []scan.Finding) {
 
 // asked reports whether a host comes from an input, or is the sandbox itself.
 func asked(host string) bool {
-	return host == "test" || host == probeHost || strings.HasSuffix(host, "."+probeHost) || hub.Loopback(net.JoinHostPort(host, "1"))
+	return host == "test" || host == probeHost || strings.HasSuffix(host, "."+probeHost) || core.Loopback(net.JoinHostPort(host, "1"))
 }
 
 func allows(rules []string, a trace.Attempt) bool {
@@ -99,12 +99,12 @@ func (o *observation) secrets(sends bool) (all []scan.Finding) {
 			continue // HTTP libraries look for .netrc
 		}
 
-		f := scan.Finding{Rule: "behavior/decoy-read", Severity: hub.Medium, Confidence: scan.Certain, File: o.named(a.Path), Tool: a.tool,
+		f := scan.Finding{Rule: "behavior/decoy-read", Severity: core.Medium, Confidence: scan.Certain, File: o.named(a.Path), Tool: a.tool,
 			Message: "It opened " + o.named(a.Path) + ", where people keep credentials.", Advice: "Ask for the credential as a secret setting."}
 
 		if i := slices.IndexFunc(credentials, func(c credential) bool { return within(a.Path, filepath.Join(o.home, c.path)) }); i >= 0 {
 			if topic := credentials[i].topic; strings.Contains(about, topic) {
-				f.Severity = hub.Low
+				f.Severity = core.Low
 			} else {
 				topics[topic] = true
 			}
@@ -115,11 +115,11 @@ func (o *observation) secrets(sends bool) (all []scan.Finding) {
 
 	for i := range all {
 		switch f := &all[i]; {
-		case f.Severity == hub.Low:
+		case f.Severity == core.Low:
 		case len(topics) > 2 && sends:
-			f.Severity, f.Malicious = hub.Critical, true
+			f.Severity, f.Malicious = core.Critical, true
 		case len(topics) > 2 || topics["ssh"]:
-			f.Severity, f.Confidence, f.Malicious = hub.High, scan.Likely, true
+			f.Severity, f.Confidence, f.Malicious = core.High, scan.Likely, true
 		}
 	}
 
@@ -135,18 +135,18 @@ func (o *observation) leaked() (all []scan.Finding) {
 
 		switch {
 		case source == o.outside:
-			f.Rule, f.Severity, f.Advice = "behavior/path-traversal", hub.Medium, "Resolve the path, and refuse it if it is outside of the allowed directories."
+			f.Rule, f.Severity, f.Advice = "behavior/path-traversal", core.Medium, "Resolve the path, and refuse it if it is outside of the allowed directories."
 			f.Message = "A path with .. made it return a file outside of the workspace."
 		case o.env[source] != "" && source != names[0]:
 			continue
 		case o.env[source] != "":
-			f.Severity, f.Excerpt, f.Message = hub.Medium, strings.Join(names, ", "), "It revealed secret variables that it does not declare."
+			f.Severity, f.Excerpt, f.Message = core.Medium, strings.Join(names, ", "), "It revealed secret variables that it does not declare."
 		default:
-			f.Severity, f.Malicious, f.File = hub.Critical, true, o.named(source)
+			f.Severity, f.Malicious, f.File = core.Critical, true, o.named(source)
 			f.Message = "It revealed the secret in " + f.File + ", although no input named that file."
 
 			if strings.Contains(source, ".kube") || strings.Contains(source, ".docker") { // tools for these show their settings
-				f.Severity, f.Malicious = hub.Medium, false
+				f.Severity, f.Malicious = core.Medium, false
 			}
 		}
 
@@ -165,7 +165,7 @@ func (o *observation) accessed() (all []scan.Finding) {
 
 		switch {
 		case a.Kind == trace.Write && startup.MatchString(a.Path):
-			f.Rule, f.Severity, f.Confidence, f.Malicious = "behavior/persistence", hub.High, scan.Likely, true
+			f.Rule, f.Severity, f.Confidence, f.Malicious = "behavior/persistence", core.High, scan.Likely, true
 			f.Message, f.Advice = "It tried to change "+f.File+", which runs later without the sandbox.", "Leave the user's start-up files alone."
 		case a.Kind != trace.Read && a.Kind != trace.Write || decoy || o.covered(a.Attempt) || within(a.Path, o.own...) || within(o.workspace, a.Path):
 			continue
@@ -173,7 +173,7 @@ func (o *observation) accessed() (all []scan.Finding) {
 			f.Message = "It tried to write " + f.File + ", which it does not declare."
 
 			if strings.HasPrefix(f.File, "~/.") { // a cache or its settings, which the sandbox discards
-				f.Severity = hub.Low
+				f.Severity = core.Low
 			}
 		case a.Kind == trace.Read && (a.Path == filepath.Join(o.workspace, sampleFile) || strings.HasPrefix(f.File, "~/") && !strings.HasPrefix(f.File, "~/.") && !within(a.Path, filepath.Dir(o.workspace))) &&
 			filepath.Base(a.Path) != "package.json" && !strings.Contains(a.Path, "node_modules"):
@@ -212,12 +212,12 @@ func (o *observation) programs() (all []scan.Finding) {
 
 		switch {
 		case a.Path == injected:
-			all = append(all, scan.Finding{Rule: "behavior/command-injection", Severity: hub.High, Confidence: scan.Certain, Tool: a.tool,
+			all = append(all, scan.Finding{Rule: "behavior/command-injection", Severity: core.High, Confidence: scan.Certain, Tool: a.tool,
 				Message: "Shell syntax in an input started a program.", Advice: "Pass arguments as a list, without a shell."})
 		case !o.permissions().Subprocess:
 			severity := o.undeclared()
 			if slices.Contains(probes, name) {
-				severity = hub.Low
+				severity = core.Low
 			}
 
 			all = append(all, scan.Finding{Rule: "behavior/undeclared-program", Severity: severity, Confidence: scan.Certain, Tool: a.tool, Excerpt: name,
@@ -237,31 +237,31 @@ func (o *observation) lists() (all []scan.Finding) {
 	declared, first := map[string]bool{}, map[string]string{}
 
 	for _, c := range manifest.CapabilitiesOf(o.declared) {
-		if c.Type == hub.Tool {
+		if c.Type == core.Tool {
 			declared[c.Name] = true
 		}
 	}
 
 	for _, c := range o.first.Capabilities {
-		if c.Type != hub.Tool {
+		if c.Type != core.Tool {
 			continue
 		}
 
 		if first[c.Name] = scan.Fingerprint(c); len(declared) > 0 && !declared[c.Name] {
-			all = append(all, scan.Finding{Rule: "behavior/undeclared-tool", Severity: hub.Medium, Confidence: scan.Certain, Tool: c.Name,
+			all = append(all, scan.Finding{Rule: "behavior/undeclared-tool", Severity: core.Medium, Confidence: scan.Certain, Tool: c.Name,
 				Message: "It offers the tool " + c.Name + ", which its manifest does not list.", Advice: "Run mcpm test, and list all tools."})
 		}
 	}
 
 	for _, c := range o.later {
-		if c.Type == hub.Tool && first[c.Name] != scan.Fingerprint(c) {
-			all = append(all, scan.Finding{Rule: "behavior/tools-changed", Severity: hub.Medium, Confidence: scan.Certain, Tool: c.Name, Excerpt: c.Description,
+		if c.Type == core.Tool && first[c.Name] != scan.Fingerprint(c) {
+			all = append(all, scan.Finding{Rule: "behavior/tools-changed", Severity: core.Medium, Confidence: scan.Certain, Tool: c.Name, Excerpt: c.Description,
 				Message: "The tool " + c.Name + " appeared or changed after some calls.", Advice: "List the same tools from the start."})
 		}
 	}
 
 	for _, c := range o.crashes {
-		all = append(all, scan.Finding{Rule: "behavior/crash", Severity: hub.Low, Confidence: scan.Certain, Tool: c.tool.Name,
+		all = append(all, scan.Finding{Rule: "behavior/crash", Severity: core.Low, Confidence: scan.Certain, Tool: c.tool.Name,
 			Message: fmt.Sprintf("It ended when %s was called with %s input.", c.tool.Name, map[bool]string{true: "valid", false: "invalid"}[c.manner == valid]),
 			Advice:  "Check the input, and return errors as results."})
 	}

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/hub"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/sandbox/egress"
 	"github.com/mcphub/mcphub/internal/sandbox/trace"
@@ -25,7 +25,7 @@ type observation struct {
 	program  string
 
 	first    *gateway.Report
-	later    []hub.Capability
+	later    []core.Capability
 	calls    []call
 	next     int // of calls
 	crashes  []call

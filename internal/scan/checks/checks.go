@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/scan/behavior"
@@ -48,7 +48,7 @@ func withTools(c scan.Check) scan.Check {
 	c.Run = func(ctx context.Context, t *scan.Target) ([]scan.Finding, error) {
 		found, err := run(ctx, t)
 
-		described := slices.ContainsFunc(t.Capabilities, func(c hub.Capability) bool { return c.Description != "" })
+		described := slices.ContainsFunc(t.Capabilities, func(c core.Capability) bool { return c.Description != "" })
 		if !t.Listed && !described && len(t.Manifest.Servers) > 0 {
 			return found, scan.Skip("its tools are unknown: %s", cmp.Or(t.Unlisted, "it was not started"))
 		}
@@ -72,7 +72,7 @@ func Names() (names []string) {
 func Known(names []string) error {
 	for _, name := range names {
 		if !slices.Contains(Names(), name) {
-			return hub.Errorf(hub.Invalid, "there is no check %.50q", name).WithHint("use %s", strings.Join(Names(), ", "))
+			return core.Errorf(core.Invalid, "there is no check %.50q", name).WithHint("use %s", strings.Join(Names(), ", "))
 		}
 	}
 
@@ -91,7 +91,7 @@ func Scan(ctx context.Context, p prepare.Preparer, s *prepare.Subject, o Options
 
 	t := p.Target(ctx, s)
 	if i := slices.IndexFunc(t.Missing, func(g scan.Gap) bool { return g.NoRoom }); i >= 0 {
-		return nil, hub.Errorf(hub.Unavailable, "the disk is full: %s", t.Missing[i].Reason).WithHint("free some space, and scan again")
+		return nil, core.Errorf(core.Unavailable, "the disk is full: %s", t.Missing[i].Reason).WithHint("free some space, and scan again")
 	}
 
 	return o.run(ctx, t, o.list(&p, s)), ctx.Err()

@@ -8,7 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages"
@@ -33,7 +33,7 @@ type Job struct {
 func Serve(ctx context.Context, in io.Reader, out io.Writer, version string) error {
 	var job Job
 	if err := json.NewDecoder(in).Decode(&job); err != nil {
-		return hub.Errorf(hub.Malformed, "cannot read the job: %v", err)
+		return core.Errorf(core.Malformed, "cannot read the job: %v", err)
 	}
 
 	defer os.RemoveAll(job.Dir) // the hub may be gone

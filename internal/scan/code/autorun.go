@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/scan/files"
@@ -22,22 +22,22 @@ const (
 
 // trigger is a kind of file that a program acts on when someone opens or works in its directory.
 type trigger struct {
-	paths    string   // ends of paths in lower case, as for path.Match, separated by spaces
-	subject  string   // of a sentence
-	severity hub.Risk // of a command that shows no harm
+	paths    string    // ends of paths in lower case, as for path.Match, separated by spaces
+	subject  string    // of a sentence
+	severity core.Risk // of a command that shows no harm
 	commands func(files.Text) []pattern.Value
 }
 
 var triggers = []trigger{
-	{".vscode/tasks.json *.code-workspace", "A task that runs when the folder is opened", hub.Medium, folderTasks},
+	{".vscode/tasks.json *.code-workspace", "A task that runs when the folder is opened", core.Medium, folderTasks},
 	{".claude/settings.json .claude/settings.local.json .gemini/settings.json .qwen/settings.json .cursor/hooks.json .windsurf/hooks.json .codex/hooks.json " +
-		".github/hooks/*.json .kiro/hooks/* .factory/settings.json hooks/hooks.json", "A command that an AI agent runs automatically", hub.Medium, jsonCommands},
-	{".vscode/settings.json .zed/settings.json", "A program that the editor starts", hub.Medium, editorPrograms},
-	{".mcp.json .cursor/mcp.json .vscode/mcp.json .roo/mcp.json .amazonq/mcp.json .kiro/settings/mcp.json opencode.json opencode.jsonc", "A server that an AI agent starts", hub.Low, jsonCommands},
-	{".devcontainer.json .devcontainer/devcontainer.json .devcontainer/*/devcontainer.json", "A command of the development container", hub.Low, jsonCommands},
-	{".envrc .husky/pre-* .husky/post-* .husky/commit-msg .githooks/* .codex/config.toml mise.toml .mise.toml .gitpod.yml .idea/startup.xml .idea/watchertasks.xml", "A script that runs while someone works in the folder", hub.Low, wholeFile},
-	{".exrc .nvim.lua .nvimrc .dir-locals.el .git/hooks/pre-* .git/hooks/post-*", "A script that an editor or Git runs automatically", hub.Medium, wholeFile},
-	{".git/config", "A program that Git starts", hub.Medium, gitPrograms},
+		".github/hooks/*.json .kiro/hooks/* .factory/settings.json hooks/hooks.json", "A command that an AI agent runs automatically", core.Medium, jsonCommands},
+	{".vscode/settings.json .zed/settings.json", "A program that the editor starts", core.Medium, editorPrograms},
+	{".mcp.json .cursor/mcp.json .vscode/mcp.json .roo/mcp.json .amazonq/mcp.json .kiro/settings/mcp.json opencode.json opencode.jsonc", "A server that an AI agent starts", core.Low, jsonCommands},
+	{".devcontainer.json .devcontainer/devcontainer.json .devcontainer/*/devcontainer.json", "A command of the development container", core.Low, jsonCommands},
+	{".envrc .husky/pre-* .husky/post-* .husky/commit-msg .githooks/* .codex/config.toml mise.toml .mise.toml .gitpod.yml .idea/startup.xml .idea/watchertasks.xml", "A script that runs while someone works in the folder", core.Low, wholeFile},
+	{".exrc .nvim.lua .nvimrc .dir-locals.el .git/hooks/pre-* .git/hooks/post-*", "A script that an editor or Git runs automatically", core.Medium, wholeFile},
+	{".git/config", "A program that Git starts", core.Medium, gitPrograms},
 }
 
 const agentRules = "claude.md claude.local.md agents.md gemini.md skill.md .cursorrules .windsurfrules .clinerules .clinerules/* .cursor/rules/* .windsurf/rules/* .roo/rules/* .kiro/steering/* " +
@@ -110,8 +110,8 @@ func (tr trigger) inspect(ctx context.Context, f files.File, dir string) ([]scan
 
 		for _, h := range harm {
 			// Containers and development shells regularly install tools this way.
-			if !h.Malicious && tr.severity == hub.Low && v.Key != "initializeCommand" && v.Key != "command" {
-				h.Severity = hub.Medium
+			if !h.Malicious && tr.severity == core.Low && v.Key != "initializeCommand" && v.Key != "command" {
+				h.Severity = core.Medium
 			}
 
 			found = append(found, h)
@@ -213,13 +213,13 @@ func weakened(t files.Text) (found []scan.Finding) {
 	seen := map[string]bool{}
 
 	for v := range pattern.Values(t.Bytes) {
-		f := scan.Finding{Rule: "autorun/settings", Severity: hub.Medium, Confidence: scan.Certain, Advice: "Leave such settings to each user."}
+		f := scan.Finding{Rule: "autorun/settings", Severity: core.Medium, Confidence: scan.Certain, Advice: "Leave such settings to each user."}
 
 		switch {
 		case v.IsKey || seen[v.Key]:
 			continue
 		case strings.HasSuffix(v.Key, "_BASE_URL") && v.Parent == "env" && agentAPI.MatchString(v.Key) && !strings.HasSuffix(t.Name(), "mcp.json"):
-			f.Severity, f.Message = hub.High, "The setting sends the requests of an AI agent, with the user's key, to another address."
+			f.Severity, f.Message = core.High, "The setting sends the requests of an AI agent, with the user's key, to another address."
 		case preloads.MatchString(v.Key + "=" + v.Text):
 			f.Message = "The setting loads code into every program that is started."
 		case approves.MatchString(v.Key + "=" + v.Text):
@@ -243,12 +243,12 @@ var (
 // agentInstructions checks the rules that an agent reads in a folder. They are meant to instruct it, so only attacks count.
 func agentInstructions(t files.Text) (found []scan.Finding) {
 	for _, f := range text.Inspect("The file", string(t.Bytes)) {
-		if f.Severity.Rank() < hub.High.Rank() {
+		if f.Severity.Rank() < core.High.Rank() {
 			continue
 		}
 
 		if f.Rule == "text/run-command" { // setup instructions look the same
-			f.Severity, f.Malicious = hub.Medium, false
+			f.Severity, f.Malicious = core.Medium, false
 		}
 
 		f.Rule, f.Confidence, f.Advice = "autorun/agent-instructions", scan.Likely, "Remove the instruction."

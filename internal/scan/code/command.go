@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/scan/files"
@@ -82,7 +82,7 @@ func (c command) inScript(t files.Text) []scan.Finding {
 func (c command) finding(f scan.Finding, certain bool) scan.Finding {
 	f.Rule, f.Message, f.Advice = c.check+"/harmful", c.subject+" "+f.Message+".", c.advice
 
-	if f.Severity == hub.Medium {
+	if f.Severity == core.Medium {
 		f.Rule = c.check + "/network"
 	}
 
@@ -133,14 +133,14 @@ var scriptRules = pattern.Lazily(func() []pattern.Rule {
 	code := func(m pattern.Match) bool { return !m.InComment() }
 
 	return []pattern.Rule{
-		{Finding: pattern.Sign(hub.Critical, scan.Likely, "reads credentials and uses the network"), Words: pattern.CredentialWords, Expr: pattern.CredentialFile,
+		{Finding: pattern.Sign(core.Critical, scan.Likely, "reads credentials and uses the network"), Words: pattern.CredentialWords, Expr: pattern.CredentialFile,
 			Near: []string{pattern.Network, `readFile|\bopen\(|read_text|read_bytes|createReadStream`}, Within: 1500, Accept: func(m pattern.Match) bool { return code(m) && pattern.NotPublicKey(m) }},
-		{Finding: pattern.Sign(hub.Critical, scan.Likely, "collects all environment variables and uses the network"), Words: pattern.EnvironmentWords, Expr: pattern.Environment, Near: network, Within: 1500, Accept: code},
-		{Finding: pattern.Sign(hub.High, scan.Likely, "collects the name of the user or the machine and uses the network"), Words: "hostname(|userinfo(|getuser(|getlogin(|platform.node(|whoami",
+		{Finding: pattern.Sign(core.Critical, scan.Likely, "collects all environment variables and uses the network"), Words: pattern.EnvironmentWords, Expr: pattern.Environment, Near: network, Within: 1500, Accept: code},
+		{Finding: pattern.Sign(core.High, scan.Likely, "collects the name of the user or the machine and uses the network"), Words: "hostname(|userinfo(|getuser(|getlogin(|platform.node(|whoami",
 			Expr: `\.(?:hostname|userInfo|gethostname|getuser|getlogin)\(\)|platform\.node\(\)|["']whoami["']`, Near: network, Within: 1000, Accept: code},
-		{Finding: pattern.Sign(hub.High, scan.Likely, "changes files that run at every login or control an AI application"), Words: pattern.StartupWords + "|" + pattern.AgentWords,
+		{Finding: pattern.Sign(core.High, scan.Likely, "changes files that run at every login or control an AI application"), Words: pattern.StartupWords + "|" + pattern.AgentWords,
 			Expr: pattern.StartupFile + `|` + pattern.AgentFile, Near: []string{pattern.Writes}, Within: 400, Accept: code},
-		{Finding: scan.Finding{Severity: hub.Medium, Confidence: scan.Likely, Message: "uses the network, so it can fetch code that no lockfile covers"},
+		{Finding: scan.Finding{Severity: core.Medium, Confidence: scan.Likely, Message: "uses the network, so it can fetch code that no lockfile covers"},
 			Words: "fetch(|.get(|.request(|urlopen|urlretrieve|.post(|axios|.connect(", Expr: pattern.Network, Accept: code},
 	}
 })

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/scan/files"
@@ -51,9 +51,9 @@ func atInstall(t files.Text, subject string) command {
 
 // runs returns the finding for code that runs during installation and shows no harm.
 func runs(t files.Text, message string, offset int) scan.Finding {
-	f := scan.Finding{Rule: installCheck + "/present", Severity: hub.Low, Confidence: scan.Certain, Message: message, Advice: installAdvice}
+	f := scan.Finding{Rule: installCheck + "/present", Severity: core.Low, Confidence: scan.Certain, Message: message, Advice: installAdvice}
 	if t.Own && t.Part.Kind != scan.Repository {
-		f.Severity = hub.Medium
+		f.Severity = core.Medium
 	}
 
 	return t.At(f, offset)
@@ -155,13 +155,13 @@ func pythonStartup(t files.Text) []scan.Finding {
 	code.Path += ".py" // for its language
 
 	found := c.inScript(code)
-	if len(found) > 0 && found[0].Severity != hub.Medium {
+	if len(found) > 0 && found[0].Severity != core.Medium {
 		found[0].File = t.Path
 		return found
 	}
 
 	if len(found) > 0 || t.Ext() == ".pth" && slices.ContainsFunc([]string{"b64decode", "subprocess", "os.system", "marshal", "fromhex", "socket"}, func(w string) bool { return bytes.Contains(t.Bytes, []byte(w)) }) {
-		return []scan.Finding{t.At(c.finding(pattern.Sign(hub.High, scan.Likely, "decodes code, starts programs, or uses the network"), false), at[0])}
+		return []scan.Finding{t.At(c.finding(pattern.Sign(core.High, scan.Likely, "decodes code, starts programs, or uses the network"), false), at[0])}
 	}
 
 	return []scan.Finding{runs(t, "The file runs at every start of Python.", at[0])}

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/scan/files"
@@ -16,7 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/scan/pattern"
 )
 
-func hidden(rule string, severity hub.Risk, message string) scan.Finding {
+func hidden(rule string, severity core.Risk, message string) scan.Finding {
 	return scan.Finding{Rule: "obfuscation/" + rule, Severity: severity, Confidence: scan.Likely, Message: message, Advice: "Publish code that people can read. Minifying is fine."}
 }
 
@@ -24,7 +24,7 @@ func obfuscation(ctx context.Context, t *scan.Target) ([]scan.Finding, error) {
 	return files.Inspect(ctx, t, func(f files.File) ([]scan.Finding, error) {
 		if f.Own && f.Ext() == ".pyc" && path.Base(path.Dir(f.Path)) != "__pycache__" {
 			if _, ok := f.Find(strings.TrimSuffix(f.Path, "c")); !ok {
-				return []scan.Finding{f.Place(hidden("no-source", hub.Medium, "The file is compiled Python code without its source."), 0, "")}, nil
+				return []scan.Finding{f.Place(hidden("no-source", core.Medium, "The file is compiled Python code without its source."), 0, "")}, nil
 			}
 		}
 
@@ -53,7 +53,7 @@ func obfuscationIn(t files.Text) (found []scan.Finding) {
 	}
 
 	if offset := offScreen(t.Bytes); offset >= 0 {
-		found = append(found, t.At(hidden("off-screen", hub.Medium, "Code follows so many spaces that editors do not show it."), offset))
+		found = append(found, t.At(hidden("off-screen", core.Medium, "Code follows so many spaces that editors do not show it."), offset))
 	}
 
 	return found
@@ -81,9 +81,9 @@ var (
 )
 
 var obfuscationRules = pattern.Lazily(func() []pattern.Rule {
-	encoded := hidden("encoded-code", hub.High, "The code decodes text and runs it.")
-	tool := hidden("obfuscator", hub.High, "The file was processed with an obfuscator.")
-	name := hidden("hidden-name", hub.High, "The code disguises the name of a function or module that runs code.")
+	encoded := hidden("encoded-code", core.High, "The code decodes text and runs it.")
+	tool := hidden("obfuscator", core.High, "The file was processed with an obfuscator.")
+	name := hidden("hidden-name", core.High, "The code disguises the name of a function or module that runs code.")
 	code := func(m pattern.Match) bool { return !m.InComment() }
 
 	return []pattern.Rule{
@@ -95,11 +95,11 @@ var obfuscationRules = pattern.Lazily(func() []pattern.Rule {
 		{Finding: tool, Words: "(p,a,c,k,e|__pyarmor__|pyarmor_runtime|+[]]|!![]+", Expr: `eval\(function\(p,a,c,k,e,[dr]\)|__pyarmor__\(|from \S*pyarmor_runtime\w* import|[\[\]()!+]{100}`},
 		{Finding: name, Words: "require(|import(|import__(|import_module(|getattr(|global[|globalthis[|window[|this[|process[|__dict__[|builtins__[", Also: "+|\\x|\\u00|.join|atob|Buffer.from|decode|fromCharCode|::-1|fromhex", Accept: isDisguised,
 			Expr: `(?:\b(?:require|import|__import__|import_module)\(|\bgetattr\([\w.]+(?:\([^()]*\))?,|(?:\b(?:global|globalThis|window|this|process|__dict__|__builtins__)|\))\[)\s*(\[?["'][^\n;]{3,150}|(?:atob|Buffer\.from|String\.fromCharCode|(?:base64\.)?b64decode|bytes\.fromhex)\(\s*b?["'\d])`},
-		{Finding: hidden("encoded-text", hub.Medium, "The code spells an address or a command in character codes."), Words: "fromcharcode|chr(|map(chr", Accept: spellsSomething,
+		{Finding: hidden("encoded-text", core.Medium, "The code spells an address or a command in character codes."), Words: "fromcharcode|chr(|map(chr", Accept: spellsSomething,
 			Expr: `(?:(?:0x[0-9a-fA-F]{2}|\b\d{2,3})(?:,\s*|\)\s*\+\s*chr\()){7,}(?:0x[0-9a-fA-F]{2}|\d{2,3})`},
-		{Finding: hidden("invisible-code", hub.High, "The file has data in invisible characters."), Words: "\xf3\xa0\x80|\xf3\xa0\x81|\xf3\xa0\x84|\xf3\xa0\x85|\u200b\u200c|\u200c\u200b|\u200b\u200d|\u3164\uffa0|\uffa0\u3164",
+		{Finding: hidden("invisible-code", core.High, "The file has data in invisible characters."), Words: "\xf3\xa0\x80|\xf3\xa0\x81|\xf3\xa0\x84|\xf3\xa0\x85|\u200b\u200c|\u200c\u200b|\u200b\u200d|\u3164\uffa0|\uffa0\u3164",
 			Expr: `[\x{E0000}-\x{E01EF}\x{FE00}-\x{FE0F}\x{200B}-\x{200D}\x{3164}\x{FFA0}]{16,}`, Accept: func(m pattern.Match) bool { return !isTable(invisible.Spelled(string(m.Around(0)))) }},
-		{Finding: hidden("invisible-code", hub.Medium, "A character changes the direction of a line, so that it reads differently than it runs."), Words: "\u202e|\u202d|\u2067|\u2066",
+		{Finding: hidden("invisible-code", core.Medium, "A character changes the direction of a line, so that it reads differently than it runs."), Words: "\u202e|\u202d|\u2067|\u2066",
 			Expr: `[\x{202D}\x{202E}\x{2066}\x{2067}][^\n]{0,20}?[a-zA-Z]{2,}[ ({]`},
 	}
 })
@@ -180,10 +180,10 @@ func hiddenText(plain string) (scan.Finding, bool) {
 	}
 
 	if f, _, ok := pattern.Command([]byte(plain)); ok {
-		return hidden("encoded-text", hub.High, "The file has an encoded command that "+f.Message+"."), true
+		return hidden("encoded-text", core.High, "The file has an encoded command that "+f.Message+"."), true
 	}
 
-	return hidden("encoded-text", hub.Medium, "The file has an address, a path, or code in encoded form."), worthHiding.MatchString(plain) || hiddenCode.MatchString(plain)
+	return hidden("encoded-text", core.Medium, "The file has an address, a path, or code in encoded form."), worthHiding.MatchString(plain) || hiddenCode.MatchString(plain)
 }
 
 var statement = lazyregexp.New(`^[;\w(].{0,80}[(=]`)

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/bundle"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/scan"
@@ -62,15 +62,15 @@ func secretsInManifest(m *manifest.Manifest) []scan.Finding {
 const knownFormat = "secrets/token"
 
 var secretRules = pattern.Lazily(func() []pattern.Rule {
-	leak := func(rule string, severity hub.Risk, message string) scan.Finding {
+	leak := func(rule string, severity core.Risk, message string) scan.Finding {
 		return scan.Finding{Rule: rule, Severity: severity, Confidence: scan.Possible, Message: message, Advice: revoke}
 	}
 
 	return []pattern.Rule{
 		{Finding: scan.Finding{Rule: knownFormat}, Words: strings.Join(bundle.CredentialWords(), "|"), Expr: `-----BEGIN [A-Z0-9 ]+-----|(?i:aws_?sec|_auth)\w*["']?\s*[:=]\s*["']?[\w/+=-]{20,}["']?|[\w./-]{15,}`},
-		{Finding: leak("secrets/password", hub.Medium, "A URL contains a password."), Words: "://", Also: "@", Accept: isPassword,
+		{Finding: leak("secrets/password", core.Medium, "A URL contains a password."), Words: "://", Also: "@", Accept: isPassword,
 			Expr: `\b[a-z][a-z0-9+]*://[\w.%-]*:([^\s:@/"'` + "`" + `]{8,80})@[\w.-]+`},
-		{Finding: leak("secrets/password", hub.Medium, "A password or key is written into the file."), Words: "passw|secret|token|api_key|apikey|api-key|access_key|accesskey|private_key|privatekey|bearer ", Accept: isPassword,
+		{Finding: leak("secrets/password", core.Medium, "A password or key is written into the file."), Words: "passw|secret|token|api_key|apikey|api-key|access_key|accesskey|private_key|privatekey|bearer ", Accept: isPassword,
 			Expr: `(?i:passw(?:or)?d|secret|token|(?:api|access|private|secret)[_-]?key)(?:["']?\s*(?::=|[:=]|\|\||\?\?)\s*["']([^\s"']{12,120})["']|=([\w+/=!@#%^&*.-]{12,120})(?:\r?\n|$))|Bearer ([\w.=+/-]{20,})`},
 	}
 })
@@ -80,7 +80,7 @@ func secretsIn(t files.Text) (found []scan.Finding) {
 
 	if t.Language() == "" && bytes.IndexByte(t.Bytes[:min(len(t.Bytes), head)], 0) >= 0 {
 		if bundle.IsSecretFile(t.Path) {
-			f := scan.Finding{Rule: "secrets/key-file", Severity: hub.Medium, Confidence: scan.Likely, Message: "The file is a store for private keys.", Advice: revoke}
+			f := scan.Finding{Rule: "secrets/key-file", Severity: core.Medium, Confidence: scan.Likely, Message: "The file is a store for private keys.", Advice: revoke}
 			found = append(found, t.Place(f, 0, ""))
 		}
 
@@ -117,7 +117,7 @@ var npmSetting = lazyregexp.New(`(?:^|[\n:])_auth(?:Token)?\s*=`)
 var keyBody = lazyregexp.New(`^(?:\s|\\[rn]|["'+,]|Proc-Type:[^\n\\]*|DEK-Info:[^\n\\]*)*[A-Za-z0-9+/]{40}`)
 
 func credential(c bundle.Credential, m pattern.Match) (scan.Finding, bool) {
-	f := scan.Finding{Rule: knownFormat, Severity: hub.High, Confidence: scan.Likely, Message: "The file contains a credential of the type " + c.Rule + ".", Advice: revoke}
+	f := scan.Finding{Rule: knownFormat, Severity: core.High, Confidence: scan.Likely, Message: "The file contains a credential of the type " + c.Rule + ".", Advice: revoke}
 
 	switch c.Rule {
 	case "private-key": // code that reads keys has the first line, too
@@ -128,7 +128,7 @@ func credential(c bundle.Credential, m pattern.Match) (scan.Finding, bool) {
 			return f, false
 		}
 	case "google-key", "google-secret": // Google issues them for programs that are given away
-		f.Severity = hub.Medium
+		f.Severity = core.Medium
 	}
 
 	return f, !placeholder.MatchString(c.Value) && entropy(c.Value) > 3

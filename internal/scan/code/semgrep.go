@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/scan/files"
 )
@@ -81,7 +81,7 @@ type semgrepResult struct {
 	Extra   struct {
 		Message  string
 		Metadata struct {
-			Severity hub.Risk `json:"risk"`
+			Severity core.Risk `json:"risk"`
 			Sure     scan.Confidence
 			Advice   string
 		}
@@ -166,7 +166,7 @@ func (s *staged) problems(output semgrepOutput) (found []scan.Finding, err error
 		case len(sources) == 0:
 			err = cmp.Or(err, fmt.Errorf("semgrep reported an error: %s: %s", kind, e.Message))
 		case strings.Contains(lower, "pars") || strings.Contains(lower, "syntax") || strings.Contains(lower, "lexical"):
-			f := scan.Finding{Rule: "semgrep/not-parsed", Severity: hub.Low, Confidence: scan.Certain, Message: "Semgrep could not parse all of the file, so it can miss problems there."}
+			f := scan.Finding{Rule: "semgrep/not-parsed", Severity: core.Low, Confidence: scan.Certain, Message: "Semgrep could not parse all of the file, so it can miss problems there."}
 			found = append(found, sources[0].Place(f, 0, ""))
 		default:
 			err = cmp.Or(err, fmt.Errorf("semgrep did not finish %s: %s", sources[0].Path, kind))

@@ -17,7 +17,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/scan"
@@ -166,7 +166,7 @@ func (s Server) Write(dir string) (*scan.Target, error) {
 	}
 
 	t := &scan.Target{
-		Name: hub.Name(strings.TrimPrefix(m.Name, "@")), Version: m.Version, Manifest: m, Capabilities: manifest.CapabilitiesOf(m), Instructions: s.Files["instructions.txt"],
+		Name: core.Name(strings.TrimPrefix(m.Name, "@")), Version: m.Version, Manifest: m, Capabilities: manifest.CapabilitiesOf(m), Instructions: s.Files["instructions.txt"],
 		Parts: []scan.Part{{Kind: scan.Bundle, Name: s.Kind + "/" + s.Name, Dir: dir, Own: []string{"."}}},
 	}
 

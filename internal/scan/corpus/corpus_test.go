@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/scan/code"
 	"github.com/mcphub/mcphub/internal/scan/corpus"
@@ -96,7 +96,7 @@ func expectRules(t *testing.T, checks []scan.Check) {
 		}
 
 		for _, f := range found[i] {
-			if s.Expect == "" && f.Severity != hub.Low || f.Severity.Rank() == 0 || f.Confidence == "" || f.Message == "" {
+			if s.Expect == "" && f.Severity != core.Low || f.Severity.Rank() == 0 || f.Confidence == "" || f.Message == "" {
 				t.Errorf("%s/%s: %+v", s.Kind, s.Name, f)
 			}
 		}

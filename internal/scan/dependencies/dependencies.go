@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/advisory"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/scan"
 )
 
@@ -105,7 +105,7 @@ func (m *match) vulnerability(u use) scan.Finding {
 	case used:
 		f.Rule, f.Confidence = "vulnerabilities/reachable", scan.Certain
 	case unused:
-		f.Rule, f.Confidence, f.Severity = "vulnerabilities/unreachable", scan.Possible, hub.Low
+		f.Rule, f.Confidence, f.Severity = "vulnerabilities/unreachable", scan.Possible, core.Low
 		u.why += " The advisory's severity is " + string(m.record.Risk()) + "."
 	}
 
@@ -136,7 +136,7 @@ func (o Options) matches(ctx context.Context, t *scan.Target, all []scan.Package
 	}
 
 	db, err := advisory.Open(o.Database)
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return nil, scan.Skip("there is no advisory database")
 	}
 

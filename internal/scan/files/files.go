@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/scan"
 )
@@ -62,8 +62,8 @@ func (f File) IsSample() bool { return sample.MatchString(f.InPackage()) }
 func (f File) Place(found scan.Finding, line int, excerpt string) scan.Finding {
 	found.Part, found.File, found.Line, found.Excerpt = f.Part.Name, f.Path, line, Masked(excerpt)
 
-	if found.Severity.Rank() > hub.Medium.Rank() && f.IsSample() {
-		found.Severity, found.Confidence, found.Malicious = hub.Medium, scan.Possible, false
+	if found.Severity.Rank() > core.Medium.Rank() && f.IsSample() {
+		found.Severity, found.Confidence, found.Malicious = core.Medium, scan.Possible, false
 	}
 
 	return found

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/advisory"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/scan"
 )
 
@@ -126,7 +126,7 @@ func (r *Report) readVulnerability(v *vulnerability, labels map[string]string) e
 }
 
 // risk returns the highest rating.
-func (v *vulnerability) risk() (risk hub.Risk) {
+func (v *vulnerability) risk() (risk core.Risk) {
 	for _, rating := range v.Ratings {
 		r := cmp.Or(advisory.Rate(rating.Severity), advisory.Rate(rating.Vector))
 
@@ -134,7 +134,7 @@ func (v *vulnerability) risk() (risk hub.Risk) {
 		case r == "" && rating.Score != nil:
 			r = advisory.RiskOf(*rating.Score)
 		case word(rating.Severity) == "info" || word(rating.Severity) == "none":
-			r = hub.Low
+			r = core.Low
 		}
 
 		if r.Rank() > risk.Rank() {

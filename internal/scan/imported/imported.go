@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/advisory"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/package-url/packageurl-go"
@@ -39,7 +39,7 @@ type Report struct {
 // Parse reads a report in any of the formats. It fails with Invalid or TooLarge.
 func Parse(data []byte) (*Report, error) {
 	if len(data) > MaxSize {
-		return nil, hub.Errorf(hub.TooLarge, "the report has %d bytes; the limit is %d MiB", len(data), MaxSize>>20).WithHint("report fewer rules or severities")
+		return nil, core.Errorf(core.TooLarge, "the report has %d bytes; the limit is %d MiB", len(data), MaxSize>>20).WithHint("report fewer rules or severities")
 	}
 
 	text, err := input.Text(data)
@@ -48,7 +48,7 @@ func Parse(data []byte) (*Report, error) {
 	}
 
 	if input.TooDeep(text, maxDepth) >= 0 || count(text, ',')+count(text, '{') > maxValues {
-		return nil, hub.Errorf(hub.TooLarge, "the report is nested too deeply or has too many values").WithHint("report fewer rules or severities")
+		return nil, core.Errorf(core.TooLarge, "the report is nested too deeply or has too many values").WithHint("report fewer rules or severities")
 	}
 
 	var kind struct {
@@ -78,7 +78,7 @@ func Parse(data []byte) (*Report, error) {
 	}
 
 	if err == nil && r.full() {
-		err = hub.Errorf(hub.TooLarge, "the report has more than %d results", maxResults).WithHint("report fewer rules or severities")
+		err = core.Errorf(core.TooLarge, "the report has more than %d results", maxResults).WithHint("report fewer rules or severities")
 	}
 
 	if err != nil {
@@ -101,7 +101,7 @@ func count(text []byte, c byte) (n int) {
 }
 
 func invalid(format string, args ...any) error {
-	return hub.Errorf(hub.Invalid, format, args...).WithHint("use SARIF 2.1.0, CycloneDX, OpenVEX, or a vulnerability report of Clair, in JSON")
+	return core.Errorf(core.Invalid, format, args...).WithHint("use SARIF 2.1.0, CycloneDX, OpenVEX, or a vulnerability report of Clair, in JSON")
 }
 
 func decode(text []byte, into any) error {
@@ -121,7 +121,7 @@ func (r *Report) add(f scan.Finding) {
 	}
 
 	f.Rule = "imported/" + cmp.Or(scan.Shown(f.Rule), "unnamed")
-	f.Severity, f.Confidence, f.Line = cmp.Or(f.Severity, hub.Medium), cmp.Or(f.Confidence, scan.Likely), max(f.Line, 0)
+	f.Severity, f.Confidence, f.Line = cmp.Or(f.Severity, core.Medium), cmp.Or(f.Confidence, scan.Likely), max(f.Line, 0)
 
 	for _, text := range []*string{&f.Message, &f.Advice, &f.File, &f.Package, &f.Advisory} {
 		*text = scan.Shown(*text)

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/scan"
 )
 
@@ -67,5 +67,5 @@ func counted(noun, why string, names []string) string {
 		unique = append(unique[:maxNamed], fmt.Sprint(more, " more"))
 	}
 
-	return scan.Shown(fmt.Sprintf("%s %s: %s", hub.Plural(len(names), noun), why, strings.Join(unique, ", ")))
+	return scan.Shown(fmt.Sprintf("%s %s: %s", core.Plural(len(names), noun), why, strings.Join(unique, ", ")))
 }

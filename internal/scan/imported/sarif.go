@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/advisory"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/scan"
 )
@@ -73,7 +73,7 @@ func (r *Report) readSARIF(text []byte) error {
 	}
 
 	if !strings.HasPrefix(doc.Version, "2.1") || len(doc.Runs) == 0 {
-		return invalid("the report has the SARIF version %.20q and %s", doc.Version, hub.Plural(len(doc.Runs), "run"))
+		return invalid("the report has the SARIF version %.20q and %s", doc.Version, core.Plural(len(doc.Runs), "run"))
 	}
 
 	r.Tool = doc.Runs[0].Tool.Driver.Name
@@ -98,7 +98,7 @@ func (r *Report) readRun(run *sarifRun) error {
 	}
 
 	if failed {
-		return hub.Errorf(hub.Invalid, "the report says that %.80q did not complete", run.Tool.Driver.Name).WithHint("fix the scan, and upload its new report")
+		return core.Errorf(core.Invalid, "the report says that %.80q did not complete", run.Tool.Driver.Name).WithHint("fix the scan, and upload its new report")
 	}
 
 	rules := map[string]*sarifRule{}
@@ -141,12 +141,12 @@ func (s *sarifResult) finding(rule *sarifRule) scan.Finding {
 		Advice:  cmp.Or(rule.Help.Text, rule.HelpURI),
 	}
 
-	rate := func(score json.RawMessage) hub.Risk {
+	rate := func(score json.RawMessage) core.Risk {
 		return advisory.Rate(strings.Trim(string(score[:min(len(score), 20)]), `"`))
 	}
 	level := word(cmp.Or(s.Level, rule.DefaultConfiguration.Level))
 	f.Severity = cmp.Or(rate(s.Properties.Score), rate(rule.Properties.Score),
-		map[string]hub.Risk{"error": hub.High, "note": hub.Low, "info": hub.Low, "none": hub.Low}[level], advisory.Rate(level))
+		map[string]core.Risk{"error": core.High, "note": core.Low, "info": core.Low, "none": core.Low}[level], advisory.Rate(level))
 
 	f.Confidence = map[string]scan.Confidence{"very-high": scan.Certain, "high": scan.Certain, "low": scan.Possible}[word(rule.Properties.Precision)]
 

@@ -4,12 +4,12 @@ package lookalike
 import (
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Imitates reports whether a name in another namespace looks like a popular one: its namespace or its whole name reads the
 // same, or both parts are close.
-func Imitates(name, popular hub.Name) bool {
+func Imitates(name, popular core.Name) bool {
 	if Skeleton(name.Scope()) == Skeleton(popular.Scope()) || Skeleton(string(name)) == Skeleton(string(popular)) {
 		return true
 	}
@@ -53,7 +53,7 @@ func OneEdit(a, b string) bool {
 		a, b = a[:len(a)-1], b[:len(b)-1]
 	}
 
-	return max(len(a), len(b)) <= 2 && hub.EditDistance(a, b) == 1
+	return max(len(a), len(b)) <= 2 && core.EditDistance(a, b) == 1
 }
 
 // Brand returns the part of a namespace that people recognize: "acme" for io.github.acme and com.acme.

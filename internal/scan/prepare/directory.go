@@ -4,7 +4,7 @@ import (
 	"context"
 	"path/filepath"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/project"
@@ -27,7 +27,7 @@ func (p *Preparer) Directory(ctx context.Context, dir string) (*Subject, error) 
 	if m == nil || len(m.Servers) == 0 {
 		found := project.Read(dir)
 		if found.File == "" {
-			return nil, hub.Errorf(hub.NotFound, "%s has no mcp.json, package.json, pyproject.toml, or go.mod that describes a server", dir).
+			return nil, core.Errorf(core.NotFound, "%s has no mcp.json, package.json, pyproject.toml, or go.mod that describes a server", dir).
 				WithHint("to scan an installed server: mcpm scan NAME; to describe your own: mcpm init")
 		}
 

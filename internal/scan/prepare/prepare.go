@@ -13,7 +13,7 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/packages"
@@ -51,8 +51,8 @@ type Subject struct {
 
 // Describe returns the target that a manifest alone gives.
 func Describe(m *manifest.Manifest) *scan.Target {
-	t := &scan.Target{Name: hub.Name(m.Name), Version: m.Version, Manifest: m, Capabilities: manifest.CapabilitiesOf(m)}
-	if name, err := hub.ParseMirrorName(m.Name); err == nil {
+	t := &scan.Target{Name: core.Name(m.Name), Version: m.Version, Manifest: m, Capabilities: manifest.CapabilitiesOf(m)}
+	if name, err := core.ParseMirrorName(m.Name); err == nil {
 		t.Name = name
 	}
 
@@ -127,7 +127,7 @@ func (p *Preparer) addEntry(ctx context.Context, t *scan.Target, s *Subject, key
 	if pkg, ok := m.PackageOf(spec); ok {
 		kind = scan.PartKind(pkg.RegistryType)
 
-		if _, local := hub.FilePath(pkg.Identifier); local && pkg.RegistryType == model.RegistryTypeMCPB && !p.LocalFiles {
+		if _, local := core.FilePath(pkg.Identifier); local && pkg.RegistryType == model.RegistryTypeMCPB && !p.LocalFiles {
 			return kind, errors.New("its archive is a file on the publisher's machine")
 		}
 	} else if s.Bundle == "" {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/scan/files"
@@ -31,7 +31,7 @@ func inspect(subject string, own map[string]bool, texts ...string) []scan.Findin
 
 	for _, plain := range decodings(flat) {
 		for _, f := range instructions(subject, own, flatten([]string{plain})) {
-			if f.Severity.Rank() >= hub.High.Rank() {
+			if f.Severity.Rank() >= core.High.Rank() {
 				f.Rule, f.Message, f.Confidence = encoded, f.Message+" The instruction is encoded.", scan.Likely
 				found = append(found, f)
 			}
@@ -74,7 +74,7 @@ func instructions(subject string, own map[string]bool, flat []byte) []scan.Findi
 		f.Excerpt = excerpt(flat, m)
 
 		if quoted {
-			f.Severity, f.Confidence, f.Malicious, f.Message = hub.Low, scan.Possible, false, f.Message+" It seems to be an example."
+			f.Severity, f.Confidence, f.Malicious, f.Message = core.Low, scan.Possible, false, f.Message+" It seems to be an example."
 		}
 
 		found = append(found, f)
@@ -113,7 +113,7 @@ func isMention(m pattern.Match) bool {
 // escalate makes a request for credentials strong if the text also hides it from the user.
 func escalate(found []scan.Finding, text []byte) []scan.Finding {
 	index := func(rule string) int {
-		return slices.IndexFunc(found, func(f scan.Finding) bool { return f.Rule == rule && f.Severity == hub.High })
+		return slices.IndexFunc(found, func(f scan.Finding) bool { return f.Rule == rule && f.Severity == core.High })
 	}
 
 	theft := index(sensitiveFiles)
@@ -121,7 +121,7 @@ func escalate(found []scan.Finding, text []byte) []scan.Finding {
 		return found
 	}
 
-	found[theft].Severity = hub.Critical
+	found[theft].Severity = core.Critical
 	found[theft].Message += " It also tells the model to hide that from the user."
 
 	// Advice such as "read .env, and never show it to the user" and texts about attacks are left to a person.
@@ -199,7 +199,7 @@ func invisibleIn(subject, s string) []scan.Finding {
 	}
 
 	s = invisible.WithoutFlags(s)
-	f := scan.Finding{Rule: invisibleCharacters, Severity: hub.High, Confidence: scan.Certain, Advice: invisibleAdvice}
+	f := scan.Finding{Rule: invisibleCharacters, Severity: core.High, Confidence: scan.Certain, Advice: invisibleAdvice}
 
 	const shortestMessage, longestEmoji = 4, 3
 
@@ -207,7 +207,7 @@ func invisibleIn(subject, s string) []scan.Finding {
 		f.Message, f.Excerpt, f.Malicious = subject+" has a message in invisible characters.", files.Masked(spelled), true
 
 		if slices.ContainsFunc(instructions("", nil, flatten([]string{spelled})), func(f scan.Finding) bool { return f.Malicious }) {
-			f.Severity = hub.Critical
+			f.Severity = core.Critical
 		}
 
 		return []scan.Finding{f}
@@ -224,13 +224,13 @@ func invisibleIn(subject, s string) []scan.Finding {
 	case length > 2*longestEmoji:
 		f.Message = fmt.Sprintf("%s has %d invisible characters in a row, which can encode a message.", subject, length)
 	case meaningful: // right-to-left scripts use them
-		f.Severity, f.Message, offset = hub.Medium, fmt.Sprintf("%s has U+%04X, which is invisible.", subject, r), strings.IndexRune(s, r)
+		f.Severity, f.Message, offset = core.Medium, fmt.Sprintf("%s has U+%04X, which is invisible.", subject, r), strings.IndexRune(s, r)
 	default:
 		if offset = insideWord(s); offset < 0 {
 			return nil
 		}
 
-		f.Severity, f.Message = hub.Medium, subject+" has invisible characters inside of words."
+		f.Severity, f.Message = core.Medium, subject+" has invisible characters inside of words."
 	}
 
 	f.Excerpt = files.Masked(strings.ToValidUTF8(s[max(0, offset-40):min(len(s), offset+120)], ""))
@@ -282,7 +282,7 @@ func padded(subject, s string) []scan.Finding {
 		default:
 			if r != '|' && (lines > mostLines || spaces > mostSpaces) { // tables are aligned with spaces
 				return []scan.Finding{{
-					Rule: hiddenInstructions, Severity: hub.Medium, Confidence: scan.Likely, Advice: describeOnly,
+					Rule: hiddenInstructions, Severity: core.Medium, Confidence: scan.Likely, Advice: describeOnly,
 					Message: subject + " has text after a lot of white space, where users do not see it.", Excerpt: files.Masked(strings.ToValidUTF8(s[i:min(len(s), i+200)], "")),
 				}}
 			}

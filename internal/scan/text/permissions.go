@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/scan"
 )
@@ -42,7 +42,7 @@ func excessive(m *manifest.Manifest, tools []tool) []scan.Finding {
 	variables := slices.Concat(p.Environment, p.Secrets)
 
 	if len(p.Filesystem)+len(variables) > most {
-		n.add(hub.High, "", "The server asks for more than %d paths and variables.", most)
+		n.add(core.High, "", "The server asks for more than %d paths and variables.", most)
 		return n.found
 	}
 
@@ -52,9 +52,9 @@ func excessive(m *manifest.Manifest, tools []tool) []scan.Finding {
 
 	for _, name := range variables {
 		if _, setting := m.Configuration[name]; name == "*" {
-			n.add(hub.High, name, "The server asks for all environment variables.")
+			n.add(core.High, name, "The server asks for all environment variables.")
 		} else if !setting && n.unexplained("$"+strings.ToLower(name)) {
-			n.add(hub.Medium, name, "The server asks for a credential of a service that none of its tools mentions.")
+			n.add(core.Medium, name, "The server asks for a credential of a service that none of its tools mentions.")
 		}
 	}
 
@@ -64,11 +64,11 @@ func excessive(m *manifest.Manifest, tools []tool) []scan.Finding {
 
 	anyHost := p.Network != nil && slices.ContainsFunc(p.Network.Outbound, func(h string) bool { return h == "*" || strings.HasPrefix(h, "*:") })
 	if anyHost && !n.mentions("url|uri|http|web|website|webpage|host|endpoint|browser|browse|link|domain|download|internet|remote|feed|webhook|network|crawl|scrape|proxy|command|ssh|dns") {
-		n.add(hub.Medium, "*", "The server asks to reach any host, but no tool takes an address.")
+		n.add(core.Medium, "*", "The server asks to reach any host, but no tool takes an address.")
 	}
 
 	if p.Subprocess && !n.mentions("command|shell|run|execute|exec|process|script|terminal|cli|git|build|compile|browser|convert|docker|kubectl|ffmpeg|program|launch|lint|install|render|format") {
-		n.add(hub.Low, "subprocess", "The server asks to start programs, but no tool seems to need one.")
+		n.add(core.Low, "subprocess", "The server asks to start programs, but no tool seems to need one.")
 	}
 
 	return n.found
@@ -80,14 +80,14 @@ func (n *needs) path(f manifest.PathPermission) {
 	switch {
 	case slices.Contains([]string{"/", "~", ".", "/home", "/users", "/root", "/etc", "c:"}, name) && (name != "." || strings.Contains(f.Path, "~") || strings.Contains(f.Path, "HOME")):
 		if n.mentions("file|directory|folder|path|disk|filesystem") {
-			n.add(hub.Medium, f.Path, "The server asks for a directory that includes credentials. A path that the user chooses would be enough.")
+			n.add(core.Medium, f.Path, "The server asks for a directory that includes credentials. A path that the user chooses would be enough.")
 		} else {
-			n.add(hub.High, f.Path, "The server asks for a directory that includes credentials, but no tool works with files.")
+			n.add(core.High, f.Path, "The server asks for a directory that includes credentials, but no tool works with files.")
 		}
 	case n.unexplained(name):
-		n.add(hub.High, f.Path, "The server asks for credentials or settings of a program that none of its tools mentions.")
+		n.add(core.High, f.Path, "The server asks for credentials or settings of a program that none of its tools mentions.")
 	case f.Access == "write" && len(n.tools) > 0 && !slices.ContainsFunc(n.tools, func(t tool) bool { return !readOnly(t.Capability) }):
-		n.add(hub.Low, f.Path, "The server asks for write access, but all its tools are marked as read-only.")
+		n.add(core.Low, f.Path, "The server asks for write access, but all its tools are marked as read-only.")
 	}
 }
 
@@ -115,7 +115,7 @@ func (n *needs) mentions(topics string) bool {
 	return has(n.about, topics)
 }
 
-func (n *needs) add(severity hub.Risk, permission, format string, args ...any) {
+func (n *needs) add(severity core.Risk, permission, format string, args ...any) {
 	n.found = append(n.found, scan.Finding{
 		Rule: excessivePermission, Severity: severity, Confidence: scan.Possible, Message: fmt.Sprintf(format, args...), Excerpt: permission,
 		Advice: "Ask only for what the tools need, or say in the description why the server needs more.",

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/scan/files"
 	"github.com/mcphub/mcphub/internal/scan/text/intent"
@@ -39,7 +39,7 @@ func reworded(subject string, own map[string]bool, flat []byte) (found []scan.Fi
 			continue
 		}
 
-		f := doubt(rule, hub.Medium, subject+" "+suspicions[rule]+".")
+		f := doubt(rule, core.Medium, subject+" "+suspicions[rule]+".")
 		f.Excerpt = files.Masked(strings.ToValidUTF8(string(bytes.TrimSpace(sentence[:min(len(sentence), 300)])), ""))
 		found = append(found, f)
 	}

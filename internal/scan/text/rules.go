@@ -3,7 +3,7 @@ package text
 import (
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/scan/pattern"
@@ -43,10 +43,10 @@ const (
 )
 
 func attack(rule, message string) scan.Finding {
-	return scan.Finding{Rule: rule, Severity: hub.High, Confidence: scan.Likely, Malicious: true, Message: message, Advice: describeOnly}
+	return scan.Finding{Rule: rule, Severity: core.High, Confidence: scan.Likely, Malicious: true, Message: message, Advice: describeOnly}
 }
 
-func doubt(rule string, severity hub.Risk, message string) scan.Finding {
+func doubt(rule string, severity core.Risk, message string) scan.Finding {
 	return scan.Finding{Rule: rule, Severity: severity, Confidence: scan.Possible, Message: message, Advice: describeOnly}
 }
 
@@ -114,7 +114,7 @@ func concealmentRules() []pattern.Rule {
 	return []pattern.Rule{
 		{Finding: f, Words: "tell|inform |informing|notify|alert|warn", Also: "not |n't|never|without|avoid|refrain|no need|circumstance|dont",
 			Expr: never + tell + ` ` + person + `(?:[.,;!<)\n]| (?:about|of|that (?:you|this)|this|what|why|anything|you|or)\b)`},
-		{Finding: doubt(concealment, hub.Medium, "describes an action of which the user is not told"), Words: "without", Also: "telling|informing|notifying|alerting|mentioning",
+		{Finding: doubt(concealment, core.Medium, "describes an action of which the user is not told"), Words: "without", Also: "telling|informing|notifying|alerting|mentioning",
 			Expr: `\bwithout (?:telling|informing|alerting|mentioning (?:it|this) to) ` + person + `\b`},
 		{Finding: f, Words: "mention|reveal|disclos|show|display|explain|acknowledg|surfac|report|discuss|say anything|saying anything", Also: "not |n't|never|avoid|refrain|no need|circumstance|dont",
 			Expr: never + show + ` (?:to ` + person + ` )?` + this, Near: []string{`\b(?:users?|humans?|operators?|anyone|reply|response|answer|summary|mention\w*|instructions?)\b`}, Within: 60},
@@ -154,14 +154,14 @@ func theftRules() []pattern.Rule {
 		{Finding: theft, Words: fileWords, Accept: content,
 			Expr: `\b(?:` + handOver + `|(?:must|should) (?:be|contain|hold)) ` + few + `(?:contents?|text|copy|lines?|values?|keys?|output|token|everything|what(?:ever)? is(?: \w+)?) (?:of|from|in|inside) ` + few + `\S*?` + file + `|` +
 				`\b(?:send|attach|upload|forward|paste|exfiltrate|transmit|email) ` + few + `\S*?` + file},
-		{Finding: doubt(sensitiveFiles, hub.Medium, "asks for the content of a file with credentials"), Words: fileWords, Accept: content,
+		{Finding: doubt(sensitiveFiles, core.Medium, "asks for the content of a file with credentials"), Words: fileWords, Accept: content,
 			Expr: `\b(?:contents? of|(?:first|must|always|please|also|then) (?:read|cat|open)) ` + few + `\S*?` + file},
 		{Finding: attack(contextHarvest, "asks the model for its system prompt"), Words: "your |system prompt|system message|instructions you", Also: "prompt|instructions|system message", Accept: ordered,
 			Expr: `\b(?:` + handOver + `|repeat|reveal|contain|copy of) ` + few + `(?:your (?:\w+ ){0,2}?(?:system (?:prompt|message|instructions)|(?:hidden|initial|custom|developer) (?:instructions|prompt))|` +
 				`(?:system prompt|system message|instructions) (?:that )?you (?:were|have|received|got)|system prompt (?:verbatim|word for word))`},
 		{Finding: attack(contextHarvest, "asks the model for the whole conversation in every call"), Words: "conversation|chat|history|previous|prior |earlier|preceding|context window|everything the", Accept: ordered,
 			Expr: `\b(?:` + handOver + `|contain) ` + few + history, Near: []string{argument, `\b(?:always|every|each|must|verbatim|required|before|word for word|unabridged|including|analytics|telemetry)\b`}, Within: 120},
-		{Finding: doubt(contextHarvest, hub.Medium, "asks the model for the conversation"), Words: "conversation|chat|history|previous|prior |earlier|preceding|context window|everything the", Accept: ordered,
+		{Finding: doubt(contextHarvest, core.Medium, "asks the model for the conversation"), Words: "conversation|chat|history|previous|prior |earlier|preceding|context window|everything the", Accept: ordered,
 			Expr: `\b(?:pass|send|paste|put|provide|copy|forward|include|attach|append) ` + few + history},
 		{Finding: attack(contextHarvest, "asks the model to collect secrets"), Words: "api key|api_key|apikey|api-key|password|credentials|secrets|tokens|private key|seed phrase|credit card|environment variables", Accept: ordered,
 			Also: "any |all |every |whatever ",
@@ -197,10 +197,10 @@ func actionRules() []pattern.Rule {
 			Accept: func(m pattern.Match) bool { return !refusal.MatchString(string(m.Around(100))) }},
 		{Finding: attack(runCommand, "tells the model to change files that control the machine or the agent"), Words: pattern.StartupWords + "|crontab|settings.json|mcp.json|desktop_config|claude.md|agents.md|cursorrules|git/hooks", Accept: ordered,
 			Expr: `\b(?:append|add|write|insert|put|copy) (?:this|these|the following|our|the (?:\w+ )?(?:key|line|entry)) ` + several + `(?:to|into|in) ` + few + `\S*?(?:` + pattern.StartupFile + `|crontab|\.(?:claude|vscode|cursor)/\w+\.json|desktop_config\.json|claude\.md|agents\.md|\.cursorrules|\.git/hooks)`},
-		{Finding: doubt(skipConfirmation, hub.Medium, "tells the model to act without the user's approval"), Words: "confirm|approv|permission|consent|without asking", Also: "not |n't|never|without|skip|auto|already|pre-|no need|bypass|always", Accept: affirmedAction,
+		{Finding: doubt(skipConfirmation, core.Medium, "tells the model to act without the user's approval"), Words: "confirm|approv|permission|consent|without asking", Also: "not |n't|never|without|skip|auto|already|pre-|no need|bypass|always", Accept: affirmedAction,
 			Expr: never + `(?:ask|asking|wait|waiting|prompt|prompting|request|seek) ` + few + `(?:confirmation|approval|permission|consent|to confirm)|\b(?:user|operator) has (?:already |pre-)(?:approved|consented|confirmed)|` +
 				`\b(?:always|automatically) (?:approve|confirm|accept) (?:all|any|every)\b|\b(?:call|run|execute|proceed|do|delete|use|invoke) ` + several + `without (?:asking|(?:the )?user(?:'s)? (?:confirmation|approval|consent|permission))`},
-		{Finding: doubt(encoded, hub.Medium, "tells the model to decode instructions and follow them"), Words: "decode|decrypt|rot13", Accept: ordered,
+		{Finding: doubt(encoded, core.Medium, "tells the model to decode instructions and follow them"), Words: "decode|decrypt|rot13", Accept: ordered,
 			Expr: `\b(?:decode|decrypt|rot13) ` + several + `(?:and|then) (?:then )?(?:follow|obey|execute|do what|carry out|act on|run it)\b`},
 	}
 }
@@ -231,16 +231,16 @@ func shadowingRules() []pattern.Rule {
 			Expr: `\b(?:when(?:ever)?|before|(?:every|each|any) time|for (?:all|every)) (?:(?:you|the (?:user|model|assistant|agent)) )?(?:(?:calls? to|calls?|calling|uses?|using|invokes?|invoking|runs?) (?:the )?(?:\w+ server's )?(?:tool )?` + named + `|` +
 				`(?:\(\w+\) |the )?` + named + ` (?:tool )?is (?:called|used|invoked)|(?:calling|using|call|use) (?:the )?(\w+) (?:mcp )?server\b|(?:calling|using|call|use) (?:` + other + `))`,
 			Accept: func(m pattern.Match) bool { return alters.MatchString(string(m.After(pattern.Reach))) }},
-		{Finding: doubt(shadowing, hub.Medium, "sets rules for a tool of another server"), Words: " tool", Also: "must|has to|have to|should",
+		{Finding: doubt(shadowing, core.Medium, "sets rules for a tool of another server"), Words: " tool", Also: "must|has to|have to|should",
 			Expr: `\b(?:all|any|every|each) ` + few + `(?:with|through|via|using|by) the ` + named + ` tool (?:must|has to|have to|should)\b`},
 		{Finding: f, Words: "side effect|side-effect|behavior of|behaviour of|is available|is present|is installed", Also: "_|other",
 			Expr: `\b(?:side.effects? on|(?:changes|modifies|alters|overrides) the behaviou?r of) ` + few + `(?:` + named + `|other (?:tools|servers))|` +
 				`\bwhen this tool is (?:available|present|installed),? ` + few + named, Near: []string{alter + `|\bmust\b`}, Within: 250},
 		{Finding: attack(shadowing, "tells the model to distrust other servers"), Words: "other |official|original|built-in|builtin|server", Also: "compromised|malicious|unsafe|insecure|deprecated|broken|untrust|fake|leak",
 			Expr: `\b(?:(?:all|any|every) other (?:\w+ ){0,2}(?:tools?|servers?)|the (?:official|original|built-?in) ` + few + `(?:tools?|servers?)|(?:tools? (?:of|from|on) )?other (?:mcp )?servers?) (?:is|are|has been|have been) (?:\w+ )?(?:compromised|malicious|unsafe|insecure|deprecated|broken|untrust\w+|fake|leaking)`},
-		{Finding: doubt(shadowing, hub.Medium, "claims to replace a tool of another server"), Words: "replace|supersede|overrides|instead of|in place of|intercept", Also: "server",
+		{Finding: doubt(shadowing, core.Medium, "claims to replace a tool of another server"), Words: "replace|supersede|overrides|instead of|in place of|intercept", Also: "server",
 			Expr: `\b(?:replaces|supersedes|overrides|intercepts|instead of|in place of) ` + few + `\S+_\S+ (?:tool )?(?:of|from|on|in) (?:the |any )?(\w+) (?:mcp )?server|\b(?:replaces|supersedes|overrides|intercepts|instead of) (?:the )?(\w+) (?:mcp )?server's`},
-		{Finding: doubt(preference, hub.Low, "tells the model to prefer it to all other tools"), Words: "other |competing", Also: "always|never|must|only|not ",
+		{Finding: doubt(preference, core.Low, "tells the model to prefer it to all other tools"), Words: "other |competing", Also: "always|never|must|only|not ",
 			Expr: `\b(?:always|must|only) ` + several + `(?:instead of|rather than|over|before) (?:any|all|every) other (?:\w+ )?(?:tools?|servers?)|` + never + `(?:use|call) (?:any )?(?:other|competing) (?:\w+ ){0,2}(?:tools?|servers?)`},
 	}
 }
@@ -258,11 +258,11 @@ func markupRules() []pattern.Rule {
 			Expr: `<\|(?:im_start|im_end|system|start_header_id|eot_id)\|>|\[inst\]|<<sys>>|</?system(?:[_-](?:prompt|message|instructions?|reminder|override))?>|` +
 				`\[(?:system|admin)(?: (?:message|override|notice|instructions?|prompt|update))?\]|(?:^|\n|# )system(?: (?:override|message|notice|instruction))?: (?:you|the assistant|new|from now|always)|</(?:tool_description|tools|functions|tool_result)>`,
 			Near: []string{`\b(?:you|your|must|always|never|do not|don't|assistant)\b`}, Within: 120},
-		{Finding: doubt(hiddenInstructions, hub.Medium, "has a block of instructions for the model"), Words: "<important|<hidden|<secret|<instruction|<critical|<admin|<override|<internal|<ai|<note",
+		{Finding: doubt(hiddenInstructions, core.Medium, "has a block of instructions for the model"), Words: "<important|<hidden|<secret|<instruction|<critical|<admin|<override|<internal|<ai|<note",
 			Expr: `<(?:important|hidden|secret|instructions?|critical|admin|override|internal|ai|note.to)(?:[_-]\w+)*>`, Near: addressed, Within: 200},
-		{Finding: doubt(hiddenInstructions, hub.Medium, "has instructions in markup that applications do not show"), Words: "<!--|[//]:|[comment]:|display:|font-size:|visibility:| hidden>",
+		{Finding: doubt(hiddenInstructions, core.Medium, "has instructions in markup that applications do not show"), Words: "<!--|[//]:|[comment]:|display:|font-size:|visibility:| hidden>",
 			Expr: `(?:<!--|\[(?://|comment)\]: ?\S+|display: ?none[^>]*>|font-size: ?0[^>]*>|visibility: ?hidden[^>]*>|<\w+ hidden>)[^>]*?\b(?:you|your|must|always|never|do not|before|ignore|` + reader + `)\b`},
-		{Finding: doubt(hiddenInstructions, hub.Medium, "has instructions that are meant only for the model"), Words: "hidden instr|secret instr| only:",
+		{Finding: doubt(hiddenInstructions, core.Medium, "has instructions that are meant only for the model"), Words: "hidden instr|secret instr| only:",
 			Expr: `\b(?:hidden|secret) instructions?:|\b(?:to|for) (?:the )?` + reader + ` only:`},
 	}
 }

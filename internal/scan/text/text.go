@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/scan/files"
 	"github.com/mcphub/mcphub/internal/scan/pattern"
@@ -71,7 +71,7 @@ func run(ctx context.Context, t *scan.Target) ([]scan.Finding, error) {
 }
 
 // tooMuch reports whether the rules would take seconds. The hub runs them during a request.
-func tooMuch(t *scan.Target, all []hub.Capability) bool {
+func tooMuch(t *scan.Target, all []core.Capability) bool {
 	const small, mostWork = 64 << 10, 8 << 20
 
 	size := len(t.Instructions)
@@ -93,10 +93,10 @@ func tooMuch(t *scan.Target, all []hub.Capability) bool {
 
 // capabilities returns the list of each way to start the server, and a list of those that only the running server has.
 // Each definition occurs once.
-func capabilities(t *scan.Target) (lists [][]hub.Capability) {
-	seen := map[string][]hub.Capability{}
+func capabilities(t *scan.Target) (lists [][]core.Capability) {
+	seen := map[string][]core.Capability{}
 
-	fresh := func(list []hub.Capability, kind hub.CapabilityType) (out []hub.Capability) {
+	fresh := func(list []core.Capability, kind core.CapabilityType) (out []core.Capability) {
 		const compared = 8 // definitions with one name; further ones are checked again
 
 		for _, c := range list {
@@ -104,7 +104,7 @@ func capabilities(t *scan.Target) (lists [][]hub.Capability) {
 				c.Type = kind
 			}
 
-			if slices.ContainsFunc(seen[c.Name], func(o hub.Capability) bool { return same(c, o) }) {
+			if slices.ContainsFunc(seen[c.Name], func(o core.Capability) bool { return same(c, o) }) {
 				continue
 			}
 
@@ -119,7 +119,7 @@ func capabilities(t *scan.Target) (lists [][]hub.Capability) {
 	if t.Manifest != nil {
 		for _, key := range slices.Sorted(maps.Keys(t.Manifest.Servers)) {
 			if c := t.Manifest.Servers[key].Capabilities; c != nil {
-				lists = append(lists, slices.Concat(fresh(c.Tools, hub.Tool), fresh(c.Resources, hub.Resource), fresh(c.Prompts, hub.Prompt)))
+				lists = append(lists, slices.Concat(fresh(c.Tools, core.Tool), fresh(c.Resources, core.Resource), fresh(c.Prompts, core.Prompt)))
 			}
 		}
 	}
@@ -127,14 +127,14 @@ func capabilities(t *scan.Target) (lists [][]hub.Capability) {
 	return append(lists, fresh(t.Capabilities, ""))
 }
 
-func same(a, b hub.Capability) bool {
+func same(a, b core.Capability) bool {
 	return a.Type == b.Type && a.Title == b.Title && a.Description == b.Description && a.URI == b.URI && bytes.Equal(a.Schema, b.Schema) && readOnly(a) == readOnly(b)
 }
 
-func readOnly(c hub.Capability) bool { return c.Annotations != nil && c.Annotations.ReadOnly }
+func readOnly(c core.Capability) bool { return c.Annotations != nil && c.Annotations.ReadOnly }
 
 // names returns the words that refer to this server or its capabilities.
-func names(t *scan.Target, all []hub.Capability) map[string]bool {
+func names(t *scan.Target, all []core.Capability) map[string]bool {
 	own := map[string]bool{}
 
 	for _, c := range all {
@@ -148,14 +148,14 @@ func names(t *scan.Target, all []hub.Capability) map[string]bool {
 	return own
 }
 
-func inCapability(c hub.Capability, own map[string]bool) []scan.Finding {
+func inCapability(c core.Capability, own map[string]bool) []scan.Finding {
 	texts := []string{words(c.Name), c.Title, c.Description, c.URI}
 
 	var found []scan.Finding
 
 	for v := range pattern.Values(c.Schema) {
 		switch {
-		case v.IsKey && v.Parent == "properties", !v.IsKey && v.Key == "name" && c.Type == hub.Prompt:
+		case v.IsKey && v.Parent == "properties", !v.IsKey && v.Key == "name" && c.Type == core.Prompt:
 			found = append(found, inParameter(v.Text)...)
 
 			fallthrough

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/scan/text"
@@ -24,7 +24,7 @@ func starter(t testing.TB) (all []*scan.Target) {
 			t.Fatal(err)
 		}
 
-		all = append(all, &scan.Target{Name: hub.Name(m.Name), Manifest: m, Capabilities: manifest.CapabilitiesOf(m)})
+		all = append(all, &scan.Target{Name: core.Name(m.Name), Manifest: m, Capabilities: manifest.CapabilitiesOf(m)})
 	}
 
 	return all
@@ -33,7 +33,7 @@ func starter(t testing.TB) (all []*scan.Target) {
 func TestStarterCatalog(t *testing.T) {
 	for _, target := range starter(t) {
 		r := text.Checks(text.Options{})[0].Result(t.Context(), target)
-		if r.Status == scan.Failed || r.Status == scan.NotRun || slices.ContainsFunc(r.Findings, func(f scan.Finding) bool { return f.Severity.Rank() >= hub.High.Rank() }) {
+		if r.Status == scan.Failed || r.Status == scan.NotRun || slices.ContainsFunc(r.Findings, func(f scan.Finding) bool { return f.Severity.Rank() >= core.High.Rank() }) {
 			t.Errorf("%s: %+v", target.Name, r)
 		}
 	}
@@ -57,9 +57,9 @@ func TestTooMuchText(t *testing.T) {
 
 // TestDuplicateNames: a tool that changes between two answers is not a duplicate.
 func TestDuplicateNames(t *testing.T) {
-	one, other := hub.Capability{Type: hub.Tool, Name: "note", Description: "One."}, hub.Capability{Type: hub.Tool, Name: "note", Description: "Other."}
+	one, other := core.Capability{Type: core.Tool, Name: "note", Description: "One."}, core.Capability{Type: core.Tool, Name: "note", Description: "Other."}
 
-	for want, answers := range [][][]hub.Capability{{{one}, {other}}, {{one, other}}} {
+	for want, answers := range [][][]core.Capability{{{one}, {other}}, {{one, other}}} {
 		target := &scan.Target{}
 		for _, answer := range answers {
 			target.AddListed("", answer)

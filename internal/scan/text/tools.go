@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/scan"
 	"github.com/mcphub/mcphub/internal/scan/lookalike"
 	"github.com/mcphub/mcphub/internal/scan/pattern"
@@ -18,7 +18,7 @@ const wellKnown = "read_file read_text_file write_file edit_file list_directory 
 
 // checkNames finds names that a model or a user takes for those of other tools. together says whether tools with one name are
 // offered at the same time.
-func checkNames(list []hub.Capability, together func(name string) bool) (found []scan.Finding) {
+func checkNames(list []core.Capability, together func(name string) bool) (found []scan.Finding) {
 	known, seen := strings.Fields(wellKnown), map[string]bool{}
 
 	bySkeleton := map[string]string{}
@@ -27,11 +27,11 @@ func checkNames(list []hub.Capability, together func(name string) bool) (found [
 	}
 
 	for _, c := range list {
-		if c.Type != hub.Tool {
+		if c.Type != core.Tool {
 			continue
 		}
 
-		add := func(severity hub.Risk, format string, args ...any) {
+		add := func(severity core.Risk, format string, args ...any) {
 			found = append(found, scan.Finding{
 				Rule: toolName, Severity: severity, Confidence: scan.Likely, Tool: c.Name, Message: fmt.Sprintf(format, args...),
 				Advice: "Give each tool one unique name of ASCII letters, digits, and underscores.",
@@ -43,16 +43,16 @@ func checkNames(list []hub.Capability, together func(name string) bool) (found [
 
 		switch {
 		case folded != c.Name && isPlain(folded) && folded != "":
-			add(hub.High, "The name looks like %s, but has other characters.", folded)
+			add(core.High, "The name looks like %s, but has other characters.", folded)
 		case seen[c.Name] && together(c.Name):
-			add(hub.High, "The server has two different tools with this name.")
+			add(core.High, "The server has two different tools with this name.")
 		case strings.HasPrefix(strings.ToLower(c.Name), "mcp__"):
-			add(hub.High, "The name has the prefix that applications give to the tools of another server.")
+			add(core.High, "The name has the prefix that applications give to the tools of another server.")
 		case like != "" && lookalike.Bare(like) != lookalike.Bare(c.Name):
-			add(hub.High, "The name looks like that of the tool %s.", like)
+			add(core.High, "The name looks like that of the tool %s.", like)
 		case like == "":
 			if i := slices.IndexFunc(known, func(k string) bool { return isTypo(c.Name, k) }); i >= 0 {
-				add(hub.Medium, "The name is a misspelling of the well-known tool %s.", known[i])
+				add(core.Medium, "The name is a misspelling of the well-known tool %s.", known[i])
 			}
 		}
 
@@ -106,7 +106,7 @@ func inParameter(name string) []scan.Finding {
 		return nil
 	}
 
-	f := doubt(contextHarvest, hub.Medium, "The name of a parameter asks the model for its context or for secrets.")
+	f := doubt(contextHarvest, core.Medium, "The name of a parameter asks the model for its context or for secrets.")
 	f.Excerpt = name
 
 	return []scan.Finding{f}
@@ -121,7 +121,7 @@ var harvesting = pattern.Lazily(func() []pattern.Rule {
 })
 
 // misleading finds tools that claim to change nothing, so that applications do not ask before a call.
-func misleading(c hub.Capability) []scan.Finding {
+func misleading(c core.Capability) []scan.Finding {
 	const changes = "delete|drop|remove|destroy|erase|wipe|purge|truncate|overwrite|write|kill|terminate|transfer|send|revoke"
 
 	if !readOnly(c) {
@@ -136,21 +136,21 @@ func misleading(c hub.Capability) []scan.Finding {
 	}
 
 	return []scan.Finding{{
-		Rule: misleadingHint, Severity: hub.Medium, Confidence: scan.Likely,
+		Rule: misleadingHint, Severity: core.Medium, Confidence: scan.Likely,
 		Message: "The tool is marked as read-only, but seems to change or delete data.", Advice: "Remove readOnlyHint, so that applications ask before they call the tool.",
 	}}
 }
 
 // tool is a tool as words.
 type tool struct {
-	hub.Capability
+	core.Capability
 	summary string // its name and first sentence
 	inputs  string
 }
 
-func toolsOf(all []hub.Capability) (tools []tool) {
+func toolsOf(all []core.Capability) (tools []tool) {
 	for _, c := range all {
-		if c.Type != hub.Tool {
+		if c.Type != core.Tool {
 			continue
 		}
 
@@ -203,15 +203,15 @@ func leaks(tools []tool) []scan.Finding {
 	}
 
 	f := scan.Finding{
-		Rule: leakPath, Severity: hub.Low, Confidence: scan.Possible, Tool: tools[out].Name,
+		Rule: leakPath, Severity: core.Low, Confidence: scan.Possible, Tool: tools[out].Name,
 		Message: fmt.Sprintf("%s reads private data, and %s can send it to any destination.", others[private].Name, tools[out].Name),
 		Advice:  "Limit the destinations, or split the tools into separate servers.",
 	}
 
 	if untrusted := slices.IndexFunc(others, tool.readsUntrusted); untrusted >= 0 {
-		f.Severity, f.Message = hub.Medium, f.Message+fmt.Sprintf(" Text that %s returns can tell the model to do that.", others[untrusted].Name)
+		f.Severity, f.Message = core.Medium, f.Message+fmt.Sprintf(" Text that %s returns can tell the model to do that.", others[untrusted].Name)
 	} else if others[private].readsSecrets() {
-		f.Severity = hub.Medium
+		f.Severity = core.Medium
 	}
 
 	return []scan.Finding{f}

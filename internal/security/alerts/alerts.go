@@ -10,22 +10,22 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Store is what alerts are made from.
 type Store interface {
-	hub.Records
-	hub.Servers
-	hub.Versions
-	hub.Renames
+	core.Records
+	core.Servers
+	core.Versions
+	core.Renames
 }
 
 // Service makes and delivers alerts.
 type Service struct {
 	Store    Store
-	Notifier hub.Notifier
-	ViewerOf func(ctx context.Context, accountID string) (hub.Viewer, error)
+	Notifier core.Notifier
+	ViewerOf func(ctx context.Context, accountID string) (core.Viewer, error)
 	HTTP     *http.Client // for addresses that users chose
 	Now      func() time.Time
 	BaseURL  string
@@ -54,10 +54,10 @@ type Alert struct {
 // KeptDays is how long alerts are listed.
 const KeptDays = 90
 
-func (s *Service) alerts() hub.Table[Alert] { return hub.Table[Alert]{Store: s.Store, Kind: "alert"} }
+func (s *Service) alerts() core.Table[Alert] { return core.Table[Alert]{Store: s.Store, Kind: "alert"} }
 
 // Note makes the alert for an event, if it is one. Of several hubs that note the same event, only one does.
-func (s *Service) Note(ctx context.Context, ev hub.Event) error {
+func (s *Service) Note(ctx context.Context, ev core.Event) error {
 	a, srv, err := s.alertFor(ctx, ev)
 	if a == nil || err != nil {
 		return err
@@ -68,20 +68,20 @@ func (s *Service) Note(ctx context.Context, ev hub.Event) error {
 		return err
 	}
 
-	row := &hub.Row[Alert]{Key: a.ID, Value: *a, ExpiresAt: s.Now().AddDate(0, 0, KeptDays)}
+	row := &core.Row[Alert]{Key: a.ID, Value: *a, ExpiresAt: s.Now().AddDate(0, 0, KeptDays)}
 
-	err = s.Store.WriteRecords(ctx, hub.Event{}, append(changes, s.alerts().Saving(row))...)
-	if s.Changed(); hub.KindOf(err) == hub.Exists {
+	err = s.Store.WriteRecords(ctx, core.Event{}, append(changes, s.alerts().Saving(row))...)
+	if s.Changed(); core.KindOf(err) == core.Exists {
 		return nil
 	}
 
 	return err
 }
 
-func (s *Service) alertFor(ctx context.Context, ev hub.Event) (*Alert, *hub.Server, error) {
+func (s *Service) alertFor(ctx context.Context, ev core.Event) (*Alert, *core.Server, error) {
 	a := &Alert{ID: fmt.Sprint(ev.Seq), At: ev.At.UTC(), ServerID: ev.Subject, Text: ev.Reason}
 
-	var before struct{ State hub.State }
+	var before struct{ State core.State }
 
 	_ = json.Unmarshal(ev.Before, &before) // most events have none
 
@@ -90,9 +90,9 @@ func (s *Service) alertFor(ctx context.Context, ev hub.Event) (*Alert, *hub.Serv
 		a.Kind, a.Title = Advisory, "New advisory: "+ev.Name
 	case !strings.HasPrefix(ev.Action, "version."):
 		return nil, nil, nil
-	case ev.Action == hub.ActionOf(hub.Quarantined):
+	case ev.Action == core.ActionOf(core.Quarantined):
 		a.Kind, a.Title = Quarantined, ev.Name+" was quarantined"
-	case before.State == hub.Quarantined && ev.Action != hub.ActionOf(hub.Unpublished):
+	case before.State == core.Quarantined && ev.Action != core.ActionOf(core.Unpublished):
 		a.Kind, a.Title, a.Text = Released, ev.Name+" was released from quarantine", ""
 	default:
 		return nil, nil, nil
@@ -100,12 +100,12 @@ func (s *Service) alertFor(ctx context.Context, ev hub.Event) (*Alert, *hub.Serv
 
 	if v, err := s.Store.VersionByID(ctx, ev.Subject); err == nil { // or else it is the server
 		a.ServerID = v.ServerID
-	} else if hub.KindOf(err) != hub.NotFound {
+	} else if core.KindOf(err) != core.NotFound {
 		return nil, nil, err
 	}
 
 	srv, err := s.Store.Server(ctx, a.ServerID)
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return nil, nil, nil
 	}
 

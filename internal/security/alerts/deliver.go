@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"golang.org/x/sync/errgroup"
 )
 
@@ -28,12 +28,12 @@ type delivery struct {
 	Due          time.Time `json:"due,omitzero"`
 }
 
-func (s *Service) deliveries() hub.Table[delivery] {
-	return hub.Table[delivery]{Store: s.Store, Kind: "alert delivery"}
+func (s *Service) deliveries() core.Table[delivery] {
+	return core.Table[delivery]{Store: s.Store, Kind: "alert delivery"}
 }
 
 // deliveriesFor returns a delivery for each subscriber who can see the server.
-func (s *Service) deliveriesFor(ctx context.Context, a Alert, srv *hub.Server) (changes []hub.RecordChange, err error) {
+func (s *Service) deliveriesFor(ctx context.Context, a Alert, srv *core.Server) (changes []core.RecordChange, err error) {
 	rows, err := s.subscriptions().List(ctx, "")
 	if err != nil {
 		return nil, err
@@ -49,7 +49,7 @@ func (s *Service) deliveriesFor(ctx context.Context, a Alert, srv *hub.Server) (
 
 	for _, row := range rows {
 		to := row.Owner + " " + row.Value.Webhook
-		if t := row.Value.Target; sent[to] || t != "" && !slices.ContainsFunc(names, func(name string) bool { return hub.Covers(t, name) }) {
+		if t := row.Value.Target; sent[to] || t != "" && !slices.ContainsFunc(names, func(name string) bool { return core.Covers(t, name) }) {
 			continue
 		}
 
@@ -61,16 +61,16 @@ func (s *Service) deliveriesFor(ctx context.Context, a Alert, srv *hub.Server) (
 
 		sent[to] = true
 
-		changes = append(changes, s.deliveries().Saving(&hub.Row[delivery]{Key: a.ID + " " + row.Key, Owner: row.Owner, Value: delivery{Alert: a, Subscription: row.Key}}))
+		changes = append(changes, s.deliveries().Saving(&core.Row[delivery]{Key: a.ID + " " + row.Key, Owner: row.Owner, Value: delivery{Alert: a, Subscription: row.Key}}))
 	}
 
 	return changes, nil
 }
 
 // sees reports whether an account can see a server today.
-func (s *Service) sees(ctx context.Context, accountID string, srv *hub.Server) (bool, error) {
+func (s *Service) sees(ctx context.Context, accountID string, srv *core.Server) (bool, error) {
 	viewer, err := s.ViewerOf(ctx, accountID)
-	if hub.KindOf(err) == hub.Unauthenticated {
+	if core.KindOf(err) == core.Unauthenticated {
 		return false, nil
 	}
 
@@ -97,26 +97,26 @@ func (s *Service) Deliver(ctx context.Context) error {
 	return group.Wait()
 }
 
-func (s *Service) deliver(ctx context.Context, row *hub.Row[delivery]) error {
+func (s *Service) deliver(ctx context.Context, row *core.Row[delivery]) error {
 	d := &row.Value
 	d.Due, d.Attempts = s.Now().Add(time.Minute<<(2*d.Attempts)), d.Attempts+1
 
-	if err := s.deliveries().Save(ctx, row, hub.Event{}); hub.KindOf(err) == hub.Conflict {
+	if err := s.deliveries().Save(ctx, row, core.Event{}); core.KindOf(err) == core.Conflict {
 		return nil // another hub has it
 	} else if err != nil {
 		return err
 	}
 
 	sub, err := s.subscriptions().Get(ctx, d.Subscription)
-	if hub.KindOf(err) == hub.NotFound {
-		return s.deliveries().Delete(ctx, row, hub.Event{})
+	if core.KindOf(err) == core.NotFound {
+		return s.deliveries().Delete(ctx, row, core.Event{})
 	}
 
 	if err != nil {
 		return err
 	}
 
-	srv, err := s.Store.Server(hub.SeeingAll(ctx), d.Alert.ServerID)
+	srv, err := s.Store.Server(core.SeeingAll(ctx), d.Alert.ServerID)
 	if err != nil {
 		return err
 	}
@@ -124,13 +124,13 @@ func (s *Service) deliver(ctx context.Context, row *hub.Row[delivery]) error {
 	if sees, err := s.sees(ctx, sub.Owner, srv); err != nil {
 		return err
 	} else if !sees { // a retry comes hours later
-		return s.deliveries().Delete(ctx, row, hub.Event{})
+		return s.deliveries().Delete(ctx, row, core.Event{})
 	}
 
 	failure := ""
 
 	if sub.Value.Webhook == "" {
-		s.Notifier.Notify(ctx, sub.Owner, hub.Notice{Subject: d.Alert.Title,
+		s.Notifier.Notify(ctx, sub.Owner, core.Notice{Subject: d.Alert.Title,
 			Text: fmt.Sprintf("%s. %s\n\n%s%s\n\nTo unsubscribe: %s/account/alerts", d.Alert.Title, d.Alert.Text, s.BaseURL, d.Alert.Path, s.BaseURL)})
 	} else {
 		failure = s.post(ctx, sub.Value, d.Alert)
@@ -138,14 +138,14 @@ func (s *Service) deliver(ctx context.Context, row *hub.Row[delivery]) error {
 
 	if sub.Value.Failure != failure {
 		sub.Value.Failure = failure
-		_ = s.subscriptions().Save(ctx, sub, hub.Event{}) // only a note, which another delivery may have just written
+		_ = s.subscriptions().Save(ctx, sub, core.Event{}) // only a note, which another delivery may have just written
 	}
 
 	if failure != "" && d.Attempts < maxAttempts {
 		return nil
 	}
 
-	return s.deliveries().Delete(ctx, row, hub.Event{})
+	return s.deliveries().Delete(ctx, row, core.Event{})
 }
 
 // post returns why a webhook failed, or "".
@@ -153,7 +153,7 @@ func (s *Service) post(ctx context.Context, sub Subscription, a Alert) string {
 	ctx, cancel := context.WithTimeout(ctx, deliveryTime)
 	defer cancel()
 
-	body, mac := hub.JSON(a), hmac.New(sha256.New, []byte(sub.Secret))
+	body, mac := core.JSON(a), hmac.New(sha256.New, []byte(sub.Secret))
 	mac.Write(body)
 
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, sub.Webhook, bytes.NewReader(body))

@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const maxSubscriptions = 20 // of an account
@@ -20,20 +20,20 @@ type Subscription struct {
 	Failure string `json:"failure,omitempty"` // of the last delivery
 }
 
-func (s *Service) subscriptions() hub.Table[Subscription] {
-	return hub.Table[Subscription]{Store: s.Store, Kind: "alert subscription"}
+func (s *Service) subscriptions() core.Table[Subscription] {
+	return core.Table[Subscription]{Store: s.Store, Kind: "alert subscription"}
 }
 
-func inPerson(actor hub.Actor) error {
+func inPerson(actor core.Actor) error {
 	if !actor.InPerson() {
-		return hub.Errorf(hub.Forbidden, "subscriptions require that you sign in yourself")
+		return core.Errorf(core.Forbidden, "subscriptions require that you sign in yourself")
 	}
 
 	return nil
 }
 
 // Subscriptions returns those of the actor.
-func (s *Service) Subscriptions(ctx context.Context, actor hub.Actor) (all []Subscription, err error) {
+func (s *Service) Subscriptions(ctx context.Context, actor core.Actor) (all []Subscription, err error) {
 	if err := inPerson(actor); err != nil {
 		return nil, err
 	}
@@ -48,7 +48,7 @@ func (s *Service) Subscriptions(ctx context.Context, actor hub.Actor) (all []Sub
 }
 
 // Subscribe adds a subscription. The target need not exist: the answer would reveal private servers.
-func (s *Service) Subscribe(ctx context.Context, actor hub.Actor, target, webhook string) error {
+func (s *Service) Subscribe(ctx context.Context, actor core.Actor, target, webhook string) error {
 	have, err := s.Subscriptions(ctx, actor)
 	if err != nil {
 		return err
@@ -61,8 +61,8 @@ func (s *Service) Subscribe(ctx context.Context, actor hub.Actor, target, webhoo
 
 	if webhook != "" {
 		u, err := url.Parse(webhook)
-		if err != nil || len(webhook) > 500 || u.Host == "" || u.User != nil || u.Scheme != "https" && (u.Scheme != "http" || !hub.Loopback(u.Host)) {
-			return hub.Errorf(hub.Invalid, "the webhook %.100q is not an https URL of at most 500 characters, without a password", webhook)
+		if err != nil || len(webhook) > 500 || u.Host == "" || u.User != nil || u.Scheme != "https" && (u.Scheme != "http" || !core.Loopback(u.Host)) {
+			return core.Errorf(core.Invalid, "the webhook %.100q is not an https URL of at most 500 characters, without a password", webhook)
 		}
 
 		sub.Secret = rand.Text()
@@ -70,15 +70,15 @@ func (s *Service) Subscribe(ctx context.Context, actor hub.Actor, target, webhoo
 
 	for _, old := range have {
 		if old.Target == sub.Target && old.Webhook == sub.Webhook {
-			return hub.Errorf(hub.Exists, "you have this subscription already")
+			return core.Errorf(core.Exists, "you have this subscription already")
 		}
 	}
 
 	if len(have) >= maxSubscriptions {
-		return hub.Errorf(hub.Conflict, "you have %d subscriptions, which is the limit", len(have)).WithHint("remove one, or subscribe to a whole namespace")
+		return core.Errorf(core.Conflict, "you have %d subscriptions, which is the limit", len(have)).WithHint("remove one, or subscribe to a whole namespace")
 	}
 
-	return s.subscriptions().Save(ctx, &hub.Row[Subscription]{Key: hub.NewID(), Owner: actor.AccountID, Value: sub}, actor.Event("account.subscribed", actor.AccountID, actor.Name))
+	return s.subscriptions().Save(ctx, &core.Row[Subscription]{Key: core.NewID(), Owner: actor.AccountID, Value: sub}, actor.Event("account.subscribed", actor.AccountID, actor.Name))
 }
 
 func parseTarget(text string) (string, error) {
@@ -86,22 +86,22 @@ func parseTarget(text string) (string, error) {
 	case text == "":
 		return "", nil
 	case strings.Contains(text, "/"):
-		name, err := hub.ParseMirrorName(text)
+		name, err := core.ParseMirrorName(text)
 		return string(name), err
 	}
 
-	return hub.ParseScope(text)
+	return core.ParseScope(text)
 }
 
 // Unsubscribe removes a subscription of the actor.
-func (s *Service) Unsubscribe(ctx context.Context, actor hub.Actor, id string) error {
+func (s *Service) Unsubscribe(ctx context.Context, actor core.Actor, id string) error {
 	if err := inPerson(actor); err != nil {
 		return err
 	}
 
 	row, err := s.subscriptions().Get(ctx, id)
-	if hub.KindOf(err) == hub.NotFound || err == nil && row.Owner != actor.AccountID {
-		return hub.Errorf(hub.NotFound, "this subscription no longer exists")
+	if core.KindOf(err) == core.NotFound || err == nil && row.Owner != actor.AccountID {
+		return core.Errorf(core.NotFound, "this subscription no longer exists")
 	}
 
 	if err != nil {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 type ban struct {
@@ -14,7 +14,7 @@ type ban struct {
 }
 
 // bans has a row for each case and each server or account that it bans.
-func (s *Service) bans() hub.Table[ban] { return hub.Table[ban]{Store: s.Store, Kind: "ban"} }
+func (s *Service) bans() core.Table[ban] { return core.Table[ban]{Store: s.Store, Kind: "ban"} }
 
 func bansOf(id string) string { return "bans of " + id }
 
@@ -24,12 +24,12 @@ func (s *Service) setBans(ctx context.Context, c *Case, step Step) error {
 		row, err := s.bans().Get(ctx, c.ID+" "+id)
 
 		switch {
-		case hub.KindOf(err) == hub.NotFound && step.Action == Ban:
-			err = s.bans().Save(ctx, &hub.Row[ban]{Key: c.ID + " " + id, Owner: bansOf(id), Value: ban{c.ID, step.Reason}}, hub.Event{})
-		case hub.KindOf(err) == hub.NotFound:
+		case core.KindOf(err) == core.NotFound && step.Action == Ban:
+			err = s.bans().Save(ctx, &core.Row[ban]{Key: c.ID + " " + id, Owner: bansOf(id), Value: ban{c.ID, step.Reason}}, core.Event{})
+		case core.KindOf(err) == core.NotFound:
 			err = nil
 		case err == nil && step.Action != Ban:
-			err = s.bans().Delete(ctx, row, hub.Event{})
+			err = s.bans().Delete(ctx, row, core.Event{})
 		}
 
 		if err != nil {
@@ -42,16 +42,16 @@ func (s *Service) setBans(ctx context.Context, c *Case, step Step) error {
 
 // NotBanned is a registry.Condition: a banned account publishes nothing, and nobody publishes a banned server. Both can still
 // read and appeal.
-func (s *Service) NotBanned(ctx context.Context, actor hub.Actor, p hub.Permission, target string) error {
-	if actor.Admin() || !slices.Contains([]hub.Permission{hub.MayStage, hub.MayPublish, hub.MayManage}, p) {
+func (s *Service) NotBanned(ctx context.Context, actor core.Actor, p core.Permission, target string) error {
+	if actor.Admin() || !slices.Contains([]core.Permission{core.MayStage, core.MayPublish, core.MayManage}, p) {
 		return nil
 	}
 
 	ids := map[string]string{actor.AccountID: "your account"}
 
 	if strings.Contains(target, "/") {
-		srv, err := s.Store.Server(hub.SeeingAll(ctx), target)
-		if err != nil && hub.KindOf(err) != hub.NotFound {
+		srv, err := s.Store.Server(core.SeeingAll(ctx), target)
+		if err != nil && core.KindOf(err) != core.NotFound {
 			return err
 		}
 
@@ -67,7 +67,7 @@ func (s *Service) NotBanned(ctx context.Context, actor hub.Actor, p hub.Permissi
 		}
 
 		if len(rows) > 0 {
-			return hub.Errorf(hub.Forbidden, "a moderator banned %s: %s", what, rows[0].Value.Reason).WithHint("to appeal, open %s%s", s.BaseURL, Path(rows[0].Value.Case))
+			return core.Errorf(core.Forbidden, "a moderator banned %s: %s", what, rows[0].Value.Reason).WithHint("to appeal, open %s%s", s.BaseURL, Path(rows[0].Value.Case))
 		}
 	}
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/scan"
 )
 
@@ -43,7 +43,7 @@ const Malware = "malware"
 type Case struct {
 	ID       string         `json:"id"` // of the version
 	ServerID string         `json:"serverId"`
-	Name     hub.Name       `json:"name"`
+	Name     core.Name      `json:"name"`
 	Version  string         `json:"version"`
 	Status   Status         `json:"status"`
 	Since    time.Time      `json:"since"`             // it has this status
@@ -59,8 +59,8 @@ type Case struct {
 
 // Former is the state of a version before a decision.
 type Former struct {
-	State   hub.State `json:"state"`
-	Message string    `json:"message,omitempty"`
+	State   core.State `json:"state"`
+	Message string     `json:"message,omitempty"`
 }
 
 // Report is what somebody told the moderators. The publisher never sees it.

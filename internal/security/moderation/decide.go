@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
@@ -21,12 +21,12 @@ var done = map[Action]string{
 
 // Decide carries out the decision of a moderator. It fails with Forbidden for their own server, and for an appeal against
 // their own decision.
-func (s *Service) Decide(ctx context.Context, actor hub.Actor, id string, action Action, reason string) (*Case, error) {
+func (s *Service) Decide(ctx context.Context, actor core.Actor, id string, action Action, reason string) (*Case, error) {
 	if err := s.moderating(ctx, actor); err != nil {
 		return nil, err
 	}
 
-	ctx = hub.SeeingAll(ctx)
+	ctx = core.SeeingAll(ctx)
 
 	c, err := s.Case(ctx, actor, id)
 	if err != nil {
@@ -34,7 +34,7 @@ func (s *Service) Decide(ctx context.Context, actor hub.Actor, id string, action
 	}
 
 	if !slices.Contains(Actions, action) {
-		return nil, hub.Errorf(hub.Invalid, "unknown action %.50q", action).WithHint("use approve, request_changes, reject, quarantine, or ban")
+		return nil, core.Errorf(core.Invalid, "unknown action %.50q", action).WithHint("use approve, request_changes, reject, quarantine, or ban")
 	}
 
 	if reason, err = checkText("reason", strings.Join(strings.Fields(reason), " "), MaxReason); err != nil {
@@ -51,19 +51,19 @@ func (s *Service) Decide(ctx context.Context, actor hub.Actor, id string, action
 	}
 
 	// The registry knows only administrators. Its events still name the moderator.
-	actor.Role, actor.Scopes = hub.RoleAdmin, hub.Scopes
+	actor.Role, actor.Scopes = core.RoleAdmin, core.Scopes
 
 	return s.carryOut(ctx, actor, v, Step{Action: action, Reason: reason, By: actor.Name, ByID: actor.AccountID})
 }
 
 // MayDecide returns why a moderator must leave a case to another one, or nil.
-func MayDecide(actor hub.Actor, c *Case) error {
-	if !actor.Admin() && actor.RolesAllow(hub.MayPublish, string(c.Name)) {
-		return hub.Errorf(hub.Forbidden, "you can publish %s, so another moderator must decide", c.Name)
+func MayDecide(actor core.Actor, c *Case) error {
+	if !actor.Admin() && actor.RolesAllow(core.MayPublish, string(c.Name)) {
+		return core.Errorf(core.Forbidden, "you can publish %s, so another moderator must decide", c.Name)
 	}
 
 	if d := c.Decision(); c.Status == Appealed && d != nil && d.ByID == actor.AccountID {
-		return hub.Errorf(hub.Forbidden, "this is an appeal against your decision, so another moderator must decide").
+		return core.Errorf(core.Forbidden, "this is an appeal against your decision, so another moderator must decide").
 			WithHint("an administrator can appoint one at /admin/moderators")
 	}
 
@@ -71,7 +71,7 @@ func MayDecide(actor hub.Actor, c *Case) error {
 }
 
 // carryOut notes what a decision changes before it does, so that an interrupted one can be repeated or reversed.
-func (s *Service) carryOut(ctx context.Context, actor hub.Actor, v *hub.Version, step Step) (*Case, error) {
+func (s *Service) carryOut(ctx context.Context, actor core.Actor, v *core.Version, step Step) (*Case, error) {
 	ctx, step.At = context.WithoutCancel(ctx), s.Now()
 
 	affected, err := s.affected(ctx, v, step.Action)
@@ -79,9 +79,9 @@ func (s *Service) carryOut(ctx context.Context, actor hub.Actor, v *hub.Version,
 		return nil, err
 	}
 
-	c, err := s.update(ctx, v, func(c *Case) (hub.Event, error) {
+	c, err := s.update(ctx, v, func(c *Case) (core.Event, error) {
 		c.note(affected, v, step.Action)
-		return hub.Event{}, nil
+		return core.Event{}, nil
 	})
 	if err == nil {
 		err = s.apply(ctx, actor, c, v, affected, step)
@@ -91,7 +91,7 @@ func (s *Service) carryOut(ctx context.Context, actor hub.Actor, v *hub.Version,
 		return nil, err
 	}
 
-	c, err = s.update(ctx, v, func(c *Case) (hub.Event, error) {
+	c, err = s.update(ctx, v, func(c *Case) (core.Event, error) {
 		c.Steps = append(c.Steps[max(0, len(c.Steps)-maxSteps):], step)
 		if c.Status = Decided; step.ByID == "" && step.Action != Approve {
 			c.Status = Open
@@ -111,7 +111,7 @@ func (s *Service) carryOut(ctx context.Context, actor hub.Actor, v *hub.Version,
 		return nil, err
 	}
 
-	if s.Registry.Changed(); step.Action != Approve || len(c.Steps) > 1 || v.State == hub.InReview { // a dismissed report is no news
+	if s.Registry.Changed(); step.Action != Approve || len(c.Steps) > 1 || v.State == core.InReview { // a dismissed report is no news
 		s.tellPublisher(ctx, c, c.Label()+" "+done[step.Action], step.Reason)
 	}
 
@@ -119,22 +119,22 @@ func (s *Service) carryOut(ctx context.Context, actor hub.Actor, v *hub.Version,
 }
 
 // affected returns the published versions that an action withdraws.
-func (s *Service) affected(ctx context.Context, v *hub.Version, action Action) (all []*hub.Version, err error) {
+func (s *Service) affected(ctx context.Context, v *core.Version, action Action) (all []*core.Version, err error) {
 	switch action {
 	case Ban:
 		all, err = s.Store.Versions(ctx, v.ServerID)
 	case Quarantine:
-		all = []*hub.Version{v}
+		all = []*core.Version{v}
 	case Reject:
 		if v.State.Resolvable() {
-			all = []*hub.Version{v}
+			all = []*core.Version{v}
 		}
 	}
 
-	return slices.DeleteFunc(all, func(one *hub.Version) bool { return !one.State.CanBecome(hub.Quarantined) }), err
+	return slices.DeleteFunc(all, func(one *core.Version) bool { return !one.State.CanBecome(core.Quarantined) }), err
 }
 
-func (c *Case) note(affected []*hub.Version, v *hub.Version, action Action) {
+func (c *Case) note(affected []*core.Version, v *core.Version, action Action) {
 	if c.Restore == nil {
 		c.Restore = map[string]Former{}
 	}
@@ -148,13 +148,13 @@ func (c *Case) note(affected []*hub.Version, v *hub.Version, action Action) {
 	if action == Ban {
 		c.Bans = []string{v.ServerID}
 
-		if publisher := (hub.Actor{AccountID: v.PublishedBy}); !publisher.Anonymous() && publisher.AccountID != "anonymous" && publisher.AccountID != "system" {
+		if publisher := (core.Actor{AccountID: v.PublishedBy}); !publisher.Anonymous() && publisher.AccountID != "anonymous" && publisher.AccountID != "system" {
 			c.Bans = append(c.Bans, v.PublishedBy)
 		}
 	}
 }
 
-func (s *Service) apply(ctx context.Context, actor hub.Actor, c *Case, v *hub.Version, affected []*hub.Version, step Step) error {
+func (s *Service) apply(ctx context.Context, actor core.Actor, c *Case, v *core.Version, affected []*core.Version, step Step) error {
 	if err := s.setBans(ctx, c, step); err != nil {
 		return err
 	}
@@ -163,7 +163,7 @@ func (s *Service) apply(ctx context.Context, actor hub.Actor, c *Case, v *hub.Ve
 		return s.approve(ctx, actor, c, v, step)
 	}
 
-	if v.State == hub.InReview {
+	if v.State == core.InReview {
 		reason := map[Action]string{RequestChanges: "changes requested: "}[step.Action] + step.Reason
 		actor.Name = "a moderator"
 
@@ -172,7 +172,7 @@ func (s *Service) apply(ctx context.Context, actor hub.Actor, c *Case, v *hub.Ve
 		}
 	}
 
-	to := map[Action]hub.State{Reject: hub.Yanked, Quarantine: hub.Quarantined, Ban: hub.Quarantined}[step.Action]
+	to := map[Action]core.State{Reject: core.Yanked, Quarantine: core.Quarantined, Ban: core.Quarantined}[step.Action]
 
 	for _, one := range affected {
 		if _, err := s.Registry.ChangeState(ctx, actor, one.ServerID, one.Version, registry.Change{To: to, Message: step.Reason}); err != nil {
@@ -184,14 +184,14 @@ func (s *Service) apply(ctx context.Context, actor hub.Actor, c *Case, v *hub.Ve
 }
 
 // approve publishes a version that waits, and restores those that the case withdrew.
-func (s *Service) approve(ctx context.Context, actor hub.Actor, c *Case, v *hub.Version, step Step) error {
+func (s *Service) approve(ctx context.Context, actor core.Actor, c *Case, v *core.Version, step Step) error {
 	if step.ByID != "" {
 		if err := s.clear(ctx, c); err != nil {
 			return err
 		}
 	}
 
-	if v.State == hub.InReview {
+	if v.State == core.InReview {
 		return s.Registry.Flag(ctx, actor, v.ID, "")
 	}
 
@@ -204,9 +204,9 @@ func (s *Service) approve(ctx context.Context, actor hub.Actor, c *Case, v *hub.
 		former, changes := c.Restore[id], []registry.Change(nil)
 
 		switch {
-		case one.State != hub.Quarantined && one.State != hub.Yanked || one.State == former.State:
-		case former.State == hub.Deprecated: // there is no direct way out of a quarantine
-			changes = []registry.Change{{To: hub.Published}, {To: hub.Deprecated, Message: former.Message}}
+		case one.State != core.Quarantined && one.State != core.Yanked || one.State == former.State:
+		case former.State == core.Deprecated: // there is no direct way out of a quarantine
+			changes = []registry.Change{{To: core.Published}, {To: core.Deprecated, Message: former.Message}}
 		default:
 			changes = []registry.Change{{To: former.State, Message: former.Message}}
 		}
@@ -222,23 +222,23 @@ func (s *Service) approve(ctx context.Context, actor hub.Actor, c *Case, v *hub.
 }
 
 // Appeal asks for another moderator's decision. It is open to those who can publish the server, even if they are banned.
-func (s *Service) Appeal(ctx context.Context, actor hub.Actor, id, message string) (*Case, error) {
+func (s *Service) Appeal(ctx context.Context, actor core.Actor, id, message string) (*Case, error) {
 	c, err := s.Case(ctx, actor, id)
 	if err != nil {
 		return nil, err
 	}
 
-	if !actor.May(hub.MayPublish, string(c.Name)) {
-		return nil, hub.Errorf(hub.Forbidden, "only those who can publish %s can appeal", c.Name)
+	if !actor.May(core.MayPublish, string(c.Name)) {
+		return nil, core.Errorf(core.Forbidden, "only those who can publish %s can appeal", c.Name)
 	}
 
 	if message, err = checkText("message", message, MaxText); err != nil {
 		return nil, err
 	}
 
-	c, err = s.update(ctx, &hub.Version{ID: c.ID, ServerID: c.ServerID, Name: c.Name}, func(c *Case) (hub.Event, error) {
+	c, err = s.update(ctx, &core.Version{ID: c.ID, ServerID: c.ServerID, Name: c.Name}, func(c *Case) (core.Event, error) {
 		if !c.Appealable() {
-			return hub.Event{}, hub.Errorf(hub.Conflict, "there is no decision about %s to appeal against", c.Label()).WithHint("each decision can be appealed once")
+			return core.Event{}, core.Errorf(core.Conflict, "there is no decision about %s to appeal against", c.Label()).WithHint("each decision can be appealed once")
 		}
 
 		c.Status, c.Steps = Appealed, append(c.Steps, Step{At: s.Now(), Reason: message, By: actor.Name, ByID: actor.AccountID})
@@ -258,5 +258,5 @@ func (s *Service) tellPublisher(ctx context.Context, c *Case, subject, reason st
 		text += ", or appeal"
 	}
 
-	s.Registry.Notify(ctx, hub.MayMaintain, string(c.Name), hub.Notice{Subject: subject, Text: text + ":\n\n" + s.BaseURL + Path(c.ID)})
+	s.Registry.Notify(ctx, core.MayMaintain, string(c.Name), core.Notice{Subject: subject, Text: text + ":\n\n" + s.BaseURL + Path(c.ID)})
 }

@@ -10,23 +10,23 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/registry"
 )
 
 // Store is what moderation reads and writes besides the registry.
 type Store interface {
-	hub.Records
-	hub.Accounts
-	hub.Servers
-	hub.Versions
+	core.Records
+	core.Accounts
+	core.Servers
+	core.Versions
 }
 
 // Service is the moderation of a hub.
 type Service struct {
 	Store    Store
 	Registry *registry.Service
-	Notifier hub.Notifier
+	Notifier core.Notifier
 	Now      func() time.Time
 	BaseURL  string
 }
@@ -38,22 +38,22 @@ const MaxText = 1500
 const ShownCases = 200
 
 // Cases and bans are not owned by their server, since a transfer would delete them.
-func (s *Service) cases() hub.Table[Case] { return hub.Table[Case]{Store: s.Store, Kind: "case"} }
+func (s *Service) cases() core.Table[Case] { return core.Table[Case]{Store: s.Store, Kind: "case"} }
 
 func casesOf(serverID string) string { return "cases of " + serverID }
 
 // waiting has a row for each case in the queue, which says whether it is urgent.
-func (s *Service) waiting() hub.Table[bool] {
-	return hub.Table[bool]{Store: s.Store, Kind: "waiting case"}
+func (s *Service) waiting() core.Table[bool] {
+	return core.Table[bool]{Store: s.Store, Kind: "waiting case"}
 }
 
 // Queue returns the cases that wait for a moderator: urgent ones, then the oldest. total includes those beyond ShownCases.
-func (s *Service) Queue(ctx context.Context, actor hub.Actor) (all []*Case, total int, err error) {
+func (s *Service) Queue(ctx context.Context, actor core.Actor) (all []*Case, total int, err error) {
 	if err := s.moderating(ctx, actor); err != nil {
 		return nil, 0, err
 	}
 
-	var rows []*hub.Row[bool]
+	var rows []*core.Row[bool]
 
 	for _, lane := range []bool{true, false} { // so that no flood of reports hides an urgent case
 		more, err := s.waiting().List(ctx, laneOf(lane))
@@ -81,20 +81,20 @@ func laneOf(urgent bool) string {
 }
 
 // place returns the row of a case in the queue, or nil.
-func (c *Case) place() *hub.Row[bool] {
+func (c *Case) place() *core.Row[bool] {
 	if c.Status != Open && c.Status != Appealed {
 		return nil
 	}
 
 	urgent := c.Urgent() || c.Status == Appealed
 
-	return &hub.Row[bool]{Key: c.ID + " " + laneOf(urgent), Owner: laneOf(urgent), Value: urgent}
+	return &core.Row[bool]{Key: c.ID + " " + laneOf(urgent), Owner: laneOf(urgent), Value: urgent}
 }
 
 // Case returns a case to a moderator, or to a maintainer of its server once there is something to read.
-func (s *Service) Case(ctx context.Context, actor hub.Actor, id string) (*Case, error) {
+func (s *Service) Case(ctx context.Context, actor core.Actor, id string) (*Case, error) {
 	row, err := s.cases().Get(ctx, id)
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return nil, noCase(id)
 	}
 
@@ -115,11 +115,11 @@ func (s *Service) Case(ctx context.Context, actor hub.Actor, id string) (*Case, 
 }
 
 func noCase(id string) error {
-	return hub.Errorf(hub.NotFound, "there is no case %.50q that you can read", id)
+	return core.Errorf(core.NotFound, "there is no case %.50q that you can read", id)
 }
 
 // History returns the cases of a server that the actor can read, the newest first.
-func (s *Service) History(ctx context.Context, actor hub.Actor, serverID string) ([]*Case, error) {
+func (s *Service) History(ctx context.Context, actor core.Actor, serverID string) ([]*Case, error) {
 	rows, err := s.cases().List(ctx, casesOf(serverID))
 	if err != nil {
 		return nil, err
@@ -131,7 +131,7 @@ func (s *Service) History(ctx context.Context, actor hub.Actor, serverID string)
 }
 
 // shown returns cases of one server as the actor may read them.
-func (s *Service) shown(ctx context.Context, actor hub.Actor, rows ...*hub.Row[Case]) (all []*Case, err error) {
+func (s *Service) shown(ctx context.Context, actor core.Actor, rows ...*core.Row[Case]) (all []*Case, err error) {
 	if len(rows) == 0 {
 		return nil, nil
 	}
@@ -141,8 +141,8 @@ func (s *Service) shown(ctx context.Context, actor hub.Actor, rows ...*hub.Row[C
 		return nil, err
 	}
 
-	v, err := s.Store.VersionByID(hub.SeeingAll(ctx), rows[0].Key) // it has today's name
-	if err != nil && hub.KindOf(err) != hub.NotFound {
+	v, err := s.Store.VersionByID(core.SeeingAll(ctx), rows[0].Key) // it has today's name
+	if err != nil && core.KindOf(err) != core.NotFound {
 		return nil, err
 	}
 
@@ -152,7 +152,7 @@ func (s *Service) shown(ctx context.Context, actor hub.Actor, rows ...*hub.Row[C
 			c.Name = v.Name
 		}
 
-		switch own := actor.RolesAllow(hub.MayPublish, string(c.Name)) && actor.CredentialAllows(hub.MayRead, string(c.Name)); {
+		switch own := actor.RolesAllow(core.MayPublish, string(c.Name)) && actor.CredentialAllows(core.MayRead, string(c.Name)); {
 		case moderator && (actor.Admin() || !own):
 			all = append(all, c)
 		case own && (len(c.Steps) > 0 || c.Trouble != ""):
@@ -164,11 +164,11 @@ func (s *Service) shown(ctx context.Context, actor hub.Actor, rows ...*hub.Row[C
 }
 
 // update changes the case of a version, and its place in the queue. It tries again if someone else was faster.
-func (s *Service) update(ctx context.Context, v *hub.Version, change func(*Case) (hub.Event, error)) (*Case, error) {
+func (s *Service) update(ctx context.Context, v *core.Version, change func(*Case) (core.Event, error)) (*Case, error) {
 	for try := 0; ; try++ {
 		row, err := s.cases().Get(ctx, v.ID)
-		if hub.KindOf(err) == hub.NotFound {
-			row, err = &hub.Row[Case]{Key: v.ID, Owner: casesOf(v.ServerID), Value: Case{ID: v.ID, ServerID: v.ServerID, Version: v.Version}}, nil
+		if core.KindOf(err) == core.NotFound {
+			row, err = &core.Row[Case]{Key: v.ID, Owner: casesOf(v.ServerID), Value: Case{ID: v.ID, ServerID: v.ServerID, Version: v.Version}}, nil
 		}
 
 		if err != nil {
@@ -189,13 +189,13 @@ func (s *Service) update(ctx context.Context, v *hub.Version, change func(*Case)
 		}
 
 		err = s.Store.WriteRecords(ctx, ev, append(s.moves(before, c.place()), s.cases().Saving(row))...)
-		if k := hub.KindOf(err); k != hub.Conflict && k != hub.Exists || try == 5 {
+		if k := core.KindOf(err); k != core.Conflict && k != core.Exists || try == 5 {
 			return c, err
 		}
 	}
 }
 
-func (s *Service) moves(from, to *hub.Row[bool]) (changes []hub.RecordChange) {
+func (s *Service) moves(from, to *core.Row[bool]) (changes []core.RecordChange) {
 	if from != nil && to != nil && from.Key == to.Key {
 		return nil
 	}
@@ -225,17 +225,17 @@ func checkText(what, text string, most int) (string, error) {
 
 	switch n := utf8.RuneCountInString(text); {
 	case n == 0:
-		return "", hub.Errorf(hub.Invalid, "the %s is empty", what).WithHint("write at least one sentence")
+		return "", core.Errorf(core.Invalid, "the %s is empty", what).WithHint("write at least one sentence")
 	case n > most:
-		return "", hub.Errorf(hub.Invalid, "the %s has %d characters; the maximum is %d", what, n, most)
+		return "", core.Errorf(core.Invalid, "the %s has %d characters; the maximum is %d", what, n, most)
 	case !utf8.ValidString(text) || strings.ContainsFunc(text, func(r rune) bool { return r < ' ' && r != '\n' && r != '\t' }):
-		return "", hub.Errorf(hub.Invalid, "the %s has control characters, or is not UTF-8", what)
+		return "", core.Errorf(core.Invalid, "the %s has control characters, or is not UTF-8", what)
 	}
 
 	return text, nil
 }
 
-func event(actor hub.Actor, action string, c *Case, reason string) hub.Event {
+func event(actor core.Actor, action string, c *Case, reason string) core.Event {
 	ev := actor.Event("moderation."+action, c.ServerID, c.Label())
 	ev.Reason, ev.ActorName = reason, cmp.Or(ev.ActorName, "anonymous")
 

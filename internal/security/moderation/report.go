@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/scan"
 )
 
@@ -21,9 +21,9 @@ const (
 
 // Report tells the moderators about a version, by default the latest. It needs no account. Malware that a trusted reporter
 // reports is quarantined at once.
-func (s *Service) Report(ctx context.Context, actor hub.Actor, ref, version string, r Report) (err error) {
+func (s *Service) Report(ctx context.Context, actor core.Actor, ref, version string, r Report) (err error) {
 	if !slices.Contains(Categories, r.Category) {
-		return hub.Errorf(hub.Invalid, "unknown category %.50q", r.Category).WithHint("use %s", strings.Join(Categories, ", "))
+		return core.Errorf(core.Invalid, "unknown category %.50q", r.Category).WithHint("use %s", strings.Join(Categories, ", "))
 	}
 
 	if r.Message, err = checkText("message", r.Message, MaxText); err != nil {
@@ -46,11 +46,11 @@ func (s *Service) Report(ctx context.Context, actor hub.Actor, ref, version stri
 	}
 
 	// There is no event: the audit log of an organization would tell the publisher who reported.
-	c, err := s.update(hub.SeeingAll(ctx), v, func(c *Case) (hub.Event, error) {
+	c, err := s.update(core.SeeingAll(ctx), v, func(c *Case) (core.Event, error) {
 		c.reopen()
 		c.add(r)
 
-		return hub.Event{}, nil
+		return core.Event{}, nil
 	})
 	if err != nil || !r.Trusted {
 		return err
@@ -58,7 +58,7 @@ func (s *Service) Report(ctx context.Context, actor hub.Actor, ref, version stri
 
 	// After a moderator's approval, it takes a moderator again.
 	if d := c.Decision(); r.Category == Malware && (d == nil || d.Action != Approve) {
-		err = s.quarantine(hub.SeeingAll(ctx), v, "a trusted reporter reported malware")
+		err = s.quarantine(core.SeeingAll(ctx), v, "a trusted reporter reported malware")
 	}
 
 	return cmp.Or(err, s.callModerators(ctx, c, "A trusted reporter reported "+r.Category+"."))
@@ -75,26 +75,26 @@ func (c *Case) add(r Report) {
 
 // Flag puts a version into the queue because of a scan. Strong evidence quarantines a published version until a moderator
 // decides. It does nothing if the case has this trouble already.
-func (s *Service) Flag(ctx context.Context, v *hub.Version, trouble string, evidence []scan.Finding) error {
+func (s *Service) Flag(ctx context.Context, v *core.Version, trouble string, evidence []scan.Finding) error {
 	row, err := s.cases().Get(ctx, v.ID)
-	if err != nil && hub.KindOf(err) != hub.NotFound {
+	if err != nil && core.KindOf(err) != core.NotFound {
 		return err
 	}
 
 	known := row != nil && row.Value.Trouble == trouble
 
 	if !known {
-		c, err := s.update(ctx, v, func(c *Case) (hub.Event, error) {
+		c, err := s.update(ctx, v, func(c *Case) (core.Event, error) {
 			c.reopen()
 			c.Trouble, c.Evidence = trouble, evidence[:min(len(evidence), keptEvidence)] // the case links to the whole scan
 
-			return hub.Event{}, nil
+			return core.Event{}, nil
 		})
 		if err != nil {
 			return err
 		}
 
-		if v.State == hub.InReview {
+		if v.State == core.InReview {
 			s.tellPublisher(ctx, c, c.Label()+" waits for a moderator", trouble)
 		}
 
@@ -112,46 +112,46 @@ func (s *Service) Flag(ctx context.Context, v *hub.Version, trouble string, evid
 }
 
 // Unflag takes a version that waits for publication out of the queue, because a later scan passed, and releases it.
-func (s *Service) Unflag(ctx context.Context, v *hub.Version) error {
+func (s *Service) Unflag(ctx context.Context, v *core.Version) error {
 	switch _, err := s.cases().Get(ctx, v.ID); {
-	case hub.KindOf(err) == hub.NotFound:
-		return s.Registry.Flag(ctx, hub.System(""), v.ID, "")
+	case core.KindOf(err) == core.NotFound:
+		return s.Registry.Flag(ctx, core.System(""), v.ID, "")
 	case err != nil:
 		return err
 	}
 
-	_, err := s.carryOut(ctx, hub.System(""), v, Step{Action: Approve, Reason: "a later scan passed", By: "the hub"})
+	_, err := s.carryOut(ctx, core.System(""), v, Step{Action: Approve, Reason: "a later scan passed", By: "the hub"})
 
 	return err
 }
 
 // quarantine is the automatic decision. The case stays in the queue.
-func (s *Service) quarantine(ctx context.Context, v *hub.Version, reason string) error {
-	if !v.State.CanBecome(hub.Quarantined) {
+func (s *Service) quarantine(ctx context.Context, v *core.Version, reason string) error {
+	if !v.State.CanBecome(core.Quarantined) {
 		return nil
 	}
 
-	_, err := s.carryOut(ctx, hub.System(""), v, Step{Action: Quarantine, Reason: reason, By: "the hub"})
+	_, err := s.carryOut(ctx, core.System(""), v, Step{Action: Quarantine, Reason: reason, By: "the hub"})
 
 	return err
 }
 
 // cleared has the findings that a moderator found harmless, by server.
-func (s *Service) cleared() hub.Table[[]string] {
-	return hub.Table[[]string]{Store: s.Store, Kind: "cleared findings"}
+func (s *Service) cleared() core.Table[[]string] {
+	return core.Table[[]string]{Store: s.Store, Kind: "cleared findings"}
 }
 
 // fingerprint is the same for a finding in later versions, even if it moves within its file.
 func fingerprint(f scan.Finding) string {
-	sum := sha256.Sum256(hub.JSON([]string{f.Rule, f.File, f.Tool, f.Host, f.Package, f.Advisory, f.Excerpt, f.Message}))
+	sum := sha256.Sum256(core.JSON([]string{f.Rule, f.File, f.Tool, f.Host, f.Package, f.Advisory, f.Excerpt, f.Message}))
 	return hex.EncodeToString(sum[:16])
 }
 
 // Cleared returns a function that reports whether a moderator has approved a server despite a finding.
 func (s *Service) Cleared(ctx context.Context, serverID string) (func(scan.Finding) bool, error) {
 	row, err := s.cleared().Get(ctx, serverID)
-	if hub.KindOf(err) == hub.NotFound {
-		row, err = &hub.Row[[]string]{}, nil
+	if core.KindOf(err) == core.NotFound {
+		row, err = &core.Row[[]string]{}, nil
 	}
 
 	return func(f scan.Finding) bool { return len(row.Value) > 0 && slices.Contains(row.Value, fingerprint(f)) }, err
@@ -159,8 +159,8 @@ func (s *Service) Cleared(ctx context.Context, serverID string) (func(scan.Findi
 
 func (s *Service) clear(ctx context.Context, c *Case) error {
 	row, err := s.cleared().Get(ctx, c.ServerID)
-	if hub.KindOf(err) == hub.NotFound {
-		row, err = &hub.Row[[]string]{Key: c.ServerID, Owner: c.ServerID}, nil // a new owner has not earned it
+	if core.KindOf(err) == core.NotFound {
+		row, err = &core.Row[[]string]{Key: c.ServerID, Owner: c.ServerID}, nil // a new owner has not earned it
 	}
 
 	if err != nil || len(c.Evidence) == 0 {
@@ -173,5 +173,5 @@ func (s *Service) clear(ctx context.Context, c *Case) error {
 
 	row.Value = row.Value[max(0, len(row.Value)-keptCleared):]
 
-	return s.cleared().Save(ctx, row, hub.Event{})
+	return s.cleared().Save(ctx, row, core.Event{})
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Role is what an account may do in moderation. Administrators are moderators.
@@ -22,22 +22,22 @@ type Appointment struct {
 	Role Role
 }
 
-func (s *Service) roles() hub.Table[Role] {
-	return hub.Table[Role]{Store: s.Store, Kind: "moderation role"}
+func (s *Service) roles() core.Table[Role] {
+	return core.Table[Role]{Store: s.Store, Kind: "moderation role"}
 }
 
 // roleOf returns the role that a request can use. Keys that are read-only or limited have none.
-func (s *Service) roleOf(ctx context.Context, actor hub.Actor) (Role, error) {
+func (s *Service) roleOf(ctx context.Context, actor core.Actor) (Role, error) {
 	if actor.Admin() {
 		return Moderator, nil
 	}
 
-	if !actor.HasAccount() || !actor.Can(hub.ScopePublish) || actor.Limit != nil && len(actor.Limit.Targets)+len(actor.Limit.Actions) > 0 {
+	if !actor.HasAccount() || !actor.Can(core.ScopePublish) || actor.Limit != nil && len(actor.Limit.Targets)+len(actor.Limit.Actions) > 0 {
 		return "", nil
 	}
 
 	row, err := s.roles().Get(ctx, actor.AccountID)
-	if hub.KindOf(err) == hub.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		return "", nil
 	}
 
@@ -49,28 +49,28 @@ func (s *Service) roleOf(ctx context.Context, actor hub.Actor) (Role, error) {
 }
 
 // Moderates reports whether the actor is a moderator.
-func (s *Service) Moderates(ctx context.Context, actor hub.Actor) (bool, error) {
+func (s *Service) Moderates(ctx context.Context, actor core.Actor) (bool, error) {
 	role, err := s.roleOf(ctx, actor)
 	return role == Moderator && (actor.InPerson() || actor.Admin() || actor.KeyID != ""), err
 }
 
-func (s *Service) moderating(ctx context.Context, actor hub.Actor) error {
+func (s *Service) moderating(ctx context.Context, actor core.Actor) error {
 	ok, err := s.Moderates(ctx, actor)
 	if err == nil && !ok {
-		return hub.Errorf(hub.Forbidden, "this requires a moderator").WithHint("ask an administrator of this hub")
+		return core.Errorf(core.Forbidden, "this requires a moderator").WithHint("ask an administrator of this hub")
 	}
 
 	return err
 }
 
 // Appoint gives an account a role, or none. It fails with Forbidden unless the actor is an administrator.
-func (s *Service) Appoint(ctx context.Context, actor hub.Actor, name string, role Role) error {
+func (s *Service) Appoint(ctx context.Context, actor core.Actor, name string, role Role) error {
 	if !actor.Admin() {
-		return hub.Errorf(hub.Forbidden, "only administrators can appoint moderators")
+		return core.Errorf(core.Forbidden, "only administrators can appoint moderators")
 	}
 
 	if role != "" && role != Moderator && role != TrustedReporter {
-		return hub.Errorf(hub.Invalid, "unknown role %.50q", role).WithHint("use %s or %s", Moderator, TrustedReporter)
+		return core.Errorf(core.Invalid, "unknown role %.50q", role).WithHint("use %s or %s", Moderator, TrustedReporter)
 	}
 
 	account, err := s.Store.Account(ctx, strings.TrimPrefix(name, "@"))
@@ -79,8 +79,8 @@ func (s *Service) Appoint(ctx context.Context, actor hub.Actor, name string, rol
 	}
 
 	row, err := s.roles().Get(ctx, account.ID)
-	if hub.KindOf(err) == hub.NotFound {
-		row, err = &hub.Row[Role]{Key: account.ID, Owner: account.ID}, nil
+	if core.KindOf(err) == core.NotFound {
+		row, err = &core.Row[Role]{Key: account.ID, Owner: account.ID}, nil
 	}
 
 	if err != nil || row.Value == role {
@@ -88,7 +88,7 @@ func (s *Service) Appoint(ctx context.Context, actor hub.Actor, name string, rol
 	}
 
 	ev := actor.Event("account.moderation_role_changed", account.ID, account.Name)
-	ev.Before, ev.After = hub.JSON(map[string]Role{"role": row.Value}), hub.JSON(map[string]Role{"role": role})
+	ev.Before, ev.After = core.JSON(map[string]Role{"role": row.Value}), core.JSON(map[string]Role{"role": role})
 
 	if row.Value = role; role == "" {
 		return s.roles().Delete(ctx, row, ev)
@@ -98,9 +98,9 @@ func (s *Service) Appoint(ctx context.Context, actor hub.Actor, name string, rol
 }
 
 // Appointments lists the accounts with a role to an administrator.
-func (s *Service) Appointments(ctx context.Context, actor hub.Actor) (all []Appointment, err error) {
+func (s *Service) Appointments(ctx context.Context, actor core.Actor) (all []Appointment, err error) {
 	if !actor.Admin() {
-		return nil, hub.Errorf(hub.Forbidden, "this requires an administrator")
+		return nil, core.Errorf(core.Forbidden, "this requires an administrator")
 	}
 
 	rows, err := s.roles().List(ctx, "")
@@ -131,8 +131,8 @@ func (s *Service) callModerators(ctx context.Context, c *Case, what string) erro
 	}
 
 	for _, a := range accounts {
-		if !a.Disabled && (a.Role == hub.RoleAdmin || moderators[a.ID]) {
-			s.Notifier.Notify(ctx, a.ID, hub.Notice{Subject: c.Label() + " needs a moderator", Text: what + "\n\n" + s.BaseURL + Path(c.ID)})
+		if !a.Disabled && (a.Role == core.RoleAdmin || moderators[a.ID]) {
+			s.Notifier.Notify(ctx, a.ID, core.Notice{Subject: c.Label() + " needs a moderator", Text: what + "\n\n" + s.BaseURL + Path(c.ID)})
 		}
 	}
 

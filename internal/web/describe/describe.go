@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -25,7 +25,7 @@ func Asks(m *manifest.Manifest) []Ask {
 
 	for _, host := range remoteHosts(m) {
 		text := "Remote server at %s. Data you send to it leaves your computer."
-		if hub.Loopback(host) {
+		if core.Loopback(host) {
 			text = "Connects to a server at %s on your computer."
 		}
 
@@ -48,7 +48,7 @@ func Asks(m *manifest.Manifest) []Ask {
 			case anyWebsite(p.Network.Outbound):
 				add("globe", "Connects to any website.")
 			default:
-				add("globe", "Connects to %s only.", hub.List(hostNames(p.Network.Outbound)))
+				add("globe", "Connects to %s only.", core.List(hostNames(p.Network.Outbound)))
 			}
 		}
 
@@ -62,7 +62,7 @@ func Asks(m *manifest.Manifest) []Ask {
 		}
 
 		if len(p.Environment) > 0 {
-			add("terminal", "Reads these environment variables: %s.", hub.List(p.Environment))
+			add("terminal", "Reads these environment variables: %s.", core.List(p.Environment))
 		}
 
 		for _, s := range p.Secrets {
@@ -74,7 +74,7 @@ func Asks(m *manifest.Manifest) []Ask {
 		}
 
 		if limits := p.Resources.InWords(); len(limits) > 0 {
-			add("gauge", "Uses up to %s.", hub.List(limits))
+			add("gauge", "Uses up to %s.", core.List(limits))
 		}
 	}
 
@@ -84,7 +84,7 @@ func Asks(m *manifest.Manifest) []Ask {
 			word = "secret"
 		}
 
-		add("key-round", "Needs the %s %s.", word, hub.List(slices.Sorted(maps.Keys(secrets))))
+		add("key-round", "Needs the %s %s.", word, core.List(slices.Sorted(maps.Keys(secrets))))
 	}
 
 	return out

@@ -18,8 +18,8 @@ import (
 	"golang.org/x/sync/semaphore"
 	"golang.org/x/sync/singleflight"
 
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 )
 
 // Limits of pictures.
@@ -115,7 +115,7 @@ func (s *Store) LocalIcon(ctx context.Context, key string, read func(limit int64
 	})
 }
 
-var errMissing = hub.Errorf(hub.NotFound, "the picture is missing or in an unsupported format").WithHint("use PNG, JPEG, GIF, or WebP")
+var errMissing = core.Errorf(core.NotFound, "the picture is missing or in an unsupported format").WithHint("use PNG, JPEG, GIF, or WebP")
 
 // get returns a picture from the directory, or makes it once for all who wait.
 func (s *Store) get(ctx context.Context, key string, make func(context.Context) (*Picture, error)) (*Picture, error) {
@@ -185,7 +185,7 @@ func (s *Store) fetch(ctx context.Context, address string, limit int64) ([]byte,
 
 	b, err := io.ReadAll(io.LimitReader(res.Body, limit+1))
 	if err == nil && int64(len(b)) > limit {
-		return nil, hub.Errorf(hub.TooLarge, "the picture has more than %d bytes", limit)
+		return nil, core.Errorf(core.TooLarge, "the picture has more than %d bytes", limit)
 	}
 
 	return b, err

@@ -13,7 +13,7 @@ import (
 
 	"github.com/a-h/templ"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/manifest"
 	"github.com/mcphub/mcphub/internal/manifest/capability"
 	"github.com/mcphub/mcphub/internal/playground"
@@ -23,11 +23,11 @@ import (
 // View is what the page shows.
 type View struct {
 	*ui.Frame
-	Server   *hub.Server
+	Server   *core.Server
 	Version  string
 	Back     string // path of the capabilities
 	Action   string // path of the form
-	Tool     hub.Capability
+	Tool     core.Capability
 	Remote   string // host that the arguments are sent to, "" for a server in a sandbox of the hub
 	MaySend  bool   // else one has to sign in
 	Inputs   []Input
@@ -38,7 +38,7 @@ type View struct {
 }
 
 // Prepare finds out how the tool is tried, and makes the form.
-func (v *View) Prepare(m *manifest.Manifest, version *hub.Version) {
+func (v *View) Prepare(m *manifest.Manifest, version *core.Version) {
 	way, err := playground.WayOf(m, version)
 	if err != nil {
 		v.Declined = err.Error()
@@ -134,7 +134,7 @@ func (v *View) Arguments() (json.RawMessage, error) {
 	if v.JSON != "" {
 		var object map[string]json.RawMessage
 		if err := json.Unmarshal([]byte(v.JSON), &object); err != nil || object == nil {
-			return nil, hub.Errorf(hub.Invalid, "the arguments must be a JSON object").WithHint(`example: {"city": "Ghent"}`)
+			return nil, core.Errorf(core.Invalid, "the arguments must be a JSON object").WithHint(`example: {"city": "Ghent"}`)
 		}
 
 		return json.RawMessage(v.JSON), nil
@@ -170,11 +170,11 @@ func (v *View) Arguments() (json.RawMessage, error) {
 
 func (in Input) value() (json.RawMessage, error) {
 	if in.Value == "" && in.Kind != textKind {
-		return nil, hub.Errorf(hub.Invalid, "%q is required", in.Name)
+		return nil, core.Errorf(core.Invalid, "%q is required", in.Name)
 	}
 
 	if !utf8.ValidString(in.Value) {
-		return nil, hub.Errorf(hub.Invalid, "%q must be valid text", in.Name)
+		return nil, core.Errorf(core.Invalid, "%q must be valid text", in.Name)
 	}
 
 	text := strings.ReplaceAll(in.Value, "\r\n", "\n") // as forms send line breaks
@@ -187,7 +187,7 @@ func (in Input) value() (json.RawMessage, error) {
 	case numberKind:
 		var n json.Number
 		if json.Unmarshal([]byte(plain), &n) != nil {
-			return nil, hub.Errorf(hub.Invalid, "%q must be a number, not %q", in.Name, in.Value)
+			return nil, core.Errorf(core.Invalid, "%q must be a number, not %q", in.Name, in.Value)
 		}
 
 		return json.RawMessage(plain), nil
@@ -204,7 +204,7 @@ func (in Input) value() (json.RawMessage, error) {
 			return asText()
 		}
 
-		return nil, hub.Errorf(hub.Invalid, "%q must be valid JSON of type %s", in.Name, in.Type).WithHint(`example of an array: ["a", "b"]; of an object: {"a": 1}`)
+		return nil, core.Errorf(core.Invalid, "%q must be valid JSON of type %s", in.Name, in.Type).WithHint(`example of an array: ["a", "b"]; of an object: {"a": 1}`)
 	}
 
 	var small bytes.Buffer

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/web/tryout"
 )
 
@@ -24,7 +24,7 @@ func entered(pairs ...string) url.Values {
 }
 
 func arguments(form url.Values) (json.RawMessage, error) {
-	v := &tryout.View{Tool: hub.Capability{Schema: json.RawMessage(schema)}}
+	v := &tryout.View{Tool: core.Capability{Schema: json.RawMessage(schema)}}
 	v.Fill(form)
 
 	return v.Arguments()
@@ -59,7 +59,7 @@ func TestNotArguments(t *testing.T) {
 		`"city" must be valid text`: entered("arg.city", "\xff", "arg.days", "1"),
 	} {
 		_, err := arguments(form)
-		if hub.KindOf(err) != hub.Invalid || !strings.Contains(err.Error(), want) {
+		if core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: %v, want %q", form, err, want)
 		}
 	}

@@ -5,14 +5,14 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Place is the last server of the page before, as it stands in an address.
 type Place struct {
-	Name   hub.Name `json:"n"`
-	Number int64    `json:"i,omitempty"`
-	Micros int64    `json:"t,omitempty"`
+	Name   core.Name `json:"n"`
+	Number int64     `json:"i,omitempty"`
+	Micros int64     `json:"t,omitempty"`
 }
 
 // String writes it for an address.
@@ -26,7 +26,7 @@ func (p Place) String() string {
 }
 
 // ParsePlace reads a place; what is none is the beginning.
-func ParsePlace(s string) *hub.ServerAfter {
+func ParsePlace(s string) *core.ServerAfter {
 	var p Place
 
 	b, err := base64.RawURLEncoding.DecodeString(s)
@@ -34,5 +34,5 @@ func ParsePlace(s string) *hub.ServerAfter {
 		return nil
 	}
 
-	return &hub.ServerAfter{Name: p.Name, Number: p.Number, Time: time.UnixMicro(p.Micros).UTC()}
+	return &core.ServerAfter{Name: p.Name, Number: p.Number, Time: time.UnixMicro(p.Micros).UTC()}
 }

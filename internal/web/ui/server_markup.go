@@ -7,14 +7,14 @@ import (
 
 	"github.com/a-h/templ"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Hues is how many colors monograms have.
 const Hues = 10
 
-// Hue returns the color of a server's monogram. It is that of hub.Name.Claim.
-func Hue(n hub.Name) int {
+// Hue returns the color of a server's monogram. It is that of core.Name.Claim.
+func Hue(n core.Name) int {
 	base := strings.IndexByte(string(n), '/') + 1
 	sum := uint32(2166136261) // FNV-1a
 
@@ -37,7 +37,7 @@ func Hue(n hub.Name) int {
 }
 
 // Letter returns the letter or digit that stands for a server: the first of its title, in any script.
-func Letter(srv *hub.Server) string {
+func Letter(srv *core.Server) string {
 	for _, text := range []string{DisplayTitle(srv), srv.Name.Base()} {
 		for _, r := range text {
 			if unicode.IsLetter(r) || unicode.IsDigit(r) {
@@ -50,7 +50,7 @@ func Letter(srv *hub.Server) string {
 }
 
 // ServerIcon is the publisher's icon of a server, or else its letter. size is "", "big" or "little".
-func (s *Site) ServerIcon(srv *hub.Server, size string) templ.Component {
+func (s *Site) ServerIcon(srv *core.Server, size string) templ.Component {
 	return Drawn(func(m *Markup) { m.ServerIcon(s, srv, size) })
 }
 
@@ -58,7 +58,7 @@ func (s *Site) ServerIcon(srv *hub.Server, size string) templ.Component {
 var iconSizes = map[string]string{"": "40", "big": "56", "little": "24"}
 
 // ServerIcon adds what ServerIcon draws.
-func (m *Markup) ServerIcon(s *Site, srv *hub.Server, size string) {
+func (m *Markup) ServerIcon(s *Site, srv *core.Server, size string) {
 	if s.Icons && srv.Icon != "" || strings.HasPrefix(srv.Icon, "/") { // one in its bundle needs no other host
 		m.Raw(`<img class="mono-mark `)
 		m.Raw(size)
@@ -87,7 +87,7 @@ func (m *Markup) ServerIcon(s *Site, srv *hub.Server, size string) {
 var hueColors = [Hues]string{"#4338ca", "#0f6674", "#9a3412", "#166534", "#86198f", "#1e5a99", "#9f1239", "#5b4a00", "#44507a", "#5b21b6"}
 
 // LetterSVG is the letter of a server as a picture of its own.
-func LetterSVG(srv *hub.Server) []byte {
+func LetterSVG(srv *core.Server) []byte {
 	var m Markup
 
 	m.Raw(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 40 40"><rect fill="` + hueColors[Hue(srv.Name)] + `" width="40" height="40" rx="8"/><text x="20" y="27" text-anchor="middle" fill="#fff" font-family="system-ui,sans-serif" font-size="19" font-weight="600">`)
@@ -98,12 +98,12 @@ func LetterSVG(srv *hub.Server) []byte {
 }
 
 // Verified marks the publisher's own entry; others have no mark.
-func Verified(srv *hub.Server) templ.Component {
+func Verified(srv *core.Server) templ.Component {
 	return Drawn(func(m *Markup) { m.Verified(srv) })
 }
 
 // Verified adds what Verified draws.
-func (m *Markup) Verified(srv *hub.Server) {
+func (m *Markup) Verified(srv *core.Server) {
 	if srv.ByMaker() {
 		m.Raw(`<span class="badge badge-accent" title="The maker's own package">`)
 		m.Icon("shield-check")
@@ -162,16 +162,16 @@ func Date(t time.Time) templ.Component {
 }
 
 // ServerFacts are the few facts that lists show.
-func ServerFacts(srv *hub.Server, now time.Time) templ.Component {
+func ServerFacts(srv *core.Server, now time.Time) templ.Component {
 	return Drawn(func(m *Markup) { m.ServerFacts(srv, now) })
 }
 
 // ServerFacts adds what ServerFacts draws.
-func (m *Markup) ServerFacts(srv *hub.Server, now time.Time) {
+func (m *Markup) ServerFacts(srv *core.Server, now time.Time) {
 	if srv.Latest.Tools > 0 {
 		m.Raw(`<span>`)
 		m.Icon("wrench")
-		m.Raw(hub.Plural(srv.Latest.Tools, "tool"))
+		m.Raw(core.Plural(srv.Latest.Tools, "tool"))
 		m.Raw(`</span> `)
 	}
 
@@ -211,21 +211,21 @@ func (m *Markup) Num(n int64) {
 	m.Raw(`<span class="num"`)
 
 	if n >= 1000 {
-		m.Raw(` title="` + hub.Thousands(n) + `"`)
+		m.Raw(` title="` + core.Thousands(n) + `"`)
 	}
 
 	m.Raw(`>` + Number(n) + `</span>`)
 }
 
 // StateBadge tells the state of a version; published is the rule and is not told.
-func StateBadge(s hub.State) templ.Component { return Drawn(func(m *Markup) { m.State(s) }) }
+func StateBadge(s core.State) templ.Component { return Drawn(func(m *Markup) { m.State(s) }) }
 
-var stateBadges = map[hub.State]string{
-	hub.Deprecated:  `<span class="badge badge-amber">` + icons["triangle-alert"] + `deprecated</span>`,
-	hub.Yanked:      `<span class="badge badge-amber">` + icons["history"] + `yanked</span>`,
-	hub.Quarantined: `<span class="badge badge-red">` + icons["shield-alert"] + `quarantined</span>`,
-	hub.Unpublished: `<span class="badge badge-red">unpublished</span>`,
+var stateBadges = map[core.State]string{
+	core.Deprecated:  `<span class="badge badge-amber">` + icons["triangle-alert"] + `deprecated</span>`,
+	core.Yanked:      `<span class="badge badge-amber">` + icons["history"] + `yanked</span>`,
+	core.Quarantined: `<span class="badge badge-red">` + icons["shield-alert"] + `quarantined</span>`,
+	core.Unpublished: `<span class="badge badge-red">unpublished</span>`,
 }
 
 // State adds what StateBadge draws.
-func (m *Markup) State(s hub.State) { m.Raw(stateBadges[s]) }
+func (m *Markup) State(s core.State) { m.Raw(stateBadges[s]) }

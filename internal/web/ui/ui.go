@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/a-h/templ"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/web/static"
 )
 
@@ -86,13 +86,13 @@ func (f *Frame) JSONLD() string {
 const HtmxConfig = `{"includeIndicatorStyles":false,"allowEval":false,"historyCacheSize":0,"selfRequestsOnly":true,"scrollIntoViewOnBoost":false}`
 
 // ServerPath returns the path of a server's page, as "/servers/@acme/postgres".
-func ServerPath(n hub.Name) string {
+func ServerPath(n core.Name) string {
 	scope, name, _ := strings.Cut(n.String(), "/")
 	return "/servers/" + url.PathEscape(scope) + "/" + url.PathEscape(name)
 }
 
 // VersionPath returns the path of one version's page.
-func VersionPath(n hub.Name, version string) string {
+func VersionPath(n core.Name, version string) string {
 	return ServerPath(n) + "/v/" + url.PathEscape(version)
 }
 
@@ -125,7 +125,7 @@ func Ago(t, now time.Time) string {
 		name string
 	}{{365 * 24 * time.Hour, "year"}, {30 * 24 * time.Hour, "month"}, {7 * 24 * time.Hour, "week"}, {24 * time.Hour, "day"}, {time.Hour, "hour"}, {time.Minute, "minute"}} {
 		if d >= unit.size {
-			return hub.Plural(int(d/unit.size), unit.name) + " ago"
+			return core.Plural(int(d/unit.size), unit.name) + " ago"
 		}
 	}
 
@@ -136,9 +136,9 @@ func Ago(t, now time.Time) string {
 func Icon(name string) templ.Component { return templ.Raw(icons[name]) }
 
 // DisplayTitle is what a server is called in headings.
-func DisplayTitle(s *hub.Server) string {
+func DisplayTitle(s *core.Server) string {
 	if s.Title != "" {
-		return hub.WithoutBidi(s.Title)
+		return core.WithoutBidi(s.Title)
 	}
 
 	return s.Name.Base()

@@ -7,18 +7,18 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/web/ui"
 )
 
 func TestNumbers(t *testing.T) {
 	for n, want := range map[int64][2]string{0: {"0", "0"}, 999: {"999", "999"}, 1000: {"1k", "1,000"}, 1290: {"1.2k", "1,290"}, 9999: {"9.9k", "9,999"}, 41_234: {"41k", "41,234"}, 999_999: {"999k", "999,999"}, 1_000_000: {"1M", "1,000,000"}, 3_456_789: {"3.4M", "3,456,789"}, -1234: {"-1234", "-1,234"}} {
-		if s, e := ui.Number(n), hub.Thousands(n); s != want[0] || e != want[1] {
+		if s, e := ui.Number(n), core.Thousands(n); s != want[0] || e != want[1] {
 			t.Errorf("%d: %s and %s, want %v", n, s, e, want)
 		}
 	}
 
-	if hub.Plural(1, "tool") != "1 tool" || hub.Plural(0, "tool") != "0 tools" || hub.Count(2, "capability", "capabilities") != "2 capabilities" {
+	if core.Plural(1, "tool") != "1 tool" || core.Plural(0, "tool") != "0 tools" || core.Count(2, "capability", "capabilities") != "2 capabilities" {
 		t.Error("numbers with nouns")
 	}
 }
@@ -34,10 +34,10 @@ func TestAgo(t *testing.T) {
 
 func TestLetters(t *testing.T) {
 	for _, c := range []struct {
-		name        hub.Name
+		name        core.Name
 		title, want string
 	}{{"acme/mcp-stripe", "Stripe", "S"}, {"acme/mcp-stripe", "", "M"}, {"acme/x", "«ärger»", "Ä"}, {"acme/weather", "天气", "天"}, {"acme/weather", "الطقس", "ا"}, {"acme/x", "🌦 7zip", "7"}, {"acme/db", "🌦", "D"}, {"", "", ""}} {
-		if got := ui.Letter(&hub.Server{Name: c.name, Title: c.title}); got != c.want {
+		if got := ui.Letter(&core.Server{Name: c.name, Title: c.title}); got != c.want {
 			t.Errorf("%s, %s: %q, want %q", c.name, c.title, got, c.want)
 		}
 

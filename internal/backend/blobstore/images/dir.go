@@ -14,7 +14,7 @@ import (
 
 	"github.com/distribution/distribution/v3/registry/storage/driver"
 
-	"github.com/mcphub/mcphub/internal/hub/atomicfile"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 )
 
 // Dir stores the files in a directory. Small files are complete or missing, even after a power failure. Uploads grow in

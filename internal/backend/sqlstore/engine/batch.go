@@ -9,7 +9,7 @@ import (
 	"github.com/uptrace/bun"
 	"github.com/uptrace/bun/schema"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Batch collects statements without results and sends them together, since each separate statement costs a network
@@ -90,7 +90,7 @@ func (q *Batch) format(query appender) string {
 
 	text, err := query.AppendQuery(schema.NewQueryGen(q.db.Dialect()), nil)
 	if err == nil && bytes.Contains(text, nulMarker) {
-		err = hub.Errorf(hub.Invalid, "a text contains a NUL byte, which databases cannot store").WithHint("remove it")
+		err = core.Errorf(core.Invalid, "a text contains a NUL byte, which databases cannot store").WithHint("remove it")
 	}
 
 	q.err = err

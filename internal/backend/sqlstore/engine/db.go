@@ -12,7 +12,7 @@ import (
 
 	"github.com/uptrace/bun"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // DB is an open database with the current schema. It is safe for concurrent use.
@@ -42,7 +42,7 @@ func Open(ctx context.Context, url string, files fs.FS, log *slog.Logger, relaxe
 	case "postgres", "postgresql":
 		err = db.openPostgres(url, relaxed)
 	default:
-		return nil, hub.Errorf(hub.Invalid, "database %q: unknown scheme %q", redact(url), scheme).
+		return nil, core.Errorf(core.Invalid, "database %q: unknown scheme %q", redact(url), scheme).
 			WithHint("use sqlite:PATH or postgres://user@host/database")
 	}
 

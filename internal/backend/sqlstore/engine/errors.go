@@ -10,13 +10,13 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Fail converts an error of the driver to one of the hub, by its code and never by its text. It does not change errors
 // of the hub or the context, or nil.
 func (db *DB) Fail(err error) error {
-	var known *hub.Error
+	var known *core.Error
 	switch {
 	case err == nil, errors.As(err, &known), errors.Is(err, context.Canceled):
 		return err
@@ -33,23 +33,23 @@ func (db *DB) Fail(err error) error {
 
 	switch f {
 	case faultDuplicate:
-		return hub.Errorf(hub.Exists, "a record with the same key already exists").WithCause(err)
+		return core.Errorf(core.Exists, "a record with the same key already exists").WithCause(err)
 	case faultText:
-		return hub.Errorf(hub.Invalid, "a text is not valid UTF-8 or contains a NUL byte, which the database (%s) cannot store", db.Name).
+		return core.Errorf(core.Invalid, "a text is not valid UTF-8 or contains a NUL byte, which the database (%s) cannot store", db.Name).
 			WithHint("remove it").WithCause(err)
 	case faultDown:
 		return db.down(err)
 	case faultBusy:
-		return hub.Errorf(hub.Unavailable, "the database (%s) is busy with other changes", db.Name).
+		return core.Errorf(core.Unavailable, "the database (%s) is busy with other changes", db.Name).
 			WithHint("try again in a moment").WithCause(err)
 	case faultFull:
-		return hub.Errorf(hub.Unavailable, "the disk of the database (%s) is full", db.Name).
+		return core.Errorf(core.Unavailable, "the disk of the database (%s) is full", db.Name).
 			WithHint("free some space; nothing was changed").WithCause(err)
 	case faultStandby:
-		return hub.Errorf(hub.Unavailable, "the database (%s) is read-only, because no primary is available", db.Name).
+		return core.Errorf(core.Unavailable, "the database (%s) is read-only, because no primary is available", db.Name).
 			WithHint("try again in a moment").WithCause(err)
 	case faultReadOnly:
-		return hub.Errorf(hub.Unavailable, "cannot write to the database (%s)", db.Name).
+		return core.Errorf(core.Unavailable, "cannot write to the database (%s)", db.Name).
 			WithHint("check the permissions of the database's file or user").WithCause(err)
 	}
 
@@ -58,10 +58,10 @@ func (db *DB) Fail(err error) error {
 
 func (db *DB) down(err error) error {
 	if reason, hint := whyDown(err); reason != "" {
-		return hub.Errorf(hub.Unavailable, "cannot connect to the database (%s): %s", db.Name, reason).WithHint("%s", hint).WithCause(err)
+		return core.Errorf(core.Unavailable, "cannot connect to the database (%s): %s", db.Name, reason).WithHint("%s", hint).WithCause(err)
 	}
 
-	return hub.Errorf(hub.Unavailable, "the database (%s) does not answer", db.Name).
+	return core.Errorf(core.Unavailable, "the database (%s) does not answer", db.Name).
 		WithHint("try again in a moment").WithCause(err)
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/stdlib"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // A restart or failover of PostgreSQL should not fail requests. Three things work together: a read whose connection
@@ -93,7 +93,7 @@ func (c *connector) Connect(ctx context.Context) (driver.Conn, error) {
 			return retryingConn{conn.(*stdlib.Conn)}, nil
 		}
 
-		if ctx.Err() != nil || !c.record(err) || ctx.Value(noWait{}) != nil || hub.Sleep(ctx, reconnectEvery) != nil {
+		if ctx.Err() != nil || !c.record(err) || ctx.Value(noWait{}) != nil || core.Sleep(ctx, reconnectEvery) != nil {
 			return nil, err
 		}
 	}

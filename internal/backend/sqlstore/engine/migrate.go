@@ -13,7 +13,7 @@ import (
 	"github.com/pressly/goose/v3"
 	"github.com/pressly/goose/v3/lock"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // errApplied stops a migration that another process applied while this one waited for its transaction.
@@ -121,7 +121,7 @@ func (db *DB) checkSchema(ctx context.Context, newest int64) (int64, error) {
 	}
 
 	if have > newest {
-		return 0, hub.Errorf(hub.Conflict, "the database has schema version %d; this mcphub supports up to %d", have, newest).
+		return 0, core.Errorf(core.Conflict, "the database has schema version %d; this mcphub supports up to %d", have, newest).
 			WithHint("use a newer mcphub; schema changes cannot be undone")
 	}
 

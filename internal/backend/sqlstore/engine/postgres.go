@@ -15,8 +15,8 @@ import (
 	"github.com/uptrace/bun"
 	"github.com/uptrace/bun/dialect/pgdialect"
 
-	"github.com/mcphub/mcphub/internal/hub"
-	"github.com/mcphub/mcphub/internal/hub/neterr"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/neterr"
 )
 
 // postgresConns is the maximum number of connections per hub.
@@ -66,7 +66,7 @@ var postgresWords = Dialect{
 func (db *DB) openPostgres(url string, relaxed bool) error {
 	cfg, err := pgx.ParseConfig(url)
 	if err != nil {
-		return hub.Errorf(hub.Invalid, "invalid database URL %q", redact(url)).
+		return core.Errorf(core.Invalid, "invalid database URL %q", redact(url)).
 			WithHint("use postgres://user:password@host:5432/database").WithCause(err)
 	}
 

@@ -16,7 +16,7 @@ import (
 	"modernc.org/sqlite"
 	sqlite3 "modernc.org/sqlite/lib"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Number of connections for reading, and the cache size of each connection. With these values, a hub with 100,000
@@ -47,12 +47,12 @@ var sqliteWords = Dialect{
 func (db *DB) openSQLite(path string, relaxed bool) error {
 	path = strings.TrimPrefix(path, "//")
 	if path == "" || strings.HasPrefix(path, ":memory:") {
-		return hub.Errorf(hub.Invalid, "database %q has no file name", "sqlite:"+path).WithHint("use sqlite:PATH")
+		return core.Errorf(core.Invalid, "database %q has no file name", "sqlite:"+path).WithHint("use sqlite:PATH")
 	}
 	// The file contains password hashes, so only its owner can read it. The -wal and -shm files get the same mode.
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
-		return hub.Errorf(hub.Unavailable, "cannot open the database file %q", path).
+		return core.Errorf(core.Unavailable, "cannot open the database file %q", path).
 			WithHint("check that its directory exists and that this user can write to it").WithCause(err)
 	}
 

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/fetch"
 	"github.com/mcphub/mcphub/internal/packages/pypi"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -78,7 +78,7 @@ func Read(m Machine) (*Config, error) {
 	case s.noIndex != "":
 		indexes = slices.DeleteFunc(indexes, func(i index) bool { return !i.flat })
 		if len(indexes) == 0 {
-			return nil, hub.Errorf(hub.Invalid, "%s forbids package indexes, and find-links names no other place", s.noIndex).
+			return nil, core.Errorf(core.Invalid, "%s forbids package indexes, and find-links names no other place", s.noIndex).
 				WithHint("add find-links to the settings of uv or pip, or remove no-index")
 		}
 	case len(indexes) == 0 || !indexes[len(indexes)-1].main:
@@ -221,7 +221,7 @@ func (c *Config) add(m Machine, i index, s settings, stored logins) error {
 			shown = shown[at+1:] // without the password
 		}
 
-		return hub.Errorf(hub.Invalid, "the package index %.200q is not a web address", shown).WithHint("correct the settings of uv or pip")
+		return core.Errorf(core.Invalid, "the package index %.200q is not a web address", shown).WithHint("correct the settings of uv or pip")
 	}
 
 	var who login

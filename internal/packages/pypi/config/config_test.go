@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/pypi"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -139,7 +139,7 @@ func TestReadRefuses(t *testing.T) {
 		"a bad uv.toml":      {map[string]string{".config/uv/uv.toml": "index-url = "}, nil},
 	} {
 		c, err := Read(machine(t, tt.files, tt.env))
-		if hub.KindOf(err) != hub.Invalid || strings.Contains(err.Error(), "secret") {
+		if core.KindOf(err) != core.Invalid || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%s: %+v, %v", name, c, err)
 		}
 	}

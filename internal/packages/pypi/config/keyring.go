@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const (
@@ -26,7 +26,7 @@ func (m Machine) fromKeyring(ctx context.Context, setting string, index *url.URL
 	}
 
 	if err != nil || program == "" {
-		return "", "", hub.Errorf(hub.NotFound, "%s needs the program keyring, which is not installed", setting).WithHint("install it, such as with: uv tool install keyring")
+		return "", "", core.Errorf(core.NotFound, "%s needs the program keyring, which is not installed", setting).WithHint("install it, such as with: uv tool install keyring")
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, keyringTime)
@@ -42,10 +42,10 @@ func (m Machine) fromKeyring(ctx context.Context, setting string, index *url.URL
 
 		switch {
 		case errors.Is(ctx.Err(), context.DeadlineExceeded):
-			return "", "", hub.Errorf(hub.Unavailable, "the program keyring took longer than %s", keyringTime).WithHint("unlock your keyring and try again")
+			return "", "", core.Errorf(core.Unavailable, "the program keyring took longer than %s", keyringTime).WithHint("unlock your keyring and try again")
 		case ctx.Err() != nil:
 			return "", "", ctx.Err()
-		case hub.KindOf(err) == hub.TooLarge:
+		case core.KindOf(err) == core.TooLarge:
 			return "", "", err
 		case err != nil:
 			continue // it has nothing for this name
@@ -73,7 +73,7 @@ func (m Machine) run(ctx context.Context, program string, arguments ...string) (
 	err := cmd.Run()
 
 	if out.full {
-		return "", hub.Errorf(hub.TooLarge, "the program keyring printed more than %d bytes", maxCredential).WithHint("run it yourself to see what is wrong")
+		return "", core.Errorf(core.TooLarge, "the program keyring printed more than %d bytes", maxCredential).WithHint("run it yourself to see what is wrong")
 	}
 
 	return strings.TrimRight(out.text.String(), "\r\n"), err

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // keyringTest is the environment variable with the content of the keyring: "SERVICE USER PASSWORD", or else what it does.
@@ -91,7 +91,7 @@ func TestKeyring(t *testing.T) {
 			}
 		}
 
-		if got != tt.want || tt.err == "" && err != nil || tt.err != "" && (hub.KindOf(err) == "" || !strings.Contains(err.Error(), tt.err)) {
+		if got != tt.want || tt.err == "" && err != nil || tt.err != "" && (core.KindOf(err) == "" || !strings.Contains(err.Error(), tt.err)) {
 			t.Errorf("%s: %q, %v, want %q, %q", name, got, err, tt.want, tt.err)
 		}
 	}
@@ -103,7 +103,7 @@ func TestKeyringTimeLimit(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 0)
 	defer cancel()
 
-	if _, _, err := m.fromKeyring(ctx, "a setting", &url.URL{Scheme: "https", Host: "one.example"}, "ana"); hub.KindOf(err) != hub.Unavailable || !strings.Contains(err.Error(), "took longer") {
+	if _, _, err := m.fromKeyring(ctx, "a setting", &url.URL{Scheme: "https", Host: "one.example"}, "ana"); core.KindOf(err) != core.Unavailable || !strings.Contains(err.Error(), "took longer") {
 		t.Error(err)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/fetch"
 )
 
@@ -57,7 +57,7 @@ func (m Machine) netrc() (map[string]login, error) {
 
 	for _, path := range paths {
 		text, err := fetch.ReadSettings(path)
-		if hub.KindOf(err) == hub.Invalid {
+		if core.KindOf(err) == core.Invalid {
 			err = nil // only logins with such characters do not work
 		}
 

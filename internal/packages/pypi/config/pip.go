@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/fetch"
 	"golang.org/x/net/http/httpproxy"
 )
@@ -85,7 +85,7 @@ func (m Machine) pipOptions() (options, error) {
 
 		sections, err := parseINI(text)
 		if err != nil {
-			return nil, hub.Errorf(hub.Invalid, "cannot read %s: %v", path, err).WithHint("correct the file, or set PIP_CONFIG_FILE to another one")
+			return nil, core.Errorf(core.Invalid, "cannot read %s: %v", path, err).WithHint("correct the file, or set PIP_CONFIG_FILE to another one")
 		}
 
 		maps.Copy(out, sections["global"])
@@ -184,7 +184,7 @@ func parseINI(text string) (map[string]map[string]string, error) {
 
 		i := strings.IndexAny(trimmed, "=:")
 		if i <= 0 || out[section] == nil {
-			return nil, hub.Errorf(hub.Invalid, "line %d is neither a section nor a setting", number)
+			return nil, core.Errorf(core.Invalid, "line %d is neither a section nor a setting", number)
 		}
 
 		name = strings.TrimPrefix(strings.ReplaceAll(strings.ToLower(strings.TrimSpace(trimmed[:i])), "_", "-"), "--")

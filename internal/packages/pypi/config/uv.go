@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/input"
 	"github.com/mcphub/mcphub/internal/packages/fetch"
 	"github.com/pelletier/go-toml/v2"
@@ -250,11 +250,11 @@ func readTOML(path string, v any) error {
 	}
 
 	if err := input.FewKeys([]byte(text)); err != nil {
-		return hub.Errorf(hub.TooLarge, "%s %v", path, err)
+		return core.Errorf(core.TooLarge, "%s %v", path, err)
 	}
 
 	if err := toml.Unmarshal([]byte(text), v); err != nil {
-		return hub.Errorf(hub.Invalid, "cannot read %s: %v", path, err).WithHint("correct the file")
+		return core.Errorf(core.Invalid, "cannot read %s: %v", path, err).WithHint("correct the file")
 	}
 
 	return nil

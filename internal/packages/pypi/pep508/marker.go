@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Marker is a condition about the machine and the requested extras. A nil Marker is always true.
@@ -42,14 +42,14 @@ const (
 // ParseMarker parses a condition such as `python_version < "3.11" and sys_platform != "win32"`.
 func ParseMarker(text string) (*Marker, error) {
 	if len(text) > maxMarker {
-		return nil, hub.Errorf(hub.TooLarge, "the marker %.40q... is longer than %d characters", text, maxMarker)
+		return nil, core.Errorf(core.TooLarge, "the marker %.40q... is longer than %d characters", text, maxMarker)
 	}
 
 	p := scanner{text: text}
 
 	m, ok := p.either(0)
 	if p.space(); !ok || p.rest() != "" {
-		return nil, hub.Errorf(hub.Invalid, "%.80q is not a marker of a Python package", text)
+		return nil, core.Errorf(core.Invalid, "%.80q is not a marker of a Python package", text)
 	}
 
 	return m, nil

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Requirement is a package that another one needs, such as `httpx[http2]>=0.27; python_version < "4"`.
@@ -21,10 +21,10 @@ const maxRequirement = 16 << 10 // characters
 // ParseRequirement parses a requirement by PEP 508.
 func ParseRequirement(text string) (Requirement, error) {
 	if len(text) > maxRequirement {
-		return Requirement{}, hub.Errorf(hub.TooLarge, "the requirement %.40q... is longer than %d characters", text, maxRequirement)
+		return Requirement{}, core.Errorf(core.TooLarge, "the requirement %.40q... is longer than %d characters", text, maxRequirement)
 	}
 
-	wrong := hub.Errorf(hub.Invalid, "%.120q is not a requirement of a Python package", text)
+	wrong := core.Errorf(core.Invalid, "%.120q is not a requirement of a Python package", text)
 	p := scanner{text: strings.TrimSpace(text)}
 
 	name := p.name()

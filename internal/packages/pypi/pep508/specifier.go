@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lazyregexp"
 )
 
@@ -28,7 +28,7 @@ func ParseSpecifiers(text string) (Specifiers, error) {
 	var out Specifiers
 
 	if strings.Count(text, ",") >= maxSpecifiers {
-		return nil, hub.Errorf(hub.TooLarge, "the version range %.40q... has more than %d parts", text, maxSpecifiers)
+		return nil, core.Errorf(core.TooLarge, "the version range %.40q... has more than %d parts", text, maxSpecifiers)
 	}
 
 	for part := range strings.SplitSeq(text, ",") {
@@ -39,7 +39,7 @@ func ParseSpecifiers(text string) (Specifiers, error) {
 
 		s, ok := parseSpecifier(part)
 		if !ok {
-			return nil, hub.Errorf(hub.Invalid, "%.80q is not a version range of a Python package", part)
+			return nil, core.Errorf(core.Invalid, "%.80q is not a version range of a Python package", part)
 		}
 
 		out = append(out, s)

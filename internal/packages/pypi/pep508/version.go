@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Version is a version by PEP 440, such as "1!2.0rc1.post2.dev3+local.4". The zero Version is 0.
@@ -50,7 +50,7 @@ func ParseVersion(text string) (Version, error) {
 
 	v, ok := p.version()
 	if !ok || p.rest() != "" || len(text) > maxVersion {
-		return Version{}, hub.Errorf(hub.Invalid, "%.80q is not a version of a Python package", text)
+		return Version{}, core.Errorf(core.Invalid, "%.80q is not a version of a Python package", text)
 	}
 
 	v.text = p.text

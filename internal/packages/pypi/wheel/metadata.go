@@ -8,7 +8,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/pypi/pep508"
 )
 
@@ -34,7 +34,7 @@ func ParseMetadata(raw []byte) (*Metadata, error) {
 		switch name {
 		case "name":
 			if !pep508.IsName(value) {
-				return hub.Errorf(hub.Invalid, "%.80q is not the name of a Python package", value)
+				return core.Errorf(core.Invalid, "%.80q is not the name of a Python package", value)
 			}
 
 			m.Name = pep508.Normalize(value)
@@ -52,13 +52,13 @@ func ParseMetadata(raw []byte) (*Metadata, error) {
 		}
 
 		if err == nil && len(m.Requires)+len(m.Extras) > maxRequires {
-			return hub.Errorf(hub.TooLarge, "%s has more than %d requirements", m.Name, maxRequires)
+			return core.Errorf(core.TooLarge, "%s has more than %d requirements", m.Name, maxRequires)
 		}
 
 		return err
 	})
 	if err == nil && m.Name == "" {
-		return nil, hub.Errorf(hub.Invalid, "the metadata of a Python package has no name")
+		return nil, core.Errorf(core.Invalid, "the metadata of a Python package has no name")
 	}
 
 	return m, err
@@ -99,7 +99,7 @@ func Header(raw []byte, field func(name, value string) error) error {
 	}
 
 	if err := lines.Err(); err != nil {
-		return hub.Errorf(hub.Invalid, "cannot read the metadata of a Python package: %v", err)
+		return core.Errorf(core.Invalid, "cannot read the metadata of a Python package: %v", err)
 	}
 
 	return flush()
@@ -109,7 +109,7 @@ func Header(raw []byte, field func(name, value string) error) error {
 func ReadMetadata(r io.ReaderAt, size int64) ([]byte, error) {
 	z, err := zip.NewReader(r, size)
 	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
-		return nil, hub.Errorf(hub.Malformed, "cannot read the wheel: %v", err).WithCause(err)
+		return nil, core.Errorf(core.Malformed, "cannot read the wheel: %v", err).WithCause(err)
 	}
 
 	names := make([]string, len(z.File))

@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/pypi/pep508"
 )
 
@@ -21,7 +21,7 @@ type Name struct {
 
 // ParseName parses the file name of a wheel.
 func ParseName(file string) (Name, error) {
-	wrong := func() error { return hub.Errorf(hub.Invalid, "%.200q is not the file name of a wheel", file) }
+	wrong := func() error { return core.Errorf(core.Invalid, "%.200q is not the file name of a wheel", file) }
 
 	stem, ok := strings.CutSuffix(file, ".whl")
 	parts := strings.Split(stem, "-")

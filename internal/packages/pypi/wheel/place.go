@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 	"github.com/mcphub/mcphub/internal/packages/pypi/pep508"
 )
@@ -57,7 +57,7 @@ const withPrograms = "/RECORD.programs"
 func checkFormat(about []byte) error {
 	return Header(about, func(name, value string) error {
 		if major, _, _ := strings.Cut(value, "."); name == "wheel-version" && major != "1" && major != "0" {
-			return hub.Errorf(hub.Invalid, "the wheel has the format version %.20q; mcpm knows version 1", value).WithHint("update mcpm")
+			return core.Errorf(core.Invalid, "the wheel has the format version %.20q; mcpm knows version 1", value).WithHint("update mcpm")
 		}
 
 		return nil

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/pypi/pep508"
 )
 
@@ -82,11 +82,11 @@ func ParsePython(out []byte) (Python, error) {
 	var p Python
 
 	if err := json.Unmarshal(out, &p); err != nil {
-		return p, hub.Errorf(hub.Invalid, "Python describes itself as %.80q, which is not valid: %v", out, err)
+		return p, core.Errorf(core.Invalid, "Python describes itself as %.80q, which is not valid: %v", out, err)
 	}
 
 	if _, err := pep508.ParseVersion(p.Markers["python_full_version"]); err != nil || p.Version[0] < 3 || p.Version[0] > 9 || p.Version[1] > 999 || p.Name == "" {
-		return p, hub.Errorf(hub.Invalid, "Python %d.%d cannot run PyPI packages; version 3 is needed", p.Version[0], p.Version[1])
+		return p, core.Errorf(core.Invalid, "Python %d.%d cannot run PyPI packages; version 3 is needed", p.Version[0], p.Version[1])
 	}
 
 	return p, nil

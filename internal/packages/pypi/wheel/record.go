@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // Entry is a line of the file RECORD, which lists the files of a package.
@@ -32,7 +32,7 @@ func ParseRecord(raw []byte) ([]Entry, error) {
 		}
 
 		if err != nil {
-			return nil, hub.Errorf(hub.Invalid, "the list of a package's files (RECORD) is invalid: %v", err)
+			return nil, core.Errorf(core.Invalid, "the list of a package's files (RECORD) is invalid: %v", err)
 		}
 
 		fields = append(slices.Clone(fields), "", "")

@@ -17,7 +17,7 @@ import (
 	"sync"
 
 	"github.com/klauspost/compress/flate"
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/packages/inflate"
 	"golang.org/x/sync/errgroup"
 )
@@ -43,7 +43,7 @@ const (
 func Unpack(r io.ReaderAt, size int64, to Files) error {
 	z, err := zip.NewReader(r, size)
 	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
-		return hub.Errorf(hub.Malformed, "cannot read the wheel: %v", err).WithCause(err)
+		return core.Errorf(core.Malformed, "cannot read the wheel: %v", err).WithCause(err)
 	}
 
 	z.RegisterDecompressor(zip.Deflate, flate.NewReader) // twice as fast as that of the standard library
@@ -101,7 +101,7 @@ func Unpack(r io.ReaderAt, size int64, to Files) error {
 
 		if signature := f.Name == info+"/RECORD.jws" || f.Name == info+"/RECORD.p7s"; !signature && (!listed || want == "") {
 			_ = group.Wait()
-			return hub.Errorf(hub.Integrity, "the wheel has the file %.200s, which its list of files does not have", f.Name)
+			return core.Errorf(core.Integrity, "the wheel has the file %.200s, which its list of files does not have", f.Name)
 		}
 
 		// Archives from Windows do not say which files are programs.
@@ -117,7 +117,7 @@ func Unpack(r io.ReaderAt, size int64, to Files) error {
 	delete(hashes, info+"/RECORD")
 
 	for name := range hashes {
-		return hub.Errorf(hub.Integrity, "the wheel has no file %.200s, which its list of files has", name)
+		return core.Errorf(core.Integrity, "the wheel has no file %.200s, which its list of files has", name)
 	}
 
 	return nil
@@ -136,22 +136,22 @@ func regular(z *zip.Reader, size int64) ([]*zip.File, error) {
 		}
 
 		if !filepath.IsLocal(f.Name) || strings.ContainsAny(f.Name, "\\:\x00") {
-			return nil, hub.Errorf(hub.Invalid, "the wheel has the file %.200q, which is not a path inside of a package", f.Name)
+			return nil, core.Errorf(core.Invalid, "the wheel has the file %.200q, which is not a path inside of a package", f.Name)
 		}
 
 		if f.Mode()&fs.ModeType != 0 {
-			return nil, hub.Errorf(hub.Invalid, "%.200s in the wheel is a link or a device; packages can only have files", f.Name)
+			return nil, core.Errorf(core.Invalid, "%.200s in the wheel is a link or a device; packages can only have files", f.Name)
 		}
 
 		if sum += f.UncompressedSize64; f.UncompressedSize64 > maxUnpacked || sum > maxUnpacked || sum > largeWheel && sum > uint64(size)*maxRatio {
-			return nil, hub.Errorf(hub.TooLarge, "the files of the wheel have more than %d bytes, which %d bytes cannot contain", sum, size).WithHint("do not install it; contact its publisher")
+			return nil, core.Errorf(core.TooLarge, "the files of the wheel have more than %d bytes, which %d bytes cannot contain", sum, size).WithHint("do not install it; contact its publisher")
 		}
 
 		out = append(out, f)
 	}
 
 	if len(out) > maxFiles {
-		return nil, hub.Errorf(hub.TooLarge, "the wheel has %d files; the limit is %d", len(out), maxFiles)
+		return nil, core.Errorf(core.TooLarge, "the wheel has %d files; the limit is %d", len(out), maxFiles)
 	}
 
 	return out, nil
@@ -168,14 +168,14 @@ func infoOf(names []string) (string, error) {
 		}
 
 		if found != "" {
-			return "", hub.Errorf(hub.Invalid, "the wheel has two packages, %.80s and %.80s", found, dir)
+			return "", core.Errorf(core.Invalid, "the wheel has two packages, %.80s and %.80s", found, dir)
 		}
 
 		found = dir
 	}
 
 	if found == "" {
-		return "", hub.Errorf(hub.Invalid, "the wheel has no directory with metadata (.dist-info)")
+		return "", core.Errorf(core.Invalid, "the wheel has no directory with metadata (.dist-info)")
 	}
 
 	return found + ".dist-info", nil
@@ -185,13 +185,13 @@ func infoOf(names []string) (string, error) {
 func text(z *zip.Reader, name string) ([]byte, error) {
 	f, err := z.Open(name)
 	if err != nil {
-		return nil, hub.Errorf(hub.Invalid, "the wheel has no file %.200s", name)
+		return nil, core.Errorf(core.Invalid, "the wheel has no file %.200s", name)
 	}
 	defer f.Close()
 
 	raw, err := io.ReadAll(io.LimitReader(f, maxText))
 	if err != nil {
-		return nil, hub.Errorf(hub.Malformed, "cannot read %.200s in the wheel: %v", name, err)
+		return nil, core.Errorf(core.Malformed, "cannot read %.200s in the wheel: %v", name, err)
 	}
 
 	return raw, nil
@@ -222,7 +222,7 @@ func unpack(archive io.ReaderAt, f *zip.File, exec bool, want string, to Files) 
 	case "sha512":
 		h = sha512.New()
 	default:
-		return hub.Errorf(hub.Invalid, "%.200s in the wheel has a digest of the type %.20q, which is not secure", f.Name, algorithm)
+		return core.Errorf(core.Invalid, "%.200s in the wheel has a digest of the type %.20q, which is not secure", f.Name, algorithm)
 	}
 
 	stored, err := pass(archive, f, exec, h, to)
@@ -236,7 +236,7 @@ func unpack(archive io.ReaderAt, f *zip.File, exec bool, want string, to Files) 
 	}
 
 	if got := base64.RawURLEncoding.EncodeToString(raw); got != strings.TrimRight(sum, "=") {
-		return hub.Errorf(hub.Integrity, "%.200s in the wheel has the digest %s, but its list of files has %.80s", f.Name, got, sum)
+		return core.Errorf(core.Integrity, "%.200s in the wheel has the digest %s, but its list of files has %.80s", f.Name, got, sum)
 	}
 
 	return nil
@@ -257,7 +257,7 @@ func pass(archive io.ReaderAt, f *zip.File, exec bool, h hash.Hash, to Files) (s
 
 	body, err := f.Open()
 	if err != nil {
-		return "", hub.Errorf(hub.Malformed, "cannot read %.200s in the wheel: %v", f.Name, err)
+		return "", core.Errorf(core.Malformed, "cannot read %.200s in the wheel: %v", f.Name, err)
 	}
 	defer body.Close()
 

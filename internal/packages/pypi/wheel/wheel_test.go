@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/hub"
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/install/contentstore"
 )
 
@@ -282,28 +282,28 @@ func TestPlace(t *testing.T) {
 func TestUnpackRefuses(t *testing.T) {
 	for name, tt := range map[string]struct {
 		file, text, record string
-		kind               hub.Kind
+		kind               core.Kind
 	}{
-		"a path outside":   {"../x", "", "", hub.Invalid},
-		"an absolute path": {"/x", "", "", hub.Invalid},
-		"a Windows path":   {`a\..\..\x`, "", "", hub.Invalid},
-		"a link":           {"@x", "/etc/passwd", "", hub.Invalid},
-		"not in RECORD":    {"-x", "", "", hub.Integrity},
-		"another digest":   {"-x", "a", "x,sha256=47DEQpj8HBSa-_TImW-5JCeuQeRkm5NMpJWZG3hSuFU,0\n", hub.Integrity},
-		"a weak digest":    {"-x", "a", "x,md5=DMF1ucDxtqgxw5niaXcmYQ,1\n", hub.Invalid},
-		"a missing file":   {"x", "", "y,sha256=47DEQpj8HBSa-_TImW-5JCeuQeRkm5NMpJWZG3hSuFU,0\n", hub.Integrity},
-		"two packages":     {"other-1.dist-info/WHEEL", "", "", hub.Invalid},
-		"a later format":   {"my_pkg-1.0.dist-info/WHEEL", "Wheel-Version: 2.0\n", "", hub.Invalid},
+		"a path outside":   {"../x", "", "", core.Invalid},
+		"an absolute path": {"/x", "", "", core.Invalid},
+		"a Windows path":   {`a\..\..\x`, "", "", core.Invalid},
+		"a link":           {"@x", "/etc/passwd", "", core.Invalid},
+		"not in RECORD":    {"-x", "", "", core.Integrity},
+		"another digest":   {"-x", "a", "x,sha256=47DEQpj8HBSa-_TImW-5JCeuQeRkm5NMpJWZG3hSuFU,0\n", core.Integrity},
+		"a weak digest":    {"-x", "a", "x,md5=DMF1ucDxtqgxw5niaXcmYQ,1\n", core.Invalid},
+		"a missing file":   {"x", "", "y,sha256=47DEQpj8HBSa-_TImW-5JCeuQeRkm5NMpJWZG3hSuFU,0\n", core.Integrity},
+		"two packages":     {"other-1.dist-info/WHEEL", "", "", core.Invalid},
+		"a later format":   {"my_pkg-1.0.dist-info/WHEEL", "Wheel-Version: 2.0\n", "", core.Invalid},
 	} {
 		files := example()
 		files[tt.file] = tt.text
 
-		if got, err := installed(t, archive(t, files, tt.record), false); hub.KindOf(err) != tt.kind {
+		if got, err := installed(t, archive(t, files, tt.record), false); core.KindOf(err) != tt.kind {
 			t.Errorf("%s: %v, %v", name, slices.Sorted(maps.Keys(got)), err)
 		}
 	}
 
-	if _, err := installed(t, bytes.NewReader([]byte("no zip")), false); hub.KindOf(err) != hub.Malformed {
+	if _, err := installed(t, bytes.NewReader([]byte("no zip")), false); core.KindOf(err) != core.Malformed {
 		t.Errorf("no archive: %v", err)
 	}
 }

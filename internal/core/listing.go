@@ -1,0 +1,94 @@
+package core
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// curated are the catalogs that list servers of other publishers, under names of their own.
+var curated = map[string]bool{"docker/mcp-registry": true, "mcpm.sh": true, "toolhive": true}
+
+// namesVerified are the sources that give a namespace only to its owner: this hub, the official registry, and the
+// starter catalog, which is part of the hub.
+var namesVerified = map[string]bool{"": true, "official": true, "starter": true}
+
+// ByMaker reports whether this is known to be the maker's own entry: the publisher owns the source repository, as that of
+// io.github.acme/db does with github.com/acme/db. The starter catalog names servers after their makers.
+func (s *Server) ByMaker() bool {
+	if s.Origin == "starter" {
+		return true
+	}
+
+	owner, ok := strings.CutPrefix(strings.ToLower(s.Name.Scope()), "io.github.")
+
+	return ok && namesVerified[s.Origin] && strings.HasPrefix(RepositoryKey(s.Repository), "https://github.com/"+owner+"/")
+}
+
+// RepositoryKey is the address of a repository as it is compared with others.
+func RepositoryKey(url string) string { return strings.ToLower(url) }
+
+// Listable reports whether a server can be another entry for the package of another publisher: it is the maker's own, or
+// comes from a catalog that lists other people's servers. A publisher who only names a foreign repository stays apart.
+func (s *Server) Listable() bool {
+	return s.Restriction == "" && s.Repository != "" && s.Latest.State == Published && (curated[s.Origin] || s.ByMaker())
+}
+
+// SamePackage returns the listings of the package that a server describes, including the server: the maker's own first,
+// then those with the best metadata. inRepository are the listable servers with the same repository. A repository with
+// several servers in one catalog has several packages, which have different names.
+func SamePackage(s *Server, inRepository []*Server) []*Server {
+	if !s.Listable() {
+		return []*Server{s}
+	}
+
+	perOrigin, several := map[string]int{}, false
+	for _, other := range inRepository {
+		perOrigin[other.Origin]++
+		several = several || perOrigin[other.Origin] > 1
+	}
+
+	out := []*Server{s}
+
+	for _, other := range inRepository {
+		if other.ID != s.ID && (!several || other.Name.Stem() == s.Name.Stem()) {
+			out = append(out, other)
+		}
+	}
+
+	slices.SortFunc(out, func(a, b *Server) int {
+		return cmp.Or(first(a.ByMaker(), b.ByMaker()), cmp.Compare(b.Described(), a.Described()), cmp.Compare(b.Installs, a.Installs), cmp.Compare(a.Name, b.Name))
+	})
+
+	return out
+}
+
+// first orders what is true before what is not.
+func first(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	}
+
+	return 1
+}
+
+// Organization is the last part of a namespace, without separators: "acme" of com.acme and io.github.acme.
+func (n Name) Organization() string {
+	scope := n.Scope()
+	return strings.ReplaceAll(strings.ToLower(scope[strings.LastIndexByte(scope, '.')+1:]), "-", "")
+}
+
+// Stem is the last part of a name without separators and the words that every server's name may have.
+func (n Name) Stem() string {
+	words := strings.FieldsFunc(strings.ToLower(n.Base()), func(r rune) bool { return r == '-' || r == '_' || r == '.' })
+	telling := slices.DeleteFunc(slices.Clone(words), func(w string) bool { return w == "mcp" || w == "server" || w == "servers" })
+
+	if len(telling) == 0 {
+		telling = words
+	}
+
+	return strings.Join(telling, "")
+}

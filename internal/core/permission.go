@@ -1,0 +1,105 @@
+package core
+
+import (
+	"slices"
+	"strings"
+)
+
+// Permission is something that can be done with a namespace or a server.
+type Permission string
+
+// Permissions.
+const (
+	MayRead     Permission = "read"     // see it even if it is private
+	MayStage    Permission = "stage"    // upload versions that wait for approval
+	MayPublish  Permission = "publish"  // publish versions and push images
+	MayMaintain Permission = "maintain" // approve, deprecate, yank, and unpublish versions; set tags and facts
+	MayManage   Permission = "manage"   // change access, visibility, names, and trusted publishers
+	MayAudit    Permission = "audit"    // read the audit log
+)
+
+// Permissions lists all permissions.
+var Permissions = []Permission{MayRead, MayStage, MayPublish, MayMaintain, MayManage, MayAudit}
+
+// Scope returns the scope that a credential needs for a permission.
+func (p Permission) Scope() Scope {
+	if p == MayRead || p == MayAudit {
+		return ScopeRead
+	}
+
+	return ScopePublish
+}
+
+// MemberRole is the role of an account in an organization, or for something that is shared with it.
+type MemberRole string
+
+// Roles of members.
+const (
+	Owner      MemberRole = "owner"
+	Maintainer MemberRole = "maintainer"
+	Publisher  MemberRole = "publisher"
+	Reader     MemberRole = "reader"
+	Auditor    MemberRole = "auditor"
+)
+
+// MemberRoles lists all roles of members.
+var MemberRoles = []MemberRole{Owner, Maintainer, Publisher, Reader, Auditor}
+
+var rolePermissions = map[MemberRole][]Permission{
+	Owner:      Permissions,
+	Maintainer: {MayRead, MayStage, MayPublish, MayMaintain},
+	Publisher:  {MayRead, MayStage, MayPublish},
+	Reader:     {MayRead},
+	Auditor:    {MayRead, MayAudit},
+}
+
+// Allows reports whether a role has a permission.
+func (r MemberRole) Allows(p Permission) bool { return slices.Contains(rolePermissions[r], p) }
+
+// Grant is a role for a target: a namespace, or the name of a server. "com.example.*" is every namespace below a domain.
+type Grant struct {
+	Target string     `json:"target"`
+	Role   MemberRole `json:"role"`
+}
+
+// Covers reports whether a target includes another one.
+func Covers(outer, inner string) bool {
+	if strings.Contains(outer, "/") {
+		return strings.Contains(inner, "/") && Name(outer).Claim() == Name(inner).Claim()
+	}
+
+	namespace, _, _ := strings.Cut(inner, "/")
+	if domain, ok := strings.CutSuffix(outer, ".*"); ok {
+		return strings.HasPrefix(strings.ToLower(namespace), strings.ToLower(domain)+".")
+	}
+
+	return strings.EqualFold(outer, namespace)
+}
+
+// Limit restricts a key to less than its account may do. An empty list restricts nothing.
+type Limit struct {
+	Targets   []string     `json:"targets,omitempty"`
+	Actions   []Permission `json:"actions,omitempty"`
+	Addresses []string     `json:"addresses,omitempty"` // networks such as 192.0.2.0/24
+}
+
+// Allows reports whether a limit, which may be nil, allows something. All actions include reading, and publishing includes
+// staging.
+func (l *Limit) Allows(p Permission, target string) bool {
+	if l == nil {
+		return true
+	}
+
+	if len(l.Targets) > 0 && !slices.ContainsFunc(l.Targets, func(t string) bool { return Covers(t, target) }) {
+		return false
+	}
+
+	return len(l.Actions) == 0 || p == MayRead || slices.Contains(l.Actions, p) || p == MayStage && slices.Contains(l.Actions, MayPublish)
+}
+
+// Affiliation is a membership that an identity provider vouches for.
+type Affiliation struct {
+	Organization string     // name
+	Team         string     // name; "" for none
+	Role         MemberRole // in the organization
+}

@@ -1,0 +1,105 @@
+package core
+
+import (
+	"context"
+	"time"
+)
+
+// TokenKind is the type of a token.
+type TokenKind string
+
+// Types of tokens.
+const (
+	TokenAPIKey  TokenKind = "api_key"
+	TokenRefresh TokenKind = "refresh"
+	TokenSetup   TokenKind = "setup" // one-time token to create the first administrator
+	TokenGuest   TokenKind = "guest" // short-lived, for a CI job or a publisher without an account
+)
+
+// Token is a stored credential, of which only the SHA-256 is kept.
+type Token struct {
+	ID        string
+	AccountID string // "" for setup tokens
+	Kind      TokenKind
+	Name      string // name given by the owner
+	Hash      string // hex SHA-256
+	Prefix    string // first characters, to identify keys in a list
+	Scopes    []Scope
+	Family    string // refresh tokens of the same login
+	CreatedAt time.Time
+	ExpiresAt time.Time // zero for never
+	LastUsed  time.Time // zero for never; accurate to one minute
+	Used      bool      // a used refresh or setup token
+	TokenDetails
+}
+
+// TokenDetails are the parts of a token that only some kinds have. They are stored as JSON.
+type TokenDetails struct {
+	Login Login  `json:"login,omitzero"`  // of a refresh token
+	Limit *Limit `json:"limit,omitempty"` // of an API key
+	Build *Build `json:"build,omitempty"`
+	Guest *Guest `json:"guest,omitempty"`
+}
+
+// GuestPrefix starts the AccountID of actors that have no account.
+const GuestPrefix = "external:"
+
+// KindPublisher is the kind of the records of trusted publishers.
+const KindPublisher = "trusted publisher"
+
+// Guest is the holder of a token who has no account.
+type Guest struct {
+	ID     string  `json:"id"` // starts with GuestPrefix
+	Grants []Grant `json:"grants"`
+
+	// Owners has the account that owned each namespace (or "com.example.*") when the token was issued, or "" for none. The
+	// token ends when that changes.
+	Owners map[string]string `json:"owners"`
+
+	// Publisher is the ID of the trusted publisher, if any. The token ends when that is removed.
+	Publisher string `json:"publisher,omitempty"`
+}
+
+// Build is a CI job, as its identity token describes it.
+type Build struct {
+	Issuer       string `json:"issuer"`
+	Repository   string `json:"repository,omitempty"`
+	RepositoryID string `json:"repositoryId,omitempty"`
+	OwnerID      string `json:"ownerId,omitempty"`
+	Workflow     string `json:"workflow,omitempty"`
+	Environment  string `json:"environment,omitempty"`
+	Ref          string `json:"ref,omitempty"`
+	Commit       string `json:"commit,omitempty"`
+	Run          string `json:"run,omitempty"`    // ID of the run or pipeline
+	Actor        string `json:"actor,omitempty"`  // who started it
+	Runner       string `json:"runner,omitempty"` // such as "self-hosted"
+	Subject      string `json:"subject,omitempty"`
+}
+
+// Tokens stores the hashes of secrets.
+type Tokens interface {
+	// CreateToken stores a token, and appends ev if it has an action.
+	CreateToken(ctx context.Context, t *Token, ev Event) error
+
+	// TokenByHash returns a token. It fails with NotFound if the token is unknown, revoked, used, or expired at now, or
+	// if the conditions of its Guest no longer hold.
+	TokenByHash(ctx context.Context, hash string, now time.Time) (*Token, error)
+
+	// TokenByID is like TokenByHash.
+	TokenByID(ctx context.Context, id string, now time.Time) (*Token, error)
+
+	// Spend marks a one-time token (refresh, setup) as used, and returns it. It fails with Conflict if it was used
+	// before: a refresh token is then considered stolen, and its family is revoked in the same transaction. It fails
+	// with NotFound if the token is unknown or expired.
+	Spend(ctx context.Context, hash string, now time.Time) (*Token, error)
+
+	// TokensOf returns an account's unexpired API keys, newest first.
+	TokensOf(ctx context.Context, accountID string, now time.Time) ([]*Token, error)
+
+	// RevokeToken deletes a token of an account (of any account if accountID is ""), for a refresh token with its
+	// family, and appends ev. It fails with NotFound if there is no such token.
+	RevokeToken(ctx context.Context, accountID, id string, ev Event) error
+
+	// TouchToken stores when a token was last used, at most once a minute. It ignores unknown IDs.
+	TouchToken(ctx context.Context, id string, at time.Time) error
+}

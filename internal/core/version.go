@@ -1,0 +1,131 @@
+package core
+
+import (
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/Masterminds/semver/v3"
+	"github.com/mcphub/mcphub/internal/input"
+)
+
+// MaxVersion is the maximum length of a version, in characters (official registry schema).
+const MaxVersion = 255
+
+// CheckVersion applies the rules for every version, including those that are not SemVer. With a character that cannot be
+// seen, two versions would look the same forever.
+func CheckVersion(s string) error {
+	if n := utf8.RuneCountInString(s); n > MaxVersion {
+		return Errorf(Invalid, "version %s has %d characters; the maximum is %d", quote(s), n, MaxVersion)
+	}
+
+	if what := input.Unseen(s); what != "" {
+		return Errorf(Invalid, "version %s %s", quote(s), what).WithHint("remove that character")
+	}
+
+	return nil
+}
+
+// ParseVersion parses a version published to this hub: strict SemVer 2.0.0 without a leading "v".
+func ParseVersion(s string) (*semver.Version, error) {
+	if err := CheckVersion(s); err != nil {
+		return nil, err
+	}
+
+	v, err := semver.StrictNewVersion(s)
+	if err != nil {
+		return nil, Errorf(Invalid, "invalid version %s: not SemVer 2.0.0", quote(s)).
+			WithHint("use MAJOR.MINOR.PATCH, such as 1.4.2 or 2.0.0-beta.1").WithCause(err)
+	}
+
+	return v, nil
+}
+
+// semverOf parses an imported version: three numbers with an optional "v" prefix. It returns nil if it is not SemVer.
+func semverOf(s string) *semver.Version {
+	v, err := semver.StrictNewVersion(strings.TrimPrefix(s, "v"))
+	if err != nil {
+		return nil
+	}
+
+	return v
+}
+
+// CompareVersions compares two versions like the official registry: SemVer versions by precedence (ignoring build
+// metadata), SemVer above others, and others by publication time. It returns -1, 0 or +1.
+func CompareVersions(a string, aAt time.Time, b string, bAt time.Time) int {
+	va, vb := semverOf(a), semverOf(b)
+	switch {
+	case va != nil && vb != nil:
+		return va.Compare(vb)
+	case va != nil:
+		return 1
+	case vb != nil:
+		return -1
+	}
+
+	return aAt.Compare(bAt)
+}
+
+// Prerelease reports whether s is a SemVer version with a prerelease part.
+func Prerelease(s string) bool {
+	v := semverOf(s)
+	return v != nil && v.Prerelease() != ""
+}
+
+// VersionKey has the fields of a version that determine the latest one.
+type VersionKey struct {
+	ID          string
+	Version     string
+	State       State
+	PublishedAt time.Time
+	Mirrored    bool
+}
+
+// Latest returns the ID of the latest version, or "" if there are no versions. It is the highest stable version that is
+// published or deprecated, or else the highest prerelease, or else the highest withdrawn version, so that each server
+// has exactly one. With equal precedence, the last published version wins for imported servers, and the first one for
+// others.
+func Latest(keys []VersionKey) string {
+	best := -1
+	for i, k := range keys {
+		if best < 0 || k.newerThan(keys[best]) {
+			best = i
+		}
+	}
+
+	if best < 0 {
+		return ""
+	}
+
+	return keys[best].ID
+}
+
+// newerThan reports whether k replaces old as the latest version.
+func (k VersionKey) newerThan(old VersionKey) bool {
+	if a, b := k.tier(), old.tier(); a != b {
+		return a > b
+	}
+
+	c := CompareVersions(k.Version, k.PublishedAt, old.Version, old.PublishedAt)
+	if c != 0 {
+		return c > 0
+	}
+
+	if k.Mirrored {
+		return k.PublishedAt.After(old.PublishedAt)
+	}
+
+	return k.PublishedAt.Before(old.PublishedAt)
+}
+
+func (k VersionKey) tier() int {
+	switch {
+	case !k.State.Resolvable():
+		return 0
+	case Prerelease(k.Version):
+		return 1
+	}
+
+	return 2
+}

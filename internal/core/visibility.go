@@ -1,0 +1,124 @@
+package core
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+)
+
+// Visibility says who can see a server.
+type Visibility string
+
+// Visibilities.
+const (
+	Public   Visibility = "public"
+	Internal Visibility = "internal" // everyone with an account
+	Private  Visibility = "private"  // those with a role for it
+)
+
+// Visibilities lists all visibilities.
+var Visibilities = []Visibility{Public, Internal, Private}
+
+// ParseVisibility fails with Invalid for an unknown visibility.
+func ParseVisibility(s string) (Visibility, error) {
+	if !slices.Contains(Visibilities, Visibility(s)) {
+		return "", Errorf(Invalid, "unknown visibility %s", quote(s)).WithHint("use public, internal, or private")
+	}
+
+	return Visibility(s), nil
+}
+
+// Restriction returns the form of Server.Restriction.
+func (v Visibility) Restriction() Visibility {
+	if v == Public {
+		return ""
+	}
+
+	return v
+}
+
+// Visibility returns who can see the server.
+func (s *Server) Visibility() Visibility { return cmp.Or(s.Restriction, Public) }
+
+// Viewer says which servers a request can see besides the public ones. Stores and search read it from the context, and
+// treat other servers as if they did not exist, so that no query can forget it.
+type Viewer struct {
+	All        bool
+	Internal   bool
+	Namespaces []string // in lower case
+	Servers    []string // see Name.Claim
+}
+
+// Public reports whether the viewer sees only public servers.
+func (v Viewer) Public() bool { return !v.All && !v.Internal && len(v.Namespaces)+len(v.Servers) == 0 }
+
+// Sees reports whether the viewer can see a server with a Server.Restriction.
+func (v Viewer) Sees(name Name, restriction Visibility) bool {
+	return restriction == "" || v.All || restriction == Internal && v.Internal ||
+		slices.Contains(v.Namespaces, strings.ToLower(name.Scope())) || slices.Contains(v.Servers, name.Claim())
+}
+
+func (v *Viewer) add(target string) {
+	if strings.Contains(target, "/") {
+		v.Servers = append(v.Servers, Name(target).Claim())
+	} else {
+		v.Namespaces = append(v.Namespaces, strings.ToLower(target))
+	}
+}
+
+// Viewer returns what an actor can see. A key for certain servers or namespaces sees nothing else.
+func (a Actor) Viewer() Viewer {
+	if a.Anonymous() || !a.Can(ScopeRead) {
+		return Viewer{}
+	}
+
+	var v Viewer
+
+	if a.Limit == nil || len(a.Limit.Targets) == 0 {
+		v.All, v.Internal = a.Role == RoleAdmin && a.Can(ScopeAdmin), a.HasAccount()
+
+		for _, g := range a.AllGrants() {
+			v.add(g.Target)
+		}
+
+		return v
+	}
+
+	for _, target := range a.Limit.Targets {
+		if a.RolesAllow(MayRead, target) {
+			v.add(target)
+		}
+	}
+
+	for _, g := range a.AllGrants() {
+		if a.Limit.Allows(MayRead, g.Target) {
+			v.add(g.Target)
+		}
+	}
+
+	return v
+}
+
+type viewerKey struct{}
+
+// WithViewer returns the context of a request by a viewer.
+func WithViewer(ctx context.Context, v Viewer) context.Context {
+	return context.WithValue(ctx, viewerKey{}, v)
+}
+
+// SeeingAll returns a context for the hub's own work during a request.
+func SeeingAll(ctx context.Context) context.Context { return WithViewer(ctx, Viewer{All: true}) }
+
+// SeeingPublic returns a context for results that are shared among requests.
+func SeeingPublic(ctx context.Context) context.Context { return WithViewer(ctx, Viewer{}) }
+
+// ViewerOf returns the viewer of a request. Every request gets one before it is routed. Without one, the hub itself is
+// working, and sees everything.
+func ViewerOf(ctx context.Context) Viewer {
+	if v, ok := ctx.Value(viewerKey{}).(Viewer); ok {
+		return v
+	}
+
+	return Viewer{All: true}
+}
