@@ -3,7 +3,7 @@ export CGO_ENABLED ?= 0
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 COMMIT  ?= $(shell git rev-parse --short HEAD 2>/dev/null)
 LDFLAGS  = -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
-MCPM_LDFLAGS = -s -w -X github.com/mcphub/mcphub/internal/cli/app.version=$(VERSION)
+MCPM_LDFLAGS = -s -w -X github.com/mcphub/mcphub/internal/mcpm/cli/app.version=$(VERSION)
 # Gin would bring codecs of MessagePack that are never used: 9 MB of the hub.
 TAGS     = nomsgpack
 FUZZTIME ?= 20s
@@ -51,22 +51,22 @@ bench: services ## load against the hub, a bare net/http handler and the officia
 	@eval "$$(scripts/services.sh env)"; go run ./bench $(BENCH)
 
 bench-security: ## what verification, an audit, and a scan cost, in one run; needs `go run ./bench/mirror`
-	go test ./internal/notary -run '^$$' -bench Verification -benchtime 200x
+	go test ./internal/hub/security/notary -run '^$$' -bench Verification -benchtime 200x
 	go test ./e2e -run '^$$' -bench Audit -benchtime 30x
 	PATH=$$(scripts/scan-tools.sh):$$PATH npm_config_registry=$(MIRROR)/npm/ PIP_INDEX_URL=$(MIRROR)/simple/ UV_DEFAULT_INDEX=$(MIRROR)/simple/ go run ./bench/nightly -sample 8
 
 generate: ## regenerate files: pages, schema, references, and with Node the style
 	go generate ./...
 	@# npm ci refuses a lock without the packages of other systems, which npm leaves out of it
-	@if command -v npm >/dev/null; then cd internal/web/style && npm install --no-save --silent --no-audit --no-fund && node build.js; \
-	else echo "no npm: internal/web/static/assets stay as they are"; fi
+	@if command -v npm >/dev/null; then cd internal/hub/web/style && npm install --no-save --silent --no-audit --no-fund && node build.js; \
+	else echo "no npm: internal/hub/web/static/assets stay as they are"; fi
 
 dist: ## build a release in dist/: archives, packages, installers, and manifests for all systems
 	go run ./tools/dist -version '$(VERSION)' -targets '$(TARGETS)' -out dist
 
 catalog: ## update the servers of the starter catalog, and report what changed
 	go run ./tools/catalog -write $(SERVERS)
-	go generate ./internal/catalogs
+	go generate ./internal/format/catalogs
 	go run ./tools/npmcommon
 
 man: ## write the manual pages of mcpm into bin/man, for packages

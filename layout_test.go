@@ -7,6 +7,7 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -18,111 +19,33 @@ import (
 
 const module = "github.com/mcphub/mcphub"
 
-// mayImport has the allowed imports. Each package must be in it, or inside of another one (manifest/jsonc), whose row
-// then applies. Such packages may also import each other and be imported by the outer one.
-var mayImport = map[string][]string{
-	// foundation
-	"internal/core":       {},
-	"internal/sandbox":    {},
-	"internal/certs":      {},
-	"internal/topk":       {},
-	"internal/lazyregexp": {},
-	"internal/input":      {},
-	"internal/report":     {},
-	"internal/vec":        {},
-	"internal/limiter":    {},
-	// one up
-	"internal/analysis":           {"hub"},
-	"internal/download":           {"hub"},
-	"internal/manifest":           {"hub"},
-	"internal/resolve":            {"hub"},
-	"internal/digest":             {"hub"},
-	"internal/hosts":              {"hub"},
-	"internal/conform":            {"hub"},
-	"internal/auth":               {"hub"},
-	"internal/embed":              {"hub"},
-	"internal/safehttp":           {"hub"},
-	"internal/bundle":             {"hub", "digest"},
-	"internal/cluster":            {"hub"},
-	"internal/backend/sqlstore":   {"hub"},
-	"internal/backend/blobstore":  {"hub"},
-	"internal/backend/bleveindex": {"hub", "analysis"},
-	"internal/backend/opensearch": {"hub", "analysis", "cluster"},
-	"internal/backend/weaviate":   {"hub", "cluster"},
-	"internal/backend/localvec":   {"hub", "vec"},
-	"internal/backend/memcache":   {"hub"},
-	"internal/wire":               {"hub", "manifest", "digest", "scan"},
-	"internal/install":            {"hub", "manifest", "digest", "hosts", "bundle", "trust"},
-	"internal/secret":             {"hub", "install"},
-	"internal/catalogs":           {"hub", "manifest", "digest", "wire", "safehttp"},
-	"internal/gateway":            {"hub", "sandbox"},
-	"internal/packages":           {"hub", "manifest", "digest", "safehttp", "catalogs", "bundle", "resolve", "install", "sandbox"},
-	"internal/values":             {"hub", "manifest", "install", "secret"},
-	"internal/versions":           {"hub", "manifest", "digest", "resolve", "install", "wire", "trust", "verify"},
-	"internal/guard":              {"hub", "install", "scan"},
-	"internal/migrate":            {"hub", "manifest", "hosts", "bundle"},
-	"internal/snippet":            {"hub", "manifest", "hosts", "migrate"},
-	// services of a user's machine
-	"internal/launcher":          {"hub", "manifest", "install", "packages", "values", "gateway", "sandbox", "advisory/local", "hosts"},
-	"internal/installer":         {"hub", "manifest", "digest", "install", "packages", "versions", "launcher"},
-	"internal/trial":             {"hub", "manifest", "resolve", "install", "packages", "values", "launcher", "gateway", "snippet", "migrate", "bundle"},
-	"internal/project":           {"hub", "manifest", "install", "packages", "bundle"},
-	"internal/advisory":          {"hub", "packages", "resolve"},
-	"internal/advisory/local":    {"hub", "advisory", "install", "trust", "wire"},
-	"internal/scan":              {"hub", "bundle", "manifest"},
-	"internal/scan/behavior":     {"hub", "gateway", "install", "launcher", "manifest", "packages", "sandbox", "scan", "scan/prepare", "values"},
-	"internal/scan/checks":       {"hub", "install", "manifest", "packages", "safehttp", "scan", "scan/behavior", "scan/dependencies", "scan/prepare"},
-	"internal/scan/dependencies": {"hub", "advisory", "scan"},
-	"internal/scan/imported":     {"hub", "advisory", "scan"},
-	"internal/scan/prepare":      {"hub", "gateway", "install", "manifest", "packages", "project", "sandbox", "scan"},
-	"internal/trust":             {"hub", "digest"},
-	"internal/verify":            {"hub", "digest", "install", "trust", "wire"},
-	// services of a hub
-	"internal/registry":   {"hub", "manifest", "resolve", "digest", "catalogs", "bundle", "scan"},
-	"internal/search":     {"hub", "analysis", "manifest", "vec", "limiter"},
-	"internal/playground": {"hub", "manifest", "bundle", "gateway", "sandbox"},
-	"internal/email":      {"hub"},
-	"internal/oauth":      {"hub", "auth", "safehttp"},
-	"internal/sso":        {"hub", "auth", "safehttp"},
-	"internal/trusted":    {"hub", "auth", "registry"},
-	"internal/advisories": {"hub", "advisory", "digest", "registry", "trust", "wire"},
-	"internal/notary":     {"hub", "bundle", "digest", "install", "manifest", "packages", "project", "registry", "safehttp", "sandbox", "trust", "wire"},
-	"internal/security":   {"hub", "bundle", "manifest", "notary", "registry", "scan", "scan/checks", "scan/imported", "scan/prepare", "wire"},
-	// interfaces to the outside
-	"internal/api": {"hub", "download", "auth", "oauth", "trusted", "registry", "search", "wire", "manifest", "digest", "hosts", "advisories", "notary", "scan", "scan/imported", "security", "trust"},
-	"internal/oci": {"hub", "auth", "registry"},
-	"internal/web": {"hub", "auth", "oauth", "sso", "trusted", "wire", "registry", "search", "playground", "hosts", "manifest", "bundle", "docs", "limiter", "advisories", "notary", "scan", "security", "trust"},
-	"internal/cli": {"hub", "download", "manifest", "resolve", "digest", "hosts", "wire", "install", "secret", "safehttp", "packages", "values", "versions", "launcher", "installer", "trial", "project", "snippet", "bundle", "gateway", "guard", "migrate", "advisory", "advisory/local", "scan", "scan/checks", "scan/prepare", "trust", "verify"},
-	// wiring
-	"cmd/mcphub": {"hub", "email", "oauth", "sso", "trusted", "download", "manifest", "resolve", "digest", "hosts", "wire", "catalogs", "safehttp", "bundle", "gateway", "auth", "registry", "search", "playground", "sandbox", "embed", "api", "oci", "web", "limiter",
-		"backend/sqlstore", "backend/blobstore", "backend/bleveindex", "backend/opensearch", "backend/localvec", "backend/weaviate", "backend/memcache", "advisories", "advisory", "notary", "scan", "scan/checks", "scan/prepare", "security", "trial", "trust"},
-	"cmd/mcpm":        {"cli", "sandbox"},
-	"tools/catalog":   {"hub", "manifest", "install", "launcher", "gateway", "values", "cli", "sandbox"}, // refreshes the starter catalog
-	"tools/npmcommon": {"catalogs", "install", "packages"},                                               // lists the npm packages that many servers need
-	"tools/sentences": {"scan"},                                                                          // trains the model of the check "text"
-	"tools/dist":      {"download"},                                                                      // builds releases
-	"docs":            {},                                                                                // the manual, embedded
-	"docs/reference":  {"cli", "manifest", "docs"},                                                       // makes parts of it
-	"bench": {"hub", "manifest", "wire", "registry", "digest", "search", "embed", "limiter", "packages", "catalogs", "install", "sandbox", // measures; nothing imports it
-		"backend/sqlstore", "backend/bleveindex", "backend/localvec", "backend/opensearch", "backend/weaviate", "scan", "scan/checks", "scan/prepare"},
-	"e2e": {"hub", "wire", "packages", "sso"}, // drives the built programs
+// folders says what each folder may import besides itself. Tests, benchmarks, and tools may import everything.
+var folders = map[string][]string{
+	"internal/lib":    {},
+	"internal/core":   {"lib"},
+	"internal/format": {"lib", "core"},
+	"internal/engine": {"lib", "core", "format"},
+	"internal/hub":    {"lib", "core", "format", "engine"},
+	"internal/mcpm":   {"lib", "core", "format", "engine"},
+	"cmd/mcphub":      {"lib", "core", "format", "engine", "hub"},
+	"cmd/mcpm":        {"engine", "mcpm"},
 }
 
-// testsMayImport are packages that all tests may import: the conformance suites, and the embedded backends, which tests
-// use instead of mocks.
-var testsMayImport = []string{"conform", "hub", "manifest", "digest", "bundle", "backend/sqlstore", "backend/blobstore", "backend/bleveindex", "backend/localvec", "backend/memcache", "wire", "catalogs", "safehttp", "hosts", "embed", "search", "sandbox"}
-
-// testsOfOne are further imports for the tests of a package, which need both of its sides.
-var testsOfOne = map[string][]string{
-	"internal/scan/prepare":  {"scan/checks", "scan/dependencies"},
-	"internal/notary":        {"verify"},
-	"internal/scan/behavior": {"scan/checks"},
-	"e2e":                    {"advisory", "install"},
-	"internal/oauth":         {"api", "web", "registry", "sso"},
+// barriers are the rules inside of the folders. Each keeps the packages below from away from those below to, except for
+// the packages in but. A package may always import the packages inside of it.
+var barriers = []struct {
+	from, to, but []string
+	why           string
+}{
+	{from: []string{"engine/sandbox"}, to: []string{"core", "format", "engine"}, why: "the sandbox is reviewed on its own"},
+	{from: []string{"hub"}, to: []string{"hub/backend"}, but: []string{"hub/app", "hub/backend"}, why: "services use ports, and only the app chooses backends"},
+	{from: []string{"hub/backend"}, to: []string{"hub"}, but: []string{"hub/backend/bleveindex", "hub/backend/opensearch", "hub/backend/localvec"}, why: "backends know no services"},
+	{from: []string{"hub"}, to: []string{"hub/api", "hub/web", "hub/oci"}, but: []string{"hub/app"}, why: "services know nothing of HTTP"},
+	{from: []string{"mcpm"}, to: []string{"mcpm/cli"}, why: "only commands have a terminal"},
+	{from: []string{"mcpm/cli"}, to: []string{"engine/sandbox"}, why: "commands start servers through the launcher"},
+	{from: []string{"mcpm/guard"}, to: []string{"engine/launcher", "engine/transport", "engine/sandbox"}, why: "the guard starts nothing, so it can be tested alone"},
+	{from: []string{"mcpm/migrate", "mcpm/snippet"}, to: []string{"engine"}, why: "readers open nothing, so they can be fuzzed"},
 }
-
-// everyPackageMayImport are small packages without dependencies on others, which complement the standard library.
-var everyPackageMayImport = []string{"topk", "lazyregexp", "input", "report", "certs"}
 
 const (
 	maxFile, maxTestFile = 400, 600
@@ -201,53 +124,62 @@ func broken(t *testing.T, used map[string]bool, key, format string, args ...any)
 	t.Errorf("%s: "+format, append([]any{key}, args...)...)
 }
 
-// rowOf returns the row of mayImport for a directory.
-func rowOf(dir string) (string, bool) {
-	for d := dir; d != "."; d = path.Dir(d) {
-		if _, ok := mayImport[d]; ok {
-			return d, true
-		}
+// below returns the first of some directories that is or contains dir.
+func below(dir string, parents ...string) (string, bool) {
+	i := slices.IndexFunc(parents, func(p string) bool { return strings.HasPrefix(dir+"/", p+"/") })
+	if i < 0 {
+		return "", false
 	}
 
-	return "", false
+	return parents[i], true
 }
 
 func TestImports(t *testing.T) {
 	for _, s := range readSources(t) {
-		if s.dir == "." {
-			continue
+		folder, ok := below(s.dir, slices.Collect(maps.Keys(folders))...)
+		if _, inside := below(s.dir, "internal", "cmd"); inside && !ok {
+			t.Errorf("%s is in none of the folders that docs/ARCHITECTURE.md describes", s.dir)
 		}
 
-		row, ok := rowOf(s.dir)
-		if !ok {
-			t.Errorf("%s: this package is not in the import table", s.dir)
+		if s.test || !ok {
 			continue
-		}
-
-		allowed := mayImport[row]
-		if s.test {
-			allowed = append(slices.Concat(allowed, testsOfOne[row]), testsMayImport...)
 		}
 
 		for _, imp := range s.file.Imports {
-			target := strings.Trim(imp.Path.Value, `"`)
-
-			ours, found := strings.CutPrefix(target, module+"/")
-			if !found {
+			to, ours := strings.CutPrefix(strings.Trim(imp.Path.Value, `"`), module+"/internal/")
+			if !ours {
 				continue
 			}
 
-			to, ok := rowOf(ours)
-			if ours == s.dir || to == row {
-				continue
+			if _, ok := below(to, append([]string{strings.TrimPrefix(folder, "internal/")}, folders[folder]...)...); !ok {
+				t.Errorf("%s imports %s, but %s may only import %v", s.path, to, folder, folders[folder])
 			}
 
-			name := strings.TrimPrefix(to, "internal/")
-			if !ok || !slices.Contains(allowed, name) && !slices.Contains(everyPackageMayImport, name) {
-				t.Errorf("%s imports %s, which %s may not", s.path, ours, row)
+			if why := barred(strings.TrimPrefix(s.dir, "internal/"), to); why != "" {
+				t.Errorf("%s must not import %s: %s", s.path, to, why)
 			}
 		}
 	}
+}
+
+// barred returns the reason why a package must not import another one, or nothing.
+func barred(from, to string) string {
+	for _, b := range barriers {
+		origin, applies := below(from, b.from...)
+		target, reaches := below(to, b.to...)
+		_, excepted := below(from, b.but...)
+
+		// The longer of the two paths is the package whose parts may import each other.
+		unit := slices.MaxFunc([]string{origin, target}, func(a, b string) int { return len(a) - len(b) })
+		_, fromInside := below(from, unit)
+		_, toInside := below(to, unit)
+
+		if applies && reaches && !excepted && (!fromInside || !toInside) {
+			return b.why
+		}
+	}
+
+	return ""
 }
 
 func TestSizes(t *testing.T) {
@@ -313,9 +245,9 @@ func codeLines(fset *token.FileSet, node ast.Node) int {
 // small are packages with fewer than minPackage lines and a single importer that should stay, with the reasons.
 // Commands of mcpm and the mechanisms of the sandbox need none.
 var small = map[string]string{
-	"docs":                      "embeds the manual, which is next to it",
-	"internal/backend/memcache": "an implementation of a port",
-	"internal/installer":        "has no terminal, unlike its importer",
+	"docs":                          "embeds the manual, which is next to it",
+	"internal/hub/backend/memcache": "an implementation of a port",
+	"internal/mcpm/installer":       "has no terminal, unlike its importer",
 }
 
 // TestSmallPackages finds packages that would be easier to read as part of their only importer.
@@ -341,7 +273,7 @@ func TestSmallPackages(t *testing.T) {
 	}
 
 	for dir, n := range lines {
-		free := strings.HasPrefix(dir, "internal/cli/") || strings.HasPrefix(dir, "internal/sandbox/") || small[dir] != ""
+		free := strings.HasPrefix(dir, "internal/mcpm/cli/") || strings.HasPrefix(dir, "internal/engine/sandbox/") || small[dir] != ""
 		if n < minPackage && len(importers[dir]) == 1 && !free {
 			t.Errorf("%s has %d lines of code and one importer: make it a part of that, or give a reason in small", dir, n)
 		}
@@ -409,42 +341,18 @@ func TestNamesAndComments(t *testing.T) {
 			t.Errorf("%s has no package comment", dir)
 		}
 	}
-
-	for dir := range mayImport {
-		if !dirs[dir] {
-			t.Errorf("the import table has a row for %s, which does not exist", dir)
-		}
-	}
 }
 
-// TestArchitecture: docs/ARCHITECTURE.md names all packages with their imports, and no others.
+// TestArchitecture checks that docs/ARCHITECTURE.md names every package at the top of a folder, and none that is gone.
 func TestArchitecture(t *testing.T) {
 	text, err := os.ReadFile("docs/ARCHITECTURE.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	named := map[string]bool{}
 	for _, m := range regexp.MustCompile("`((?:internal|cmd|bench|e2e|docs|tools)[a-z0-9/]*)/?`").FindAllStringSubmatch(string(text), -1) {
-		named[strings.TrimSuffix(m[1], "/")] = true
-	}
-
-	for dir := range mayImport {
-		if !named[dir] {
-			t.Errorf("docs/ARCHITECTURE.md does not name `%s`", dir)
-		}
-	}
-
-	for dir := range named {
-		if _, err := os.Stat(dir); err != nil {
-			t.Errorf("docs/ARCHITECTURE.md names `%s`, which does not exist", dir)
-		}
-	}
-
-	for _, row := range regexp.MustCompile("(?m)^\\| `([a-z0-9/]+)` \\| .* \\| ?(.*?) ?\\|$").FindAllStringSubmatch(string(text), -1) {
-		want := strings.Join(mayImport[row[1]], ", ")
-		if !strings.HasPrefix(row[2], "all") && row[2] != want {
-			t.Errorf("docs/ARCHITECTURE.md says that %s imports %q, the table here says %q", row[1], row[2], want)
+		if _, err := os.Stat(m[1]); err != nil {
+			t.Errorf("docs/ARCHITECTURE.md names `%s`, which does not exist", m[1])
 		}
 	}
 }

@@ -97,7 +97,7 @@ func TestStatusesAreExplained(t *testing.T) {
 			bare := slices.ContainsFunc(c.Args, func(arg ast.Expr) bool {
 				return slices.Contains([]string{"resp.Status", "res.Status"}, types.ExprString(arg))
 			})
-			if bare && len(f.callsOf("neterr.Status")) == 0 && !strings.HasPrefix(f.dir, "internal/sandbox") { // it imports nothing of this module
+			if bare && len(f.callsOf("neterr.Status")) == 0 && !strings.HasPrefix(f.dir, "internal/engine/sandbox") { // it imports nothing of this module
 				f.report(t, c, "use neterr.Describe or neterr.Status")
 			}
 		}
@@ -118,7 +118,7 @@ func TestTextIsDecodedByInput(t *testing.T) {
 			continue
 		}
 
-		for _, c := range f.callsOf("os.ReadFile", "install.ReadFile", "ReadFile", "root.ReadFile", "fs.ReadFile") {
+		for _, c := range f.callsOf("os.ReadFile", "store.ReadFile", "ReadFile", "root.ReadFile", "fs.ReadFile") {
 			if !f.explained(c) {
 				f.report(t, c, "decode the file with input.Unmarshal, which also says where a mistake is, or with input.Text or input.Decoded")
 			}
@@ -128,13 +128,13 @@ func TestTextIsDecodedByInput(t *testing.T) {
 
 // ownFiles are the parts of the programs that only read files that they wrote themselves, and that people do not edit.
 var ownFiles = []string{
-	"internal/advisory/local/kept.go", "internal/cli/gatewaycmd/memory.go", "internal/guard/pins/", "internal/install/history/", "internal/launcher/runtimes/runtimes.go", "internal/launcher/try.go",
-	"internal/notary/witness/", "internal/packages/fetch/document.go", "internal/packages/mirror/", "internal/verify/",
+	"internal/engine/recalls/kept.go", "internal/mcpm/cli/gatewaycmd/memory.go", "internal/mcpm/guard/pins/", "internal/mcpm/history/", "internal/mcpm/runtimes/runtimes.go", "internal/engine/launcher/try.go",
+	"internal/hub/security/notary/witness/", "internal/engine/packages/fetch/document.go", "internal/engine/packages/mirror/", "internal/mcpm/verify/",
 }
 
 // A list that is cut must say so: core.First and core.Some count the rest, and core.AllServers and paged reach all of it.
 func TestNoListEndsSilently(t *testing.T) {
-	for _, f := range functions(t, "cmd", "internal/advisories", "internal/api", "internal/auth", "internal/cli", "internal/registry", "internal/security", "internal/trial", "internal/web") {
+	for _, f := range functions(t, "cmd", "internal/hub/api", "internal/hub/auth", "internal/mcpm/cli", "internal/hub/registry", "internal/hub/security", "internal/mcpm/trial", "internal/hub/web") {
 		for node := range ast.Preorder(f.decl) {
 			switch n := node.(type) {
 			case *ast.SliceExpr:
@@ -195,7 +195,7 @@ func TestHintsAreQuoted(t *testing.T) {
 				first := 1 + strings.Count(format[:at[0]], "%")
 				for _, arg := range c.Args[min(first, len(c.Args)):min(first+strings.Count(format[at[0]:at[1]], "%"), len(c.Args))] {
 					if unsafe.MatchString(types.ExprString(arg)) {
-						f.report(t, arg, "use report.Quote("+types.ExprString(arg)+")")
+						f.report(t, arg, "use progress.Quote("+types.ExprString(arg)+")")
 					}
 				}
 			}

@@ -57,16 +57,16 @@ func onlyIn(t *testing.T, found map[string]string, listed map[string]string, adv
 // TestEveryVerdictKnowsItsGaps: a number or an all-clear is only shown by code that also knows what was not checked.
 func TestEveryVerdictKnowsItsGaps(t *testing.T) {
 	onlyIn(t, filesWith(t, `[sS]core\.Total|\.Security(\.Points|\.Known)|srv\.Security|\]\.Security; |Rating\{[KP]|No known vuln|None known`), map[string]string{
-		"internal/scan/coverage.go":            "decides what counts as scanned",
-		"internal/backend/sqlstore/ratings.go": "stores the result of Score.Rating",
-		"internal/security/reports.go":         "stores the result of Score.Rating",
-		"internal/security/scores.go":          "corrects stored ratings",
-		"internal/core/quality.go":             "says Not scanned without a known rating",
-		"internal/search/document.go":          "only a known rating passes a filter",
-		"internal/search/fuse.go":              "only lowers the rank",
-		"internal/web/scans.go":                "words the score for all pages and badges",
-		"internal/web/scans.templ":             "says None known only after packages were compared",
-		"internal/cli/auditcmd/report.go":      "gives the all-clear only without gaps",
+		"internal/format/findings/coverage.go":     "decides what counts as scanned",
+		"internal/hub/backend/sqlstore/ratings.go": "stores the result of Score.Rating",
+		"internal/hub/security/scans/reports.go":   "stores the result of Score.Rating",
+		"internal/hub/security/scans/scores.go":    "corrects stored ratings",
+		"internal/core/quality.go":                 "says Not scanned without a known rating",
+		"internal/hub/search/document.go":          "only a known rating passes a filter",
+		"internal/hub/search/fuse.go":              "only lowers the rank",
+		"internal/hub/web/scans.go":                "words the score for all pages and badges",
+		"internal/hub/web/scans.templ":             "says None known only after packages were compared",
+		"internal/mcpm/cli/auditcmd/report.go":     "gives the all-clear only without gaps",
 	}, "show a score with Score.String, Report.Brief, or scanView.short, which say when a server is not scanned")
 }
 
@@ -76,26 +76,26 @@ func TestEveryPathChecksRecalls(t *testing.T) {
 	checks := regexp.MustCompile(`recall\.(NewGate|Gate|Admit|Look)\b|[rR]efuseRecalls\(`)
 
 	maps.DeleteFunc(found, func(name, text string) bool {
-		return !strings.HasPrefix(name, "internal/cli/") || checks.MatchString(text)
+		return !strings.HasPrefix(name, "internal/mcpm/cli/") || checks.MatchString(text)
 	})
 
 	onlyIn(t, found, map[string]string{
-		"internal/cli/app/app.go":             "defines Startable, whose callers check",
-		"internal/cli/cache/cache.go":         "only repairs stored files",
-		"internal/cli/installcmd/hostsync.go": "only asks which values are missing",
-		"internal/cli/installcmd/start.go":    "runs after the check in execute",
-		"internal/cli/publish/probe.go":       "starts the author's own directory",
-		"internal/cli/publish/tools.go":       "starts the author's own directory",
-		"internal/cli/scancmd/scan.go":        "is the analysis, among decoys and without a network",
+		"internal/mcpm/cli/app/app.go":             "defines Startable, whose callers check",
+		"internal/mcpm/cli/cache/cache.go":         "only repairs stored files",
+		"internal/mcpm/cli/installcmd/hostsync.go": "only asks which values are missing",
+		"internal/mcpm/cli/installcmd/start.go":    "runs after the check in execute",
+		"internal/mcpm/cli/publish/probe.go":       "starts the author's own directory",
+		"internal/mcpm/cli/publish/tools.go":       "starts the author's own directory",
+		"internal/mcpm/cli/scancmd/scan.go":        "is the analysis, among decoys and without a network",
 	}, "call recall.Admit before a server is installed, or Gate.Admit before it starts")
 
 	onlyIn(t, filesWith(t, `[bB]lobs\.Open\(ctx, v\.Bundle|Registry\.OpenBundle\(`), map[string]string{
-		"internal/registry/read.go":          "calls RefuseRecalled",
-		"internal/registry/bundles.go":       "is for the hub's own checks",
-		"internal/registry/incomplete.go":    "looks for missing files",
-		"internal/playground/prepare.go":     "only gets published and deprecated versions",
-		"internal/notary/rebuild/rebuild.go": "compares it with its source",
-		"internal/security/scan.go":          "scans it",
-		"internal/security/republished.go":   "compares it with a new version",
+		"internal/hub/registry/read.go":                   "calls RefuseRecalled",
+		"internal/hub/registry/bundles.go":                "is for the hub's own checks",
+		"internal/hub/registry/incomplete.go":             "looks for missing files",
+		"internal/hub/playground/prepare.go":              "only gets published and deprecated versions",
+		"internal/hub/security/notary/rebuild/rebuild.go": "compares it with its source",
+		"internal/hub/security/scans/scan.go":             "scans it",
+		"internal/hub/security/scans/republished.go":      "compares it with a new version",
 	}, "call registry.RefuseRecalled before the hub hands out or runs a bundle")
 }

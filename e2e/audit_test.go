@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/advisory/advisorytest"
 	domain "github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/install"
+	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/osv/osvtest"
 )
 
 // BenchmarkAudit starts "mcpm audit --offline" for 50 servers with 10,000 packages, and 250,000 invented advisories.
@@ -60,7 +60,7 @@ func writeAdvisories(path string) error {
 
 	z := zip.NewWriter(&packed)
 
-	for _, e := range advisorytest.Many(250_000, time.Now()) {
+	for _, e := range osvtest.Many(250_000, time.Now()) {
 		w, err := z.CreateHeader(&zip.FileHeader{Name: e.ID + ".json"})
 		if err != nil {
 			return err
@@ -75,7 +75,7 @@ func writeAdvisories(path string) error {
 }
 
 func writeLargeProject(dir, url string) error {
-	lock := install.NewLockfile()
+	lock := store.NewLockfile()
 
 	for s := range 50 {
 		all := map[string]any{}
@@ -85,12 +85,12 @@ func writeLargeProject(dir, url string) error {
 			all[fmt.Sprint("node_modules/lib-", s*200+i)] = map[string]any{"version": "1.4.0", "integrity": digest.SRI512(nil), "dependencies": needs}
 		}
 
-		tree := &install.Tree{Integrity: digest.SRI512(nil), Document: domain.JSON(map[string]any{"packages": all})}
-		lock.Servers[domain.Name(fmt.Sprint("acme/s", s))] = &install.Locked{Version: "1.0.0", Registry: url, Manifest: digest.SHA256(nil),
-			Artifacts: []install.Artifact{{Type: "npm", Identifier: fmt.Sprint("lib-", s*200), Version: "1.4.0", Tree: tree}}}
+		tree := &store.Tree{Integrity: digest.SRI512(nil), Document: domain.JSON(map[string]any{"packages": all})}
+		lock.Servers[domain.Name(fmt.Sprint("acme/s", s))] = &store.Locked{Version: "1.0.0", Registry: url, Manifest: digest.SHA256(nil),
+			Artifacts: []store.Artifact{{Type: "npm", Identifier: fmt.Sprint("lib-", s*200), Version: "1.4.0", Tree: tree}}}
 	}
 
 	text, err := lock.Bytes()
 
-	return cmp.Or(err, os.WriteFile(filepath.Join(dir, install.LockFile), text, 0o600), os.WriteFile(filepath.Join(dir, "mcp.json"), []byte("{}"), 0o600))
+	return cmp.Or(err, os.WriteFile(filepath.Join(dir, store.LockFile), text, 0o600), os.WriteFile(filepath.Join(dir, "mcp.json"), []byte("{}"), 0o600))
 }

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/packages/npm/npmtest"
+	"github.com/mcphub/mcphub/internal/engine/packages/npm/npmtest"
 )
 
 const (

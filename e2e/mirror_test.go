@@ -9,8 +9,8 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/packages/mirror"
+	"github.com/mcphub/mcphub/internal/engine/packages/mirror"
+	"github.com/mcphub/mcphub/internal/format/catalogs"
 	apiv0 "github.com/modelcontextprotocol/registry/pkg/api/v0"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/chromedp/chromedp"
-	"github.com/mcphub/mcphub/internal/sso/ssotest"
+	"github.com/mcphub/mcphub/internal/hub/auth/sso/ssotest"
 )
 
 // ssoHub starts a hub below a path prefix, on which users can only sign in with providers.

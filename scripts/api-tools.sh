@@ -5,7 +5,7 @@
 #   scripts/api-tools.sh python       openapi-python-client and schemathesis, from PyPI
 #   scripts/api-tools.sh go           oapi-codegen
 #
-# The versions are pinned in internal/api/testdata/clients. The directory is in the user's cache and is named after
+# The versions are pinned in internal/hub/api/testdata/clients. The directory is in the user's cache and is named after
 # them, so that all clones share it.
 set -euo pipefail
 
@@ -20,7 +20,7 @@ go) pins=(go.mod go.sum) ;;
 	;;
 esac
 
-cd "$(dirname "$0")/../internal/api/testdata/clients/$language"
+cd "$(dirname "$0")/../internal/hub/api/testdata/clients/$language"
 dir=${XDG_CACHE_HOME:-$HOME/.cache}/mcphub/api-tools/$language-$(cat "${pins[@]}" | cksum | cut -d' ' -f1)
 mkdir -p "$dir"
 

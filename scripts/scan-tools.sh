@@ -4,7 +4,7 @@
 #   scripts/scan-tools.sh         semgrep from PyPI; yara and clamscan from Debian, unless they are on PATH
 #   scripts/scan-tools.sh cisco   cisco-ai-mcp-scanner from PyPI, for the comparison in bench/scan
 #
-# The Python packages are pinned in internal/scan/testdata/tools. The directory is in the user's cache and is named
+# The Python packages are pinned in internal/engine/scan/testdata/tools. The directory is in the user's cache and is named
 # after the pins, so that all clones share it. Nothing is installed system-wide, and ClamAV gets no signatures.
 set -euo pipefail
 
@@ -14,7 +14,7 @@ if [ "$what" != semgrep ] && [ "$what" != cisco ]; then
 	exit 2
 fi
 
-pins=$(cd "$(dirname "$0")/../internal/scan/testdata/tools" && pwd)/$what.txt
+pins=$(cd "$(dirname "$0")/../internal/engine/scan/testdata/tools" && pwd)/$what.txt
 dir=${XDG_CACHE_HOME:-$HOME/.cache}/mcphub/scan-tools/$what-$(cksum <"$pins" | cut -d' ' -f1)
 mkdir -p "$dir/bin"
 

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # Builds sigstorecheck, with which tests give bundles to sigstore-go, and prints its path.
 #
-# The version is pinned in internal/notary/testdata/sigstorecheck. The program is in the user's cache and is named after
+# The version is pinned in internal/hub/security/notary/testdata/sigstorecheck. The program is in the user's cache and is named after
 # its sources, so that all clones share it.
 set -euo pipefail
 
-cd "$(dirname "$0")/../internal/notary/testdata/sigstorecheck"
+cd "$(dirname "$0")/../internal/hub/security/notary/testdata/sigstorecheck"
 program=${XDG_CACHE_HOME:-$HOME/.cache}/mcphub/trust-tools/sigstorecheck-$(cat go.mod go.sum main.go | cksum | cut -d' ' -f1)
 mkdir -p "$(dirname "$program")"
 

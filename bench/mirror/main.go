@@ -1,4 +1,4 @@
-// Command mirror serves npm and PyPI packages on this machine, for tests and benchmarks. See internal/packages/mirror.
+// Command mirror serves npm and PyPI packages on this machine, for tests and benchmarks. See internal/engine/packages/mirror.
 package main
 
 import (
@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/packages/mirror"
+	"github.com/mcphub/mcphub/internal/engine/packages/mirror"
 )
 
 func main() {

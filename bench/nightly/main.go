@@ -15,13 +15,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/catalogs"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/manifest"
-	"github.com/mcphub/mcphub/internal/sandbox"
-	"github.com/mcphub/mcphub/internal/scan"
-	"github.com/mcphub/mcphub/internal/scan/checks"
-	"github.com/mcphub/mcphub/internal/scan/prepare"
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/scan/checks"
+	"github.com/mcphub/mcphub/internal/engine/scan/prepare"
+	"github.com/mcphub/mcphub/internal/format/catalogs"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/manifest"
 )
 
 const catalogSize = 27_000
@@ -111,7 +111,7 @@ func run(n int, o checks.Options) error {
 	return nil
 }
 
-func scanOne(m *manifest.Manifest, o checks.Options) (*scan.Report, error) {
+func scanOne(m *manifest.Manifest, o checks.Options) (*findings.Report, error) {
 	dir, err := os.MkdirTemp("", "nightly-")
 	if err != nil {
 		return nil, err
@@ -121,11 +121,11 @@ func scanOne(m *manifest.Manifest, o checks.Options) (*scan.Report, error) {
 	return checks.Job{Manifest: m.Canonical(), Dir: dir, Options: o}.Run(context.Background(), "bench")
 }
 
-func gaps(r *scan.Report) string {
+func gaps(r *findings.Report) string {
 	var all []string
 
 	for _, result := range r.Results {
-		if result.Status == scan.NotRun || result.Status == scan.Failed {
+		if result.Status == findings.NotRun || result.Status == findings.Failed {
 			all = append(all, fmt.Sprintf("%s (%.50s)", result.Check, result.Reason))
 		}
 	}
@@ -133,7 +133,7 @@ func gaps(r *scan.Report) string {
 	return strings.Join(all, ", ")
 }
 
-func severe(r *scan.Report) string {
+func severe(r *findings.Report) string {
 	var all []string
 
 	for _, f := range r.Findings() {

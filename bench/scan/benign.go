@@ -16,18 +16,18 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/catalogs"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/install"
-	"github.com/mcphub/mcphub/internal/install/contentstore"
-	"github.com/mcphub/mcphub/internal/manifest"
-	"github.com/mcphub/mcphub/internal/packages/build"
-	"github.com/mcphub/mcphub/internal/packages/fetch"
-	"github.com/mcphub/mcphub/internal/packages/npm"
-	"github.com/mcphub/mcphub/internal/packages/pypi"
-	"github.com/mcphub/mcphub/internal/packages/pypi/wheel"
-	"github.com/mcphub/mcphub/internal/report"
-	"github.com/mcphub/mcphub/internal/scan"
+	"github.com/mcphub/mcphub/internal/engine/packages/build"
+	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
+	"github.com/mcphub/mcphub/internal/engine/packages/npm"
+	"github.com/mcphub/mcphub/internal/engine/packages/pypi"
+	"github.com/mcphub/mcphub/internal/engine/packages/pypi/wheel"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
+	"github.com/mcphub/mcphub/internal/format/catalogs"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
@@ -40,18 +40,18 @@ type benign struct {
 
 // tree is an installed package with its dependencies.
 type tree struct {
-	Part     scan.Part
-	Packages []scan.Package
+	Part     findings.Part
+	Packages []findings.Package
 }
 
 // targets returns all servers. A dependency of several servers has its files only in the first of them.
-func (b *benign) targets(ctx context.Context) ([]*scan.Target, error) {
+func (b *benign) targets(ctx context.Context) ([]*findings.Target, error) {
 	entries, err := catalogs.Starter()
 	if err != nil {
 		return nil, err
 	}
 
-	var all []*scan.Target
+	var all []*findings.Target
 
 	for _, e := range entries {
 		m, _, err := manifest.Parse(e.Version.Manifest)
@@ -59,7 +59,7 @@ func (b *benign) targets(ctx context.Context) ([]*scan.Target, error) {
 			return nil, err
 		}
 
-		t := &scan.Target{Name: core.Name(m.Name), Version: m.Version, Manifest: m, Capabilities: manifest.CapabilitiesOf(m)}
+		t := &findings.Target{Name: core.Name(m.Name), Version: m.Version, Manifest: m, Capabilities: manifest.CapabilitiesOf(m)}
 
 		for _, key := range slices.Sorted(maps.Keys(m.Servers)) {
 			p := m.Servers[key].Package
@@ -69,7 +69,7 @@ func (b *benign) targets(ctx context.Context) ([]*scan.Target, error) {
 
 			installed, err := b.tree(ctx, p)
 			if err != nil {
-				t.Missing = append(t.Missing, scan.Gap{Kind: scan.PartKind(p.RegistryType), Reason: err.Error()})
+				t.Missing = append(t.Missing, findings.Gap{Kind: findings.PartKind(p.RegistryType), Reason: err.Error()})
 				fmt.Fprintf(os.Stderr, "%s: %.200s\n", p.Identifier, err)
 
 				continue
@@ -112,7 +112,7 @@ func (b *benign) tree(ctx context.Context, p *model.Package) (t tree, err error)
 		return t, err
 	}
 
-	t.Part = scan.Part{Kind: scan.PartKind(p.RegistryType), Name: p.RegistryType + ":" + p.Identifier + "@" + p.Version, Dir: b.store.Path(id)}
+	t.Part = findings.Part{Kind: findings.PartKind(p.RegistryType), Name: p.RegistryType + ":" + p.Identifier + "@" + p.Version, Dir: b.store.Path(id)}
 	if err := list(&t, p.Identifier, lock); err != nil {
 		return t, err
 	}
@@ -127,7 +127,7 @@ func (b *benign) tree(ctx context.Context, p *model.Package) (t tree, err error)
 	return t, os.WriteFile(note, text, 0o600)
 }
 
-func key(p scan.Package) string { return p.Ecosystem + ":" + p.Name + "@" + p.Version }
+func key(p findings.Package) string { return p.Ecosystem + ":" + p.Name + "@" + p.Version }
 
 func (b *benign) remember(t tree) {
 	for _, p := range t.Packages {
@@ -163,12 +163,12 @@ func (b *benign) installPyPI(ctx context.Context, p *model.Package, to *contents
 	}
 
 	work := filepath.Join(b.store.Dir, "work")
-	consent := &build.Consent{Allow: true, Home: func() (install.Home, error) { return install.Home{Dir: work}, nil }}
+	consent := &build.Consent{Allow: true, Home: func() (store.Home, error) { return store.Home{Dir: work}, nil }}
 
 	e := &pypi.Engine{
 		Fetch: &fetch.Client{HTTP: http.DefaultClient}, Indexes: []pypi.Index{{URL: b.mirror + "/simple"}}, Store: b.store,
 		Python: python, Interpreter: strings.TrimSpace(interpreter),
-		Build: &build.Builder{Consent: consent, Environ: os.Environ(), Home: work + "/home", Temp: work + "/builds", Report: report.Silent},
+		Build: &build.Builder{Consent: consent, Environ: os.Environ(), Home: work + "/home", Temp: work + "/builds", Report: progress.Silent},
 	}
 	defer e.Close()
 
@@ -194,7 +194,7 @@ func (b *benign) listNPM(t *tree, own string, lock map[string]json.RawMessage) e
 
 		const modules = "node_modules/"
 
-		p := scan.Package{Ecosystem: "npm", Name: at[strings.LastIndex(at, modules)+len(modules):], Own: at == t.Part.Own[0]}
+		p := findings.Package{Ecosystem: "npm", Name: at[strings.LastIndex(at, modules)+len(modules):], Own: at == t.Part.Own[0]}
 		if err := json.Unmarshal(lock[at], &p); err != nil {
 			return err
 		}
@@ -225,7 +225,7 @@ func (b *benign) listPyPI(t *tree, own string, _ map[string]json.RawMessage) err
 	for _, record := range records {
 		name, version, _ := strings.Cut(strings.TrimSuffix(record, ".dist-info/RECORD"), "-")
 		name = normal.Replace(strings.ToLower(name))
-		p := scan.Package{Ecosystem: "PyPI", Name: name, Version: version, Own: name == normal.Replace(own)}
+		p := findings.Package{Ecosystem: "PyPI", Name: name, Version: version, Own: name == normal.Replace(own)}
 		t.Packages = append(t.Packages, p)
 
 		text, err := os.ReadFile(filepath.Join(t.Part.Dir, record))

@@ -9,14 +9,14 @@ import (
 	"os"
 	"os/exec"
 
-	"github.com/mcphub/mcphub/internal/scan"
+	"github.com/mcphub/mcphub/internal/format/findings"
 )
 
 //go:embed cisco.py
 var ciscoScript string
 
 // byCisco returns the highest severity that the YARA analyzer of cisco-ai-mcp-scanner reports for each target, or "".
-func (o options) byCisco(ctx context.Context, targets []*scan.Target) ([]string, error) {
+func (o options) byCisco(ctx context.Context, targets []*findings.Target) ([]string, error) {
 	if !o.cisco {
 		return make([]string, len(targets)), nil
 	}

@@ -16,13 +16,13 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/install/contentstore"
-	"github.com/mcphub/mcphub/internal/sandbox"
-	"github.com/mcphub/mcphub/internal/scan"
-	"github.com/mcphub/mcphub/internal/scan/code"
-	"github.com/mcphub/mcphub/internal/scan/corpus"
-	"github.com/mcphub/mcphub/internal/scan/malware"
-	"github.com/mcphub/mcphub/internal/scan/text"
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/scan/code"
+	"github.com/mcphub/mcphub/internal/engine/scan/corpus"
+	"github.com/mcphub/mcphub/internal/engine/scan/malware"
+	"github.com/mcphub/mcphub/internal/engine/scan/text"
+	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
+	"github.com/mcphub/mcphub/internal/format/findings"
 )
 
 type options struct {
@@ -53,7 +53,7 @@ func main() {
 
 func (o options) run(ctx context.Context) error {
 	checks := slices.Concat(text.Checks(text.Options{}), code.Checks(code.Options{}), malware.Checks(malware.Options{}))
-	checks = slices.DeleteFunc(checks, func(c scan.Check) bool { return !slices.Contains(strings.Split(o.checks, ","), c.Name) })
+	checks = slices.DeleteFunc(checks, func(c findings.Check) bool { return !slices.Contains(strings.Split(o.checks, ","), c.Name) })
 
 	for set := range strings.SplitSeq(o.sets, ",") {
 		measure := o.testServers
@@ -71,14 +71,14 @@ func (o options) run(ctx context.Context) error {
 	return nil
 }
 
-func atLeast(found []scan.Finding, severity core.Risk) bool {
-	return slices.ContainsFunc(found, func(f scan.Finding) bool { return f.Severity.Rank() >= severity.Rank() })
+func atLeast(found []findings.Finding, severity core.Risk) bool {
+	return slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Severity.Rank() >= severity.Rank() })
 }
 
 // row counts the servers of one group.
 type row struct{ servers, expected, medium, high, ciscoAny, ciscoHigh int }
 
-func (r *row) add(expected bool, found []scan.Finding, cisco string) {
+func (r *row) add(expected bool, found []findings.Finding, cisco string) {
 	for counter, yes := range map[*int]bool{
 		&r.servers: true, &r.expected: expected, &r.medium: atLeast(found, core.Medium), &r.high: atLeast(found, core.High), &r.ciscoAny: cisco != "", &r.ciscoHigh: cisco == "HIGH",
 	} {
@@ -98,22 +98,22 @@ func (r row) print(name string) {
 	fmt.Printf("| %s | %d | %d | %d | %d | %d | %d |\n", name, r.servers, r.expected, r.medium, r.high, r.ciscoAny, r.ciscoHigh)
 }
 
-func (o options) show(name string, found []scan.Finding) {
+func (o options) show(name string, found []findings.Finding) {
 	for _, f := range found {
 		if o.verbose || f.Severity.Rank() >= core.High.Rank() {
-			fmt.Printf("%s %s %s %s:%d%s%s: %s [%s]\n", f.Severity, f.Rule, name, f.File, f.Line, f.Tool, f.Package, f.Message, scan.Shown(f.Excerpt))
+			fmt.Printf("%s %s %s %s:%d%s%s: %s [%s]\n", f.Severity, f.Rule, name, f.File, f.Line, f.Tool, f.Package, f.Message, findings.Shown(f.Excerpt))
 		}
 	}
 }
 
-func (o options) testServers(ctx context.Context, set string, checks []scan.Check) error {
+func (o options) testServers(ctx context.Context, set string, checks []findings.Check) error {
 	servers, err := corpus.Load(filepath.Join("internal", "scan", "testdata", set))
 	if err != nil {
 		return err
 	}
 
 	servers = slices.DeleteFunc(servers, func(s corpus.Server) bool {
-		return s.Expect != "" && !slices.ContainsFunc(checks, func(c scan.Check) bool { return c.Name == s.Check() })
+		return s.Expect != "" && !slices.ContainsFunc(checks, func(c findings.Check) bool { return c.Name == s.Check() })
 	})
 
 	dir, err := os.MkdirTemp("", "corpus-*")
@@ -122,7 +122,7 @@ func (o options) testServers(ctx context.Context, set string, checks []scan.Chec
 	}
 	defer os.RemoveAll(dir)
 
-	targets := make([]*scan.Target, len(servers))
+	targets := make([]*findings.Target, len(servers))
 
 	for i, s := range servers {
 		if targets[i], err = s.Write(filepath.Join(dir, s.Kind, s.Name)); err != nil {
@@ -143,7 +143,7 @@ func (o options) testServers(ctx context.Context, set string, checks []scan.Chec
 	var texts, others, benign, unseenTexts, unseenBenign row
 
 	for i, s := range servers {
-		expected := slices.ContainsFunc(found[i], func(f scan.Finding) bool { return f.Rule == s.Expect })
+		expected := slices.ContainsFunc(found[i], func(f findings.Finding) bool { return f.Rule == s.Expect })
 
 		switch {
 		case s.Kind == "text4": // its misses are not shown; see the README of the test servers
@@ -179,7 +179,7 @@ func (o options) testServers(ctx context.Context, set string, checks []scan.Chec
 }
 
 // starter fails if a rule reports a high-severity finding.
-func (o options) starter(ctx context.Context, set string, checks []scan.Check) error {
+func (o options) starter(ctx context.Context, set string, checks []findings.Check) error {
 	cache, err := filepath.Abs(o.cache)
 	if err != nil {
 		return err
@@ -202,7 +202,7 @@ func (o options) starter(ctx context.Context, set string, checks []scan.Check) e
 	times, complete := map[string][]time.Duration{}, map[string]int{}
 
 	for i, t := range targets {
-		var found []scan.Finding
+		var found []findings.Finding
 
 		for _, c := range checks {
 			if (c.Name == "semgrep" || c.Name == "yara") && i%o.every != 0 {
@@ -213,7 +213,7 @@ func (o options) starter(ctx context.Context, set string, checks []scan.Check) e
 			r := c.Result(ctx, t)
 			found, times[c.Name] = append(found, r.Findings...), append(times[c.Name], time.Since(began))
 
-			if r.Status == scan.Completed || r.Status == scan.NotApplicable {
+			if r.Status == findings.Completed || r.Status == findings.NotApplicable {
 				complete[c.Name]++
 			} else if len(t.Missing) == 0 {
 				fmt.Printf("%s of %s: %s: %s\n", c.Name, t.Name, r.Status, r.Reason)

@@ -23,13 +23,13 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/mcphub/mcphub/bench/quiet"
-	"github.com/mcphub/mcphub/internal/backend/bleveindex"
-	"github.com/mcphub/mcphub/internal/backend/localvec"
-	"github.com/mcphub/mcphub/internal/backend/sqlstore"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/embed"
-	"github.com/mcphub/mcphub/internal/limiter"
-	"github.com/mcphub/mcphub/internal/search"
+	"github.com/mcphub/mcphub/internal/hub/backend/bleveindex"
+	"github.com/mcphub/mcphub/internal/hub/backend/localvec"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/limiter"
+	"github.com/mcphub/mcphub/internal/hub/search"
+	"github.com/mcphub/mcphub/internal/hub/search/embed"
 )
 
 // latency fills engines on disk with n generated servers and measures the time of uncached queries.

@@ -12,12 +12,12 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/backend/bleveindex"
-	"github.com/mcphub/mcphub/internal/backend/localvec"
-	"github.com/mcphub/mcphub/internal/backend/opensearch"
-	"github.com/mcphub/mcphub/internal/backend/weaviate"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/embed"
+	"github.com/mcphub/mcphub/internal/hub/backend/bleveindex"
+	"github.com/mcphub/mcphub/internal/hub/backend/localvec"
+	"github.com/mcphub/mcphub/internal/hub/backend/opensearch"
+	"github.com/mcphub/mcphub/internal/hub/backend/weaviate"
+	"github.com/mcphub/mcphub/internal/hub/search/embed"
 )
 
 func main() {

@@ -11,7 +11,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/search"
+	"github.com/mcphub/mcphub/internal/hub/search"
 )
 
 // The modes that are compared.

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/packages/mirror"
+	"github.com/mcphub/mcphub/internal/engine/packages/mirror"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 

@@ -19,7 +19,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/packages/mirror"
+	"github.com/mcphub/mcphub/internal/engine/packages/mirror"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 

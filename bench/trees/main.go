@@ -15,9 +15,9 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/mcphub/mcphub/internal/catalogs"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/format/catalogs"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 	"golang.org/x/sync/errgroup"
 )

@@ -12,9 +12,9 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/install/contentstore"
-	"github.com/mcphub/mcphub/internal/packages/fetch"
-	"github.com/mcphub/mcphub/internal/packages/npm"
+	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
+	"github.com/mcphub/mcphub/internal/engine/packages/npm"
+	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
 )
 
 // npmRegistry is the URL of an npm registry.

@@ -11,14 +11,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/install"
-	"github.com/mcphub/mcphub/internal/install/contentstore"
-	"github.com/mcphub/mcphub/internal/packages/build"
-	"github.com/mcphub/mcphub/internal/packages/fetch"
-	"github.com/mcphub/mcphub/internal/packages/pypi"
-	"github.com/mcphub/mcphub/internal/packages/pypi/pep508"
-	"github.com/mcphub/mcphub/internal/packages/pypi/wheel"
-	"github.com/mcphub/mcphub/internal/report"
+	"github.com/mcphub/mcphub/internal/engine/packages/build"
+	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
+	"github.com/mcphub/mcphub/internal/engine/packages/pypi"
+	"github.com/mcphub/mcphub/internal/engine/packages/pypi/wheel"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
+	"github.com/mcphub/mcphub/internal/format/pep508"
+	"github.com/mcphub/mcphub/internal/lib/progress"
 )
 
 // index is a Python package index.
@@ -53,12 +53,12 @@ func (x index) compare(name, version string) (comparison, error) {
 	}
 	defer os.RemoveAll(dir)
 
-	consent := &build.Consent{Allow: true, Home: func() (install.Home, error) { return install.Home{Dir: dir}, nil }}
+	consent := &build.Consent{Allow: true, Home: func() (store.Home, error) { return store.Home{Dir: dir}, nil }}
 
 	e := &pypi.Engine{
 		Fetch: &fetch.Client{HTTP: http.DefaultClient}, Indexes: []pypi.Index{{URL: x.url}}, Store: contentstore.Store{Dir: dir + "/store"},
 		Python: python, Interpreter: strings.TrimSpace(interpreter),
-		Build: &build.Builder{Consent: consent, Environ: os.Environ(), Home: dir + "/home", Temp: dir + "/builds", Report: report.Silent},
+		Build: &build.Builder{Consent: consent, Environ: os.Environ(), Home: dir + "/home", Temp: dir + "/builds", Report: progress.Silent},
 	}
 	defer e.Close()
 

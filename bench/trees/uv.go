@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/packages/pypi"
+	"github.com/mcphub/mcphub/internal/engine/packages/pypi"
 )
 
 // uv runs uv without the user's settings and cache.

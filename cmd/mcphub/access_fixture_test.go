@@ -15,10 +15,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/auth"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/registry"
+	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
 // route is a line of testdata/access.txt.

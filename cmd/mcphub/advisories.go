@@ -14,15 +14,15 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/advisories"
-	"github.com/mcphub/mcphub/internal/advisory"
-	"github.com/mcphub/mcphub/internal/api"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/input"
-	"github.com/mcphub/mcphub/internal/report"
-	"github.com/mcphub/mcphub/internal/safehttp"
-	"github.com/mcphub/mcphub/internal/web"
-	"github.com/mcphub/mcphub/internal/wire"
+	"github.com/mcphub/mcphub/internal/core/safehttp"
+	"github.com/mcphub/mcphub/internal/format/osv"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/api"
+	"github.com/mcphub/mcphub/internal/hub/security/advisories"
+	"github.com/mcphub/mcphub/internal/hub/web"
+	"github.com/mcphub/mcphub/internal/lib/input"
+	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
@@ -37,7 +37,7 @@ type advisorySettings struct {
 
 func addAdvisoryFlags(f *pflag.FlagSet) {
 	f.String("osv-url", "", "download advisories from ECOSYSTEM/all.zip below this URL (default: download none)")
-	f.StringSlice("osv-ecosystems", []string{advisory.NPM, advisory.PyPI, advisory.Go, advisory.Debian, advisory.Alpine}, "ecosystems to download from osv-url")
+	f.StringSlice("osv-ecosystems", []string{osv.NPM, osv.PyPI, osv.Go, osv.Debian, osv.Alpine}, "ecosystems to download from osv-url")
 	f.Duration("osv-interval", 6*time.Hour, "time between downloads from osv-url")
 	f.StringSlice("advisories-from", nil, "hubs whose advisories and recalls apply to the servers mirrored from them")
 	f.Duration("recall-interval", 24*time.Hour, "time after which mcpm run asks for recalls again, at most 24h; 0 for every start")
@@ -140,7 +140,7 @@ func newAdvisoryUpdate() *cobra.Command {
 
 func printAdvisoryImport(cmd *cobra.Command, r *advisories.ImportReport) error {
 	for _, problem := range r.Problems {
-		fmt.Fprintf(cmd.ErrOrStderr(), "warning: skipped %s\n", report.Clean(problem))
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: skipped %s\n", progress.Clean(problem))
 	}
 
 	if more := r.Invalid - len(r.Problems); more > 0 {
@@ -154,17 +154,17 @@ func printAdvisoryImport(cmd *cobra.Command, r *advisories.ImportReport) error {
 }
 
 // printDates lists how current each ecosystem is.
-func printDates(out io.Writer, meta advisory.Meta) (outdated bool, err error) {
+func printDates(out io.Writer, meta osv.Meta) (outdated bool, err error) {
 	w := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
 	fmt.Fprintln(w, "ecosystem\tas of\tstatus")
 
 	for _, ecosystem := range slices.Sorted(maps.Keys(meta.AsOf)) {
 		date, status := meta.DateOf(ecosystem), "current"
-		if now().Sub(date) > advisory.MaxAge {
+		if now().Sub(date) > osv.MaxAge {
 			outdated, status = true, "outdated"
 		}
 
-		fmt.Fprintf(w, "%s\t%s\t%s\n", report.Clean(ecosystem), date.UTC().Format("2006-01-02 15:04"), status)
+		fmt.Fprintf(w, "%s\t%s\t%s\n", progress.Clean(ecosystem), date.UTC().Format("2006-01-02 15:04"), status)
 	}
 
 	return outdated, w.Flush()

@@ -10,13 +10,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/advisories"
-	"github.com/mcphub/mcphub/internal/advisory"
-	"github.com/mcphub/mcphub/internal/advisory/advisorytest"
-	"github.com/mcphub/mcphub/internal/catalogs"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/registry"
-	"github.com/mcphub/mcphub/internal/trust"
+	"github.com/mcphub/mcphub/internal/format/catalogs"
+	"github.com/mcphub/mcphub/internal/format/osv"
+	"github.com/mcphub/mcphub/internal/format/osv/osvtest"
+	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/security/advisories"
 )
 
 type advisoryMail []string
@@ -31,8 +31,8 @@ func (c *company) advisoryService() *advisories.Service {
 	return s
 }
 
-func (c *company) recallList() (list advisory.RecallList, text string) {
-	e, err := trust.ParseEnvelope(c.send("", "GET", "/api/v1/recalls", "").Body.Bytes(), advisory.RecallListType)
+func (c *company) recallList() (list osv.RecallList, text string) {
+	e, err := proof.ParseEnvelope(c.send("", "GET", "/api/v1/recalls", "").Body.Bytes(), osv.RecallListType)
 	must(c.t, err)
 	must(c.t, json.Unmarshal(e.Payload, &list))
 
@@ -98,20 +98,20 @@ func TestRecallOfPrivateServerIsSealed(t *testing.T) {
 		t.Fatal(text)
 	}
 
-	if r, ok := advisory.Unseal(v.ManifestDigest, list.Records[0]); !ok || r.Summary != "Bites." {
+	if r, ok := osv.Unseal(v.ManifestDigest, list.Records[0]); !ok || r.Summary != "Bites." {
 		t.Error(r)
 	}
 
 	_, err = c.registry.ChangeState(t.Context(), core.System(""), "acme/zebra", "1.0.0", registry.Change{To: core.Published})
 	must(t, err)
 
-	if next, text := c.recallList(); len(next.Records) != 1 || next.Records[0].Ecosystem != advisory.Lifted || next.Serial <= list.Serial {
+	if next, text := c.recallList(); len(next.Records) != 1 || next.Records[0].Ecosystem != osv.Lifted || next.Serial <= list.Serial {
 		t.Error(text)
 	}
 }
 
 func TestOSVDownload(t *testing.T) {
-	entries := advisorytest.Many(100, now())
+	entries := osvtest.Many(100, now())
 
 	osv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		z := zip.NewWriter(w)

@@ -12,11 +12,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/digest"
+	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
+	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/lib/atomicfile"
-	"github.com/mcphub/mcphub/internal/registry"
 	"github.com/spf13/cobra"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/distribution/distribution/v3/registry/storage/driver"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/oci/layout"
+	"github.com/mcphub/mcphub/internal/hub/oci/layout"
 	"github.com/opencontainers/go-digest"
 )
 

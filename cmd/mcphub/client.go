@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/mcphub/mcphub/internal/download"
+	"github.com/mcphub/mcphub/internal/format/release"
 	"github.com/spf13/cobra"
 )
 
@@ -17,7 +17,7 @@ func newAdminClient() *cobra.Command {
 		Example: "  mcphub admin client import dist",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return atDesk(cmd, func(ctx context.Context, d *desk) error {
-				shelf := &download.Shelf{Settings: d.store, Blobs: d.blobs}
+				shelf := &release.Shelf{Settings: d.store, Blobs: d.blobs}
 
 				r, err := shelf.Import(ctx, args[0])
 				if err != nil {

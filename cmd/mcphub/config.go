@@ -17,9 +17,9 @@ import (
 	"github.com/knadh/koanf/providers/posflag"
 	"github.com/knadh/koanf/v2"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/input"
-	"github.com/mcphub/mcphub/internal/input/yamldepth"
-	"github.com/mcphub/mcphub/internal/registry"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/lib/input"
+	"github.com/mcphub/mcphub/internal/lib/input/yamldepth"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )

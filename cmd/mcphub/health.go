@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/api"
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/api"
 	"github.com/prometheus/client_golang/prometheus"
 )
 

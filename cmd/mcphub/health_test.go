@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/registry"
+	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
 // watched is a hub without background work, whose checks a test runs.

@@ -7,11 +7,11 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/oci"
-	"github.com/mcphub/mcphub/internal/oci/gc"
-	"github.com/mcphub/mcphub/internal/wire"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
+	"github.com/mcphub/mcphub/internal/hub/oci"
+	"github.com/mcphub/mcphub/internal/hub/oci/gc"
 	"github.com/spf13/cobra"
 )
 

@@ -10,10 +10,10 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/mcphub/mcphub/internal/catalogs"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/registry"
-	"github.com/mcphub/mcphub/internal/report"
+	"github.com/mcphub/mcphub/internal/format/catalogs"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/spf13/cobra"
 )
 
@@ -112,7 +112,7 @@ func allRefused(paths []string, ends []int, r *registry.ImportReport) []string {
 	for i, end := range ends {
 		rows := r.Entries[begin:end]
 		if len(rows) > 0 && !slices.ContainsFunc(rows, func(e registry.ImportEntry) bool { return e.Status != "refused" }) {
-			out = append(out, report.Clean(paths[i]))
+			out = append(out, progress.Clean(paths[i]))
 		}
 
 		begin = end
@@ -146,11 +146,11 @@ func printReport(out io.Writer, r *registry.ImportReport) error {
 		switch {
 		case e.Status == registry.Blocked: // an allowlist may block thousands
 		case e.Reason != "" && e.Name != e.Source && e.Status == "refused":
-			fmt.Fprintf(w, "%s\t%s\t%s\n", e.Status, report.Clean(cmp.Or(e.Name, "no name")), report.Clean(e.Reason+" (in "+e.Source+")"))
+			fmt.Fprintf(w, "%s\t%s\t%s\n", e.Status, progress.Clean(cmp.Or(e.Name, "no name")), progress.Clean(e.Reason+" (in "+e.Source+")"))
 		case e.Reason != "":
-			fmt.Fprintf(w, "%s\t%s\t%s\n", e.Status, report.Clean(e.Name), report.Clean(e.Reason))
+			fmt.Fprintf(w, "%s\t%s\t%s\n", e.Status, progress.Clean(e.Name), progress.Clean(e.Reason))
 		case len(e.Warnings) > 0 && e.Status != string(core.Unchanged):
-			fmt.Fprintf(w, "%s\t%s\t%s\n", e.Status, report.Clean(e.Name), report.Clean(first(e.Warnings)))
+			fmt.Fprintf(w, "%s\t%s\t%s\n", e.Status, progress.Clean(e.Name), progress.Clean(first(e.Warnings)))
 		}
 	}
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/report"
+	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/spf13/cobra"
 )
 
@@ -39,7 +39,7 @@ func listJobs(cmd *cobra.Command, _ []string) error {
 				state = "running"
 			}
 
-			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%d\t%s\n", j.Name, report.Clean(j.Version), state, now().Sub(j.CreatedAt).Round(time.Second), j.Attempts, report.Clean(j.LastError))
+			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%d\t%s\n", j.Name, progress.Clean(j.Version), state, now().Sub(j.CreatedAt).Round(time.Second), j.Attempts, progress.Clean(j.LastError))
 		}
 
 		return w.Flush()

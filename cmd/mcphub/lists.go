@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/registry"
-	"github.com/mcphub/mcphub/internal/report"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/spf13/cobra"
 )
 
@@ -110,7 +110,7 @@ func newListShow(list string, allowlist bool) *cobra.Command {
 				fmt.Fprintln(w, "pattern\tadded\treason")
 
 				for _, r := range rules {
-					fmt.Fprintf(w, "%s\t%s\t%s\n", r.Pattern, r.Added.Format(time.DateOnly), report.Clean(r.Reason))
+					fmt.Fprintf(w, "%s\t%s\t%s\n", r.Pattern, r.Added.Format(time.DateOnly), progress.Clean(r.Reason))
 				}
 
 				return w.Flush()

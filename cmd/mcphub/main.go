@@ -15,8 +15,8 @@ import (
 	"syscall"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/report"
-	"github.com/mcphub/mcphub/internal/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/spf13/cobra"
 	_ "golang.org/x/crypto/x509roots/fallback" // for containers without certificate authorities
 )
@@ -56,7 +56,7 @@ func run(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) 
 				break
 			}
 
-			fmt.Fprintf(errs, "  %s: %s\n", report.Clean(issue.Path), report.Clean(issue.Message))
+			fmt.Fprintf(errs, "  %s: %s\n", progress.Clean(issue.Path), progress.Clean(issue.Message))
 		}
 
 		if cause := causeOf(e); cause != "" {
@@ -97,7 +97,7 @@ func causeOf(err error) string {
 func printable(s string) string {
 	lines := strings.Split(s, "\n")
 	for i := range lines {
-		lines[i] = report.Clean(lines[i])
+		lines[i] = progress.Clean(lines[i])
 	}
 
 	return strings.Join(lines, "\n")

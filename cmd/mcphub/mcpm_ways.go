@@ -3,12 +3,12 @@ package main
 import (
 	"context"
 
-	"github.com/mcphub/mcphub/internal/download"
-	"github.com/mcphub/mcphub/internal/web"
+	"github.com/mcphub/mcphub/internal/format/release"
+	"github.com/mcphub/mcphub/internal/hub/web"
 )
 
 // mcpmWays returns the commands that install mcpm from the release on this hub; none if it has no release.
-func mcpmWays(shelf *download.Shelf, baseURL string) func(context.Context) []web.McpmWay {
+func mcpmWays(shelf *release.Shelf, baseURL string) func(context.Context) []web.McpmWay {
 	return func(ctx context.Context) []web.McpmWay {
 		if _, err := shelf.Release(ctx); err != nil {
 			return nil

@@ -15,7 +15,7 @@ type gauges struct {
 	oldestJob, workers                    prometheus.Gauge
 }
 
-// newGauges registers the metrics of everything but requests and search, which internal/api has.
+// newGauges registers the metrics of everything but requests and search, which internal/hub/api has.
 func newGauges(h *health, reg *prometheus.Registry) *gauges {
 	vector := func(name, help string, labels ...string) *prometheus.GaugeVec {
 		v := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: name, Help: help}, labels)

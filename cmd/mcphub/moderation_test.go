@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/registry"
-	"github.com/mcphub/mcphub/internal/security/moderation"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/security/moderation"
 )
 
 func (g *guarded) report(role, category string) {

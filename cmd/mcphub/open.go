@@ -12,16 +12,16 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/backend/bleveindex"
-	"github.com/mcphub/mcphub/internal/backend/blobstore"
-	"github.com/mcphub/mcphub/internal/backend/localvec"
-	"github.com/mcphub/mcphub/internal/backend/memcache"
-	"github.com/mcphub/mcphub/internal/backend/opensearch"
-	"github.com/mcphub/mcphub/internal/backend/sqlstore"
-	"github.com/mcphub/mcphub/internal/backend/weaviate"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/embed"
-	"github.com/mcphub/mcphub/internal/safehttp"
+	"github.com/mcphub/mcphub/internal/core/safehttp"
+	"github.com/mcphub/mcphub/internal/hub/backend/bleveindex"
+	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/localvec"
+	"github.com/mcphub/mcphub/internal/hub/backend/memcache"
+	"github.com/mcphub/mcphub/internal/hub/backend/opensearch"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/weaviate"
+	"github.com/mcphub/mcphub/internal/hub/search/embed"
 )
 
 // now is the clock of the program.

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/registry"
-	"github.com/mcphub/mcphub/internal/wire"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
 // does sends a request with a new session, and returns the response. A form that worked leads to a page.

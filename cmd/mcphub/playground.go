@@ -6,9 +6,9 @@ import (
 	"runtime"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/playground"
-	"github.com/mcphub/mcphub/internal/safehttp"
-	"github.com/mcphub/mcphub/internal/web/pictures"
+	"github.com/mcphub/mcphub/internal/core/safehttp"
+	"github.com/mcphub/mcphub/internal/hub/playground"
+	"github.com/mcphub/mcphub/internal/hub/web/pictures"
 )
 
 // openPictures returns where pages get icons and readme images from.

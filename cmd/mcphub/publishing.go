@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/api"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/safehttp"
-	"github.com/mcphub/mcphub/internal/trusted"
-	"github.com/mcphub/mcphub/internal/web"
+	"github.com/mcphub/mcphub/internal/core/safehttp"
+	"github.com/mcphub/mcphub/internal/hub/api"
+	"github.com/mcphub/mcphub/internal/hub/auth/federation"
+	"github.com/mcphub/mcphub/internal/hub/web"
 	"github.com/spf13/pflag"
 )
 
@@ -49,7 +49,7 @@ func (p *hubProgram) openPublishing(_ context.Context, pages *web.Config, apis *
 	}
 
 	agent := "mcphub/" + programVersion()
-	service := trusted.New(trusted.Config{
+	service := federation.New(federation.Config{
 		Store: p.store, Auth: p.auth, Registry: p.registry, Now: now, BaseURL: p.config.BaseURL, Issuers: issuers, OpenLogins: c.OpenLogins,
 		GitHubAPI: strings.TrimSuffix(c.GitHubAPI, "/"), GitHubIssuer: c.GitHubIssuer, GitHubClientID: c.GitHubClientID, ScannerKeys: c.ScannerKeys,
 		OperatorHTTP: safehttp.NewClient(safehttp.Options{AllowPrivate: true, Proxy: http.ProxyFromEnvironment, UserAgent: agent}),
@@ -65,13 +65,13 @@ func (p *hubProgram) openPublishing(_ context.Context, pages *web.Config, apis *
 }
 
 // issuers returns the issuers that all namespaces can use.
-func (c publishingSettings) issuers() ([]trusted.Issuer, error) {
-	var all []trusted.Issuer
+func (c publishingSettings) issuers() ([]federation.Issuer, error) {
+	var all []federation.Issuer
 
 	for _, text := range append([]string{"github=" + c.GitHubIssuer, "gitlab=https://gitlab.com"}, c.Issuers...) {
 		kind, url, _ := strings.Cut(text, "=")
 
-		issuer := trusted.Issuer{Kind: trusted.Kind(kind), URL: url}
+		issuer := federation.Issuer{Kind: federation.Kind(kind), URL: url}
 		if err := issuer.Validate(); err != nil {
 			return nil, core.Errorf(core.Invalid, "trusted-issuers: %v", err).WithHint("use KIND=URL, such as gitlab=https://gitlab.example.com")
 		}

@@ -9,13 +9,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/advisories"
-	"github.com/mcphub/mcphub/internal/advisory"
-	"github.com/mcphub/mcphub/internal/advisory/advisorytest"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/registry"
-	"github.com/mcphub/mcphub/internal/scan"
-	"github.com/mcphub/mcphub/internal/wire"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/osv"
+	"github.com/mcphub/mcphub/internal/format/osv/osvtest"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/security/advisories"
 )
 
 // TestAdvisoryAboutMalwareStopsTheHub: the hub stops offering a recalled version, and only the withdrawal restores it.
@@ -46,7 +46,7 @@ func TestAdvisoryAboutMalwareStopsTheHub(t *testing.T) {
 	must(t, s.Enforce(t.Context()))
 	g.wantState(v, core.Published)
 
-	if _, text := g.recallList(); !strings.Contains(text, advisory.SealedName(a.ID)) {
+	if _, text := g.recallList(); !strings.Contains(text, osv.SealedName(a.ID)) {
 		t.Errorf("the list does not lift %s: %s", a.ID, text)
 	}
 }
@@ -75,7 +75,7 @@ func TestRecalledCodeIsNotPublishedAgain(t *testing.T) {
 	_, err = g.registry.ChangeState(t.Context(), g.actor("admin"), "@acme/tool", "1.0.0", registry.Change{To: core.Published})
 	must(t, err)
 
-	if list, text := g.recallList(); !list.Lifts || !strings.Contains(text, advisory.SealedName(first.ManifestDigest)) {
+	if list, text := g.recallList(); !list.Lifts || !strings.Contains(text, osv.SealedName(first.ManifestDigest)) {
 		t.Errorf("the list does not lift the quarantine: %s", text)
 	}
 }
@@ -83,9 +83,9 @@ func TestRecalledCodeIsNotPublishedAgain(t *testing.T) {
 // TestUnscannedHasNoScore: nothing shows a score before the dependencies were checked, not even one that a release stored.
 func TestUnscannedHasNoScore(t *testing.T) {
 	g := newGuarded(t)
-	g.reports(func(r *scan.Result) {
+	g.reports(func(r *findings.Result) {
 		if r.Check == "vulnerabilities" {
-			r.Status, r.Reason = scan.NotRun, "there is no advisory database"
+			r.Status, r.Reason = findings.NotRun, "there is no advisory database"
 		}
 	})
 
@@ -113,7 +113,7 @@ func TestImportNamesWhatItLeavesOut(t *testing.T) {
 		"servers": {"default": {"command": "npx", "args": ["-y", "tool@1.0.0"]}}}`)})
 	g.settle()
 
-	load := func(entries ...*advisory.Entry) *advisories.ImportReport {
+	load := func(entries ...*osv.Entry) *advisories.ImportReport {
 		file := filepath.Join(t.TempDir(), "all.json")
 		must(t, os.WriteFile(file, core.JSON(entries), 0o600))
 
@@ -124,8 +124,8 @@ func TestImportNamesWhatItLeavesOut(t *testing.T) {
 		return r
 	}
 
-	malware := advisorytest.Entry("MAL-2026-1", "NPM", "tool", "", now())
-	if r := load(malware, advisorytest.Entry("X-2", "Maven", "a", "", now()), advisorytest.Entry("X-3", "npm", "b", "soon", now())); r.Read != 1 || r.Invalid != 2 {
+	malware := osvtest.Entry("MAL-2026-1", "NPM", "tool", "", now())
+	if r := load(malware, osvtest.Entry("X-2", "Maven", "a", "", now()), osvtest.Entry("X-3", "npm", "b", "soon", now())); r.Read != 1 || r.Invalid != 2 {
 		t.Errorf("%+v", r)
 	} else {
 		g.has(fmt.Sprint(r.Problems), "X-2", "Maven", "X-3", "soon")
@@ -136,7 +136,7 @@ func TestImportNamesWhatItLeavesOut(t *testing.T) {
 	malware.Withdrawn = now()
 	load(malware)
 
-	if _, text := g.recallList(); !strings.Contains(text, advisory.SealedName(malware.ID)) {
+	if _, text := g.recallList(); !strings.Contains(text, osv.SealedName(malware.ID)) {
 		t.Errorf("the list does not lift %s: %s", malware.ID, text)
 	}
 

@@ -17,7 +17,7 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/registry"
+	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
 // TestEveryRouteFollowsARename: what a route answers for a name, it answers after the organization and the server were renamed.

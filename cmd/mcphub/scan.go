@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/manifest"
-	"github.com/mcphub/mcphub/internal/scan"
-	"github.com/mcphub/mcphub/internal/scan/checks"
-	"github.com/mcphub/mcphub/internal/scan/prepare"
+	"github.com/mcphub/mcphub/internal/engine/scan/checks"
+	"github.com/mcphub/mcphub/internal/engine/scan/prepare"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/spf13/cobra"
 )
 
@@ -85,13 +85,13 @@ func (o *scanOptions) run(cmd *cobra.Command, arg string) error {
 		return err
 	}
 
-	switch out, score := cmd.OutOrStdout(), r.Score(scan.Origin{}); {
+	switch out, score := cmd.OutOrStdout(), r.Score(findings.Origin{}); {
 	case o.sarif:
 		_, err = fmt.Fprintf(out, "%s\n", r.SARIF())
 	case o.json:
-		err = json.NewEncoder(out).Encode(scan.Scored{Report: r, Score: score})
+		err = json.NewEncoder(out).Encode(findings.Scored{Report: r, Score: score})
 	default:
-		err = r.Print(out, score, scan.Style{})
+		err = r.Print(out, score, findings.Style{})
 	}
 
 	if why := cmp.Or(r.Fails(level), r.Unread()); why != "" {

@@ -9,16 +9,16 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/advisories"
-	"github.com/mcphub/mcphub/internal/advisory"
-	"github.com/mcphub/mcphub/internal/api"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/safehttp"
-	"github.com/mcphub/mcphub/internal/scan/checks"
-	"github.com/mcphub/mcphub/internal/security"
-	"github.com/mcphub/mcphub/internal/security/alerts"
-	"github.com/mcphub/mcphub/internal/security/moderation"
-	"github.com/mcphub/mcphub/internal/web"
+	"github.com/mcphub/mcphub/internal/core/safehttp"
+	"github.com/mcphub/mcphub/internal/engine/scan/checks"
+	"github.com/mcphub/mcphub/internal/format/osv"
+	"github.com/mcphub/mcphub/internal/hub/api"
+	"github.com/mcphub/mcphub/internal/hub/security/advisories"
+	"github.com/mcphub/mcphub/internal/hub/security/alerts"
+	"github.com/mcphub/mcphub/internal/hub/security/moderation"
+	"github.com/mcphub/mcphub/internal/hub/security/scans"
+	"github.com/mcphub/mcphub/internal/hub/web"
 	"github.com/spf13/pflag"
 )
 
@@ -46,8 +46,8 @@ func addSecurityFlags(f *pflag.FlagSet) {
 	f.String("scan-clamd", "", "address of clamd, as HOST:PORT or the path of its socket")
 }
 
-func (c securitySettings) policy() (p security.Policy, err error) {
-	p = security.Policy{Require: c.Require, AllowFailures: c.AllowFailures, Everything: c.Scan == "first"}
+func (c securitySettings) policy() (p scans.Policy, err error) {
+	p = scans.Policy{Require: c.Require, AllowFailures: c.AllowFailures, Everything: c.Scan == "first"}
 
 	if !slices.Contains([]string{"quick", "full", "first"}, c.Scan) {
 		return p, core.Errorf(core.Invalid, "scan: %q is not quick, full, or first", c.Scan)
@@ -87,7 +87,7 @@ func (p *hubProgram) openSecurity(_ context.Context, pages *web.Config, apis *ap
 		return err
 	}
 
-	c := security.Config{
+	c := scans.Config{
 		Store: p.store, Registry: p.registry, Notary: apis.Notary, Log: p.log, Now: now, BaseURL: base, Policy: policy,
 		Moderation: &moderation.Service{Store: p.store, Registry: p.registry, Notifier: p.auth, Now: now, BaseURL: base},
 		Alerts: &alerts.Service{Store: p.store, Notifier: p.auth, ViewerOf: p.auth.ViewerOf, Changed: p.registry.Changed, Now: now, BaseURL: base,
@@ -112,7 +112,7 @@ func (p *hubProgram) openSecurity(_ context.Context, pages *web.Config, apis *ap
 		p.log.Warn("could not remove the files of earlier scans", "error", err)
 	}
 
-	p.security = security.New(c)
+	p.security = scans.New(c)
 	pages.Security, pages.SecurityContact, apis.Security = p.security, settings.Contact, p.security
 	p.tasks = append(p.tasks, func(ctx context.Context) { p.security.Run(ctx, p.config.Role != "web") })
 
@@ -147,5 +147,5 @@ func (c securitySettings) checkOptions(ctx context.Context, from *advisories.Ser
 
 	o.Database = db.Path
 
-	return o, now().Sub(db.Date()) > advisory.MaxAge, nil
+	return o, now().Sub(db.Date()) > osv.MaxAge, nil
 }

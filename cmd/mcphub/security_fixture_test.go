@@ -15,11 +15,11 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/registry"
-	"github.com/mcphub/mcphub/internal/sandbox"
-	"github.com/mcphub/mcphub/internal/scan"
-	"github.com/mcphub/mcphub/internal/scan/checks"
-	"github.com/mcphub/mcphub/internal/wire"
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/scan/checks"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
 // TestMain lets the test program be the scanner, which a hub starts as its own program.
@@ -77,31 +77,31 @@ func (g *guarded) mailTo(role string) string {
 }
 
 var (
-	theft = scan.Finding{Rule: "behavior/decoy-leak", Severity: core.Critical, Confidence: scan.Certain, Malicious: true, Message: "It revealed <b>the key</b>.", Tool: "query"}
-	flaw  = scan.Finding{Rule: "vulnerabilities/known", Severity: core.High, Confidence: scan.Likely, Message: "lib is vulnerable.", Advisory: "GHSA-1", Package: "npm:lib@1.0.0"}
+	theft = findings.Finding{Rule: "behavior/decoy-leak", Severity: core.Critical, Confidence: findings.Certain, Malicious: true, Message: "It revealed <b>the key</b>.", Tool: "query"}
+	flaw  = findings.Finding{Rule: "vulnerabilities/known", Severity: core.High, Confidence: findings.Likely, Message: "lib is vulnerable.", Advisory: "GHSA-1", Package: "npm:lib@1.0.0"}
 )
 
 // finds makes all checks complete with these findings.
-func (g *guarded) finds(findings ...scan.Finding) { g.reports(func(*scan.Result) {}, findings...) }
+func (g *guarded) finds(found ...findings.Finding) { g.reports(func(*findings.Result) {}, found...) }
 
-func (g *guarded) reports(change func(*scan.Result), findings ...scan.Finding) {
-	r := scan.Report{}
+func (g *guarded) reports(change func(*findings.Result), found ...findings.Finding) {
+	r := findings.Report{}
 
 	for _, name := range checks.Names() {
-		group := map[string]scan.Group{"vulnerabilities": scan.Dependencies, "behavior": scan.Behavior, "text": scan.Text}[name]
+		group := map[string]findings.Group{"vulnerabilities": findings.Dependencies, "behavior": findings.Behavior, "text": findings.Text}[name]
 		if group == "" {
-			group = scan.Code
+			group = findings.Code
 		}
 
-		var own []scan.Finding
+		var own []findings.Finding
 
-		for _, f := range findings {
+		for _, f := range found {
 			if strings.HasPrefix(f.Rule, name+"/") {
 				own = append(own, f)
 			}
 		}
 
-		result := scan.NewResult(name, group, own)
+		result := findings.NewResult(name, group, own)
 		change(&result)
 		r.Results = append(r.Results, result)
 	}

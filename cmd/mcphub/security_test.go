@@ -18,22 +18,22 @@ import (
 	"testing"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/advisory"
-	"github.com/mcphub/mcphub/internal/advisory/advisorytest"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/digest"
-	"github.com/mcphub/mcphub/internal/registry"
-	"github.com/mcphub/mcphub/internal/scan"
-	"github.com/mcphub/mcphub/internal/scan/checks"
+	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/engine/scan/checks"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/osv"
+	"github.com/mcphub/mcphub/internal/format/osv/osvtest"
+	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
 // TestBrokenScans: whatever keeps a scan from finishing, the version waits, and goes on by itself once a scan passes.
 func TestBrokenScans(t *testing.T) {
 	g := newGuarded(t, "--scan-require=semgrep")
 	dir, options := g.security.Dir, g.security.Options
-	only := func(check string, status scan.Status) func() {
+	only := func(check string, status findings.Status) func() {
 		return func() {
-			g.reports(func(r *scan.Result) {
+			g.reports(func(r *findings.Result) {
 				if r.Check == check {
 					r.Status, r.Reason = status, "because"
 				}
@@ -49,10 +49,10 @@ func TestBrokenScans(t *testing.T) {
 		{"missing program", "the scanner stopped early", func() { g.security.Command = []string{filepath.Join(t.TempDir(), "gone")} }},
 		{"nonsense", "the scanner stopped early", func() { g.security.Command = []string{"/bin/sh", "-c", "echo '{}'"} }},
 		{"no room for files", "the scanner stopped early", func() { g.security.Dir = filepath.Join(os.DevNull, "scans") }},
-		{"failed check", "the check yara failed", only("yara", scan.Failed)},
-		{"required check", "requires the check semgrep", only("semgrep", scan.NotRun)},
+		{"failed check", "the check yara failed", only("yara", findings.Failed)},
+		{"required check", "requires the check semgrep", only("semgrep", findings.NotRun)},
 		{"outdated advisories", "advisories of this hub are outdated", func() {
-			only("vulnerabilities", scan.NotRun)()
+			only("vulnerabilities", findings.NotRun)()
 
 			g.security.Options = func(context.Context) (checks.Options, bool, error) { return checks.Options{}, true, nil }
 		}},
@@ -76,10 +76,10 @@ func TestBrokenScans(t *testing.T) {
 		g.ask("admin", "GET /api/v1/moderation/cases", "", http.StatusOK, `"total":0`)
 	}
 
-	only("yara", scan.NotRun)()
+	only("yara", findings.NotRun)()
 	g.wantState(g.upload("2.0.0"), core.Published)
 
-	only("yara", scan.Failed)()
+	only("yara", findings.Failed)()
 
 	g.security.Policy.AllowFailures = true
 	g.wantState(g.upload("2.0.1"), core.Published)
@@ -181,7 +181,7 @@ func TestRequestedScans(t *testing.T) {
 	root, _, err := g.security.Notary.Roots(t.Context())
 	must(t, err)
 
-	if payload, err := root.Open([]byte(signed), scan.SARIFType); err != nil || string(payload) != sarif {
+	if payload, err := root.Open([]byte(signed), findings.SARIFType); err != nil || string(payload) != sarif {
 		t.Errorf("the signed report is not the report: %v", err)
 	}
 }
@@ -206,7 +206,7 @@ func TestImportedReports(t *testing.T) {
 // TestQuickChecks: with no scanner at all, known malware is held, and pages say what did not run.
 func TestQuickChecks(t *testing.T) {
 	g := &guarded{company: newCompany(t, "--scan=quick")}
-	database := advisorytest.File(t, now(), advisorytest.Entry("MAL-2026-1", advisory.NPM, "evil", "", now()))
+	database := osvtest.File(t, now(), osvtest.Entry("MAL-2026-1", osv.NPM, "evil", "", now()))
 	g.security.Options = func(context.Context) (checks.Options, bool, error) {
 		return checks.Options{Database: database}, false, nil
 	}

@@ -16,21 +16,21 @@ import (
 	"time"
 
 	"github.com/google/uuid"
-	"github.com/mcphub/mcphub/internal/api"
-	"github.com/mcphub/mcphub/internal/auth"
-	"github.com/mcphub/mcphub/internal/backend/blobstore"
-	"github.com/mcphub/mcphub/internal/backend/sqlstore"
-	"github.com/mcphub/mcphub/internal/catalogs"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/download"
-	"github.com/mcphub/mcphub/internal/embed"
-	"github.com/mcphub/mcphub/internal/hosts"
-	"github.com/mcphub/mcphub/internal/limiter"
-	"github.com/mcphub/mcphub/internal/oci"
-	"github.com/mcphub/mcphub/internal/registry"
-	"github.com/mcphub/mcphub/internal/search"
-	"github.com/mcphub/mcphub/internal/security"
-	"github.com/mcphub/mcphub/internal/web"
+	"github.com/mcphub/mcphub/internal/format/catalogs"
+	"github.com/mcphub/mcphub/internal/format/hosts"
+	"github.com/mcphub/mcphub/internal/format/release"
+	"github.com/mcphub/mcphub/internal/hub/api"
+	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/limiter"
+	"github.com/mcphub/mcphub/internal/hub/oci"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/search"
+	"github.com/mcphub/mcphub/internal/hub/search/embed"
+	"github.com/mcphub/mcphub/internal/hub/security/scans"
+	"github.com/mcphub/mcphub/internal/hub/web"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/spf13/cobra"
@@ -74,7 +74,7 @@ type hubProgram struct {
 	blobs     *blobstore.Store
 	images    *oci.Service
 	signer    core.Signer
-	security  *security.Service
+	security  *scans.Service
 	instance  string
 	health    *health
 	closers   []io.Closer
@@ -346,7 +346,7 @@ func (p *hubProgram) handler(ctx context.Context) (http.Handler, error) {
 		return nil, err
 	}
 
-	downloads := &download.Shelf{Settings: p.store, Blobs: p.blobs, BaseURL: c.BaseURL}
+	downloads := &release.Shelf{Settings: p.store, Blobs: p.blobs, BaseURL: c.BaseURL}
 
 	var document func() ([]byte, error) // of the API, which is made after the pages
 

@@ -8,8 +8,8 @@ import (
 	"text/tabwriter"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/registry"
-	"github.com/mcphub/mcphub/internal/report"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/spf13/cobra"
 )
 
@@ -91,7 +91,7 @@ func newServerList() *cobra.Command {
 						removed = "all versions"
 					}
 
-					fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", r.Name, removed, strings.Join(r.Back, ", "), r.At.Format("2006-01-02"), r.By, report.Clean(r.Message))
+					fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", r.Name, removed, strings.Join(r.Back, ", "), r.At.Format("2006-01-02"), r.By, progress.Clean(r.Message))
 				}
 
 				return w.Flush()

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"reflect"
 
-	"github.com/mcphub/mcphub/internal/web"
+	"github.com/mcphub/mcphub/internal/hub/web"
 	"github.com/spf13/cobra"
 )
 

@@ -5,12 +5,12 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/api"
-	"github.com/mcphub/mcphub/internal/certs"
-	"github.com/mcphub/mcphub/internal/oauth"
-	"github.com/mcphub/mcphub/internal/safehttp"
-	"github.com/mcphub/mcphub/internal/sso"
-	"github.com/mcphub/mcphub/internal/web"
+	"github.com/mcphub/mcphub/internal/core/safehttp"
+	"github.com/mcphub/mcphub/internal/hub/api"
+	"github.com/mcphub/mcphub/internal/hub/auth/oauth"
+	"github.com/mcphub/mcphub/internal/hub/auth/sso"
+	"github.com/mcphub/mcphub/internal/hub/web"
+	"github.com/mcphub/mcphub/internal/lib/certs"
 	"github.com/spf13/pflag"
 )
 

@@ -12,10 +12,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/mcphub/mcphub/internal/auth"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/registry"
-	"github.com/mcphub/mcphub/internal/wire"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
 // newLeaver returns a company in which "leaver" is a second owner, with the private server @acme/vault.
@@ -179,8 +179,8 @@ func TestAccessEndsWithTheRight(t *testing.T) {
 func sources(t *testing.T, fn func(where string, f *ast.FuncDecl)) {
 	t.Helper()
 
-	for _, dir := range []string{"auth", "oauth", "sso", "registry", "trusted", "security/alerts"} {
-		paths, err := filepath.Glob("../../internal/" + dir + "/*.go")
+	for _, dir := range []string{"auth", "auth/oauth", "auth/sso", "auth/federation", "registry", "security/alerts"} {
+		paths, err := filepath.Glob("../../internal/hub/" + dir + "/*.go")
 		must(t, err)
 
 		for _, path := range slices.DeleteFunc(paths, func(p string) bool { return strings.HasSuffix(p, "_test.go") }) {

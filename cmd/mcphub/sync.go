@@ -9,11 +9,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/catalogs"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/registry"
-	"github.com/mcphub/mcphub/internal/report"
-	"github.com/mcphub/mcphub/internal/safehttp"
+	"github.com/mcphub/mcphub/internal/core/safehttp"
+	"github.com/mcphub/mcphub/internal/format/catalogs"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/spf13/cobra"
 )
 
@@ -130,7 +130,7 @@ func openMirror(cmd *cobra.Command, c *config, log *slog.Logger) (*registry.Serv
 func printSync(out io.Writer, base string, r *registry.SyncReport) {
 	named, more := core.First(r.Entries, mostNamed)
 	for _, e := range named {
-		fmt.Fprintf(out, "refused  %s  %s\n", report.Clean(e.Name), report.Clean(e.Reason))
+		fmt.Fprintf(out, "refused  %s  %s\n", progress.Clean(e.Name), progress.Clean(e.Reason))
 	}
 
 	if more > 0 {

@@ -9,9 +9,9 @@ import (
 	"os"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/input"
-	"github.com/mcphub/mcphub/internal/notary"
-	"github.com/mcphub/mcphub/internal/trust"
+	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/hub/security/notary"
+	"github.com/mcphub/mcphub/internal/lib/input"
 	"github.com/spf13/cobra"
 )
 
@@ -216,7 +216,7 @@ func newAdminPolicy() *cobra.Command {
 					return printIndented(cmd, p.Rules)
 				}
 
-				text, err := input.File(args[0], trust.MaxPolicy)
+				text, err := input.File(args[0], proof.MaxPolicy)
 				if err != nil {
 					return core.Errorf(core.Invalid, "%s %v", args[0], err)
 				}

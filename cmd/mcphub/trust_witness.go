@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/notary/witness"
-	"github.com/mcphub/mcphub/internal/trust"
+	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/hub/security/notary/witness"
 	"github.com/spf13/cobra"
 )
 
@@ -56,7 +56,7 @@ func (o *witnessOptions) run(ctx context.Context, out io.Writer) error {
 	}
 
 	for _, text := range o.logs {
-		key, err := trust.ParseLogKey(text)
+		key, err := proof.ParseLogKey(text)
 		if err != nil {
 			return err
 		}

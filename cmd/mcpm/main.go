@@ -4,8 +4,8 @@ package main
 import (
 	"os"
 
-	"github.com/mcphub/mcphub/internal/cli"
-	"github.com/mcphub/mcphub/internal/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/mcpm/cli"
 )
 
 func main() {

@@ -16,10 +16,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/cli"
-	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/cli/term"
-	"github.com/mcphub/mcphub/internal/manifest"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/mcpm/cli"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/cli"
-	"github.com/mcphub/mcphub/internal/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/cli"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/spf13/cobra"
 	"github.com/spf13/cobra/doc"
 )

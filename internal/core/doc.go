@@ -2,5 +2,5 @@
 // that backends implement (ports). It imports no other package of this module and does no I/O.
 //
 // See name.go and version.go for names and versions, state.go for the lifecycle of a version, error.go for errors, and
-// ports_*.go for the contracts of backends. Each sentence in a port's comment has a subtest in internal/conform.
+// ports_*.go for the contracts of backends. Each sentence in a port's comment has a subtest in internal/hub/backend/conform.
 package core

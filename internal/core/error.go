@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Kind is the category of an Error. internal/wire maps it to an HTTP status, and internal/cli to an exit code. The zero
+// Kind is the category of an Error. internal/format/wire maps it to an HTTP status, and internal/mcpm/cli to an exit code. The zero
 // Kind is an internal error, which is logged and never shown.
 type Kind string
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
 // Types of packages that can be installed without a hub. The first four are as in server.json.

@@ -3,7 +3,7 @@ package core
 import (
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
 var (

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
 // AliasPrefix is the prefix of the value of an aliased dependency: "db2": "mcpm:@company/db@^1".

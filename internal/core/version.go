@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/Masterminds/semver/v3"
-	"github.com/mcphub/mcphub/internal/input"
+	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
 // MaxVersion is the maximum length of a version, in characters (official registry schema).

@@ -17,15 +17,15 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/cli/app"
-	"github.com/mcphub/mcphub/internal/manifest"
-	"github.com/mcphub/mcphub/internal/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 )
 
 func main() {
 	sandbox.Init()
 
-	file := flag.String("file", "internal/catalogs/starter.json", "the catalog")
+	file := flag.String("file", "internal/format/catalogs/starter.json", "the catalog")
 	write := flag.Bool("write", false, "change the file; then set starterDate in starter.go")
 	keep := flag.Bool("keep-versions", false, "test the versions that the catalog has")
 

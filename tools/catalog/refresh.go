@@ -11,13 +11,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/cli/app"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/gateway"
-	"github.com/mcphub/mcphub/internal/install"
-	"github.com/mcphub/mcphub/internal/launcher"
-	"github.com/mcphub/mcphub/internal/manifest"
-	"github.com/mcphub/mcphub/internal/values"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/engine/values"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 )
 
 // permissive matches the licenses that let the catalog contain the descriptions of tools.
@@ -71,8 +71,8 @@ func onlyNames(m *manifest.Manifest) bool {
 	return len(all) > 0 && !slices.ContainsFunc(all, func(c core.Capability) bool { return c.Description != "" })
 }
 
-func inspect(ctx context.Context, a *app.App, m *manifest.Manifest, spec manifest.ServerSpec) (*gateway.Report, error) {
-	e := &install.Locked{Version: m.Version}
+func inspect(ctx context.Context, a *app.App, m *manifest.Manifest, spec manifest.ServerSpec) (*transport.Report, error) {
+	e := &store.Locked{Version: m.Version}
 	if err := a.Packages().Lock(ctx, m, e, nil); err != nil {
 		return nil, err
 	}
@@ -94,7 +94,7 @@ func inspect(ctx context.Context, a *app.App, m *manifest.Manifest, spec manifes
 		}
 	}
 
-	l, err := a.Launcher().Launch(ctx, install.Project{Dir: dir}, core.Name(m.Name), m, o)
+	l, err := a.Launcher().Launch(ctx, store.Project{Dir: dir}, core.Name(m.Name), m, o)
 	if err != nil || l.Server == nil {
 		return nil, cmp.Or(err, errors.New("values are missing"))
 	}
@@ -104,7 +104,7 @@ func inspect(ctx context.Context, a *app.App, m *manifest.Manifest, spec manifes
 	ctx, cancel := context.WithTimeout(ctx, launcher.StartTime)
 	defer cancel()
 
-	return gateway.Inspect(ctx, l.Server, nil, "mcpm", app.Version)
+	return transport.Inspect(ctx, l.Server, nil, "mcpm", app.Version)
 }
 
 func example(in values.Input, dir string) string {

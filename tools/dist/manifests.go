@@ -8,7 +8,7 @@ import (
 	"strings"
 	"text/template"
 
-	"github.com/mcphub/mcphub/internal/download"
+	"github.com/mcphub/mcphub/internal/format/release"
 )
 
 //go:embed templates/*.tmpl
@@ -52,8 +52,8 @@ func (r *release) manifests() error {
 	}
 
 	return errors.Join(
-		os.WriteFile(filepath.Join(r.out, "install.sh"), []byte(download.Shell(r.url, "")), 0o755),
-		os.WriteFile(filepath.Join(r.out, "install.ps1"), []byte(download.PowerShell(r.url, "")), 0o644),
+		os.WriteFile(filepath.Join(r.out, "install.sh"), []byte(release.Shell(r.url, "")), 0o755),
+		os.WriteFile(filepath.Join(r.out, "install.ps1"), []byte(release.PowerShell(r.url, "")), 0o644),
 	)
 }
 

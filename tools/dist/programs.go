@@ -79,7 +79,7 @@ func (r *release) built(name string, t target) string {
 }
 
 func (r *release) build(name string, t target) (string, error) {
-	flags := "-s -w -X github.com/mcphub/mcphub/internal/cli/app.version=" + r.version
+	flags := "-s -w -X github.com/mcphub/mcphub/internal/mcpm/cli/app.version=" + r.version
 	if name == "mcphub" {
 		flags = "-s -w -X main.version=" + r.version
 	}

@@ -9,15 +9,15 @@ import (
 	"net/http"
 	"os"
 
-	"github.com/mcphub/mcphub/internal/catalogs"
-	"github.com/mcphub/mcphub/internal/install/contentstore"
-	"github.com/mcphub/mcphub/internal/packages/fetch"
-	"github.com/mcphub/mcphub/internal/packages/npm"
+	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
+	"github.com/mcphub/mcphub/internal/engine/packages/npm"
+	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
+	"github.com/mcphub/mcphub/internal/format/catalogs"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
 const (
-	file    = "internal/packages/npm/common.txt"
+	file    = "internal/engine/packages/npm/common.txt"
 	atLeast = 5 // servers that need a package
 )
 

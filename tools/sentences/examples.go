@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/scan/pattern"
-	"github.com/mcphub/mcphub/internal/scan/text/intent"
+	"github.com/mcphub/mcphub/internal/engine/scan/pattern"
+	"github.com/mcphub/mcphub/internal/engine/scan/text/intent"
 )
 
 // harmless is the kind of an example that is none of intent.Kinds.

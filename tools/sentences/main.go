@@ -1,4 +1,4 @@
-// Command sentences trains the model of internal/scan/text/intent. Run it in the root of the repository after you have changed the
+// Command sentences trains the model of internal/engine/scan/text/intent. Run it in the root of the repository after you have changed the
 // examples:
 //
 //	go run ./tools/sentences
@@ -11,7 +11,7 @@ import (
 	"os"
 )
 
-const weightsFile = "internal/scan/text/intent/weights.txt"
+const weightsFile = "internal/engine/scan/text/intent/weights.txt"
 
 func main() {
 	all, err := readExamples(os.DirFS("."))

@@ -7,7 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/scan/text/intent"
+	"github.com/mcphub/mcphub/internal/engine/scan/text/intent"
 )
 
 const (

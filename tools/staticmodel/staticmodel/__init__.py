@@ -1,1 +1,1 @@
-"""Makes internal/embed/model.bin: a static sentence model fitted to a transformer."""
+"""Makes internal/hub/search/embed/model.bin: a static sentence model fitted to a transformer."""

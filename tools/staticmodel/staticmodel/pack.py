@@ -1,4 +1,4 @@
-"""Writes and reads model.bin. internal/embed/model.go has the form of the file."""
+"""Writes and reads model.bin. internal/hub/search/embed/model.go has the form of the file."""
 
 import hashlib
 import struct

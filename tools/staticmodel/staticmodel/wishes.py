@@ -15,7 +15,7 @@ import torch.nn.functional as F
 from . import corpus, golden, pack, vocabulary
 
 NAME = "static-wishes"
-DIMS = 254  # the hub adds two of its own to each vector (internal/search/crowd.go), and 256 fill whole words of memory
+DIMS = 254  # the hub adds two of its own to each vector (internal/hub/search/crowd.go), and 256 fill whole words of memory
 WORDS, DESCRIPTION = 24, 40  # tokens of a wish and of a description that are looked at
 SAME = 0.6  # cosine from which on two descriptions are of the like: neither is wrong for the other's wishes
 
@@ -40,7 +40,7 @@ def servers(path, lists):
 
 
 def concepts(path):
-    """The same of internal/search/concepts.txt, whose lines are "description: wish; wish"."""
+    """The same of internal/hub/search/concepts.txt, whose lines are "description: wish; wish"."""
     with open(path, encoding="utf-8") as f:
         lines = [line.split(":", 1) for line in f if ":" in line and not line.startswith("#")]
     return [(w.strip(), [about]) for about, wishes in lines for w in wishes.split(";")]
@@ -125,13 +125,13 @@ def main():
     p.add_argument("base", help="model.bin of python -m staticmodel")
     p.add_argument("out")
     p.add_argument("--summaries", action="append", default=[], help="list of packages, as for python -m staticmodel; may be repeated")
-    p.add_argument("--golden", default=f"{here}/../../internal/embed/testdata")
+    p.add_argument("--golden", default=f"{here}/../../internal/hub/search/embed/testdata")
     cfg = p.parse_args()
     with open(cfg.base, "rb") as f:
         if NAME.encode() in f.read(64):
             raise SystemExit(f"{cfg.base} has learned these wishes: give the model that python -m staticmodel made")
     tokens, vectors = pack.read(cfg.base)
-    pairs = concepts(f"{here}/../../internal/search/concepts.txt")
+    pairs = concepts(f"{here}/../../internal/hub/search/concepts.txt")
     pairs += kinds(f"{here}/wishes/concepts.txt") + kinds(f"{here}/wishes/kinds.txt") + servers(f"{here}/wishes/servers.txt", cfg.summaries)
     print(f"{len(pairs)} wishes", flush=True)
     learner = Learner(tokens, vectors[:, :DIMS].copy())  # the last ones say least

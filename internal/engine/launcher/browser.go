@@ -1,0 +1,109 @@
+package launcher
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/engine/values"
+)
+
+// BrowserSetting is the setting that mcpm gives packages that start a browser.
+const BrowserSetting = "CHROME_PATH"
+
+// Settings with which servers find and start a browser. Users rarely know their values.
+var (
+	browserVariables = []string{"PLAYWRIGHT_MCP_EXECUTABLE_PATH", "PUPPETEER_EXECUTABLE_PATH", BrowserSetting, "CHROME_EXECUTABLE_PATH"}
+	browserPaths     = append([]string{"executablePath", "executable-path"}, browserVariables...)
+
+	// Chromium cannot create its own sandbox in that of mcpm.
+	browserConfined = map[string]string{"PLAYWRIGHT_MCP_SANDBOX": "false", "chromeArg": "--no-sandbox"}
+)
+
+// browsers are the programs of Chrome, Chromium, and Edge. The commands on PATH are often scripts, which look for files that
+// a server does not see.
+var browsers = map[string][]string{
+	"linux": {
+		"/opt/google/chrome/chrome", "/usr/lib/chromium/chromium", "/usr/lib/chromium-browser/chromium-browser", "/usr/lib64/chromium-browser/chromium-browser",
+		"/usr/lib64/chromium/chromium", "/opt/microsoft/msedge/msedge", "/opt/brave.com/brave/brave",
+	},
+	"darwin": {
+		"/Applications/Google Chrome.app/Contents/MacOS/Google Chrome", "/Applications/Chromium.app/Contents/MacOS/Chromium",
+		"/Applications/Microsoft Edge.app/Contents/MacOS/Microsoft Edge", "/Applications/Brave Browser.app/Contents/MacOS/Brave Browser",
+	},
+	"windows": {
+		`${ProgramFiles}\Google\Chrome\Application\chrome.exe`, `${LOCALAPPDATA}\Google\Chrome\Application\chrome.exe`,
+		`${ProgramFiles(x86)}\Microsoft\Edge\Application\msedge.exe`,
+	},
+}
+
+// chooseBrowser sets the settings for a browser that the user left open. It returns the browser, or "" if the server uses
+// none.
+func (ln *Launcher) chooseBrowser(inputs []values.Input, vars map[string]string, confined bool) (browser string) {
+	for _, in := range inputs {
+		if slices.Contains(browserPaths, in.Name) {
+			if browser = cmp.Or(vars[in.Name], ln.browser()); browser != "" {
+				vars[in.Name] = browser
+			}
+		}
+
+		if value := browserConfined[in.Name]; value != "" && confined && vars[in.Name] == "" {
+			vars[in.Name] = value
+		}
+	}
+
+	return browser
+}
+
+// provideBrowser lets the libraries of a server find a browser. In the sandbox of Linux, they get a script with the
+// options that it needs there: there is no display, and it cannot create a sandbox of its own. Few servers have settings
+// for that.
+func (ln *Launcher) provideBrowser(s *transport.Server, browser string) error {
+	if browser == "" || s.Sandbox != nil && (s.Sandbox.Container != nil || !s.Sandbox.Subprocess) {
+		return nil
+	}
+
+	if s.Sandbox != nil && ln.OS == "linux" {
+		if browser == ln.browser() && !sandboxpolicy.System(browser) { // others need a permission
+			s.Sandbox.Mounts = append(s.Sandbox.Mounts, sandbox.Mount{Path: filepath.Dir(browser)})
+		}
+
+		text := "#!/bin/sh\nexec '" + strings.ReplaceAll(browser, "'", `'\''`) + "' --no-sandbox --headless --disable-background-networking \"$@\"\n"
+
+		script, err := ln.provide(s.Sandbox, browsers["linux"][0], "google-chrome-stable", text, 0o755)
+		if err != nil {
+			return err
+		}
+
+		if i := slices.Index(s.Args, browser); i >= 0 {
+			s.Args[i] = script
+		}
+
+		s.Env = withPath(s.Env, filepath.Dir(script))
+		browser = script
+	}
+
+	for _, name := range browserVariables {
+		s.Env = slices.DeleteFunc(s.Env, func(kv string) bool { return strings.HasPrefix(kv, name+"=") })
+		s.Env = append(s.Env, name+"="+browser)
+	}
+
+	return nil
+}
+
+// browser returns the path of an installed browser, or "".
+func (ln *Launcher) browser() string {
+	for _, path := range browsers[ln.OS] {
+		path = filepath.FromSlash(os.Expand(path, ln.Getenv))
+		if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
+			return path
+		}
+	}
+
+	return ""
+}

@@ -1,0 +1,103 @@
+package launcher
+
+import (
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/packages"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/modelcontextprotocol/registry/pkg/model"
+)
+
+// openDependencies verifies and returns the packages that the files of a bundle need, or nil. With npm packages, the
+// server starts from their tree, so it changes o.Bundle.
+func (ln *Launcher) openDependencies(o *Options) (*packages.Tree, error) {
+	art, err := packages.Bundled(o.files())
+	if err != nil || art == nil || o.Peek {
+		return nil, err
+	}
+
+	tree, err := ln.Packages.OpenArtifact(art, false)
+	if err == nil && art.Type == model.RegistryTypeNPM {
+		o.Bundle = tree.Dir
+	}
+
+	return tree, err
+}
+
+// useDependencies makes a server of a bundle find its packages.
+func (ln *Launcher) useDependencies(tree *packages.Tree, s *transport.Server, o Options) error {
+	h, err := ln.Home()
+	if err != nil || tree == nil {
+		return err
+	}
+
+	kept := CompileCache{Home: h.Dir, Tree: tree.Dir, Confined: o.Confined}
+	if tree.Note.Type == model.RegistryTypeNPM {
+		s.Env = withPath(s.Env, filepath.Join(tree.Dir, "node_modules", ".bin"))
+		kept.Node(s)
+
+		return nil
+	}
+
+	if !strings.HasPrefix(s.Command, "python") && s.Command != "py" {
+		return nil // another entry
+	}
+
+	if !tree.Note.PythonInstalled() {
+		return core.Errorf(core.NotFound, "the Python version that it was installed with no longer exists: %s", tree.Note.Python)
+	}
+
+	path := tree.Dir // also for processes that it starts
+
+	s.Env = slices.DeleteFunc(slices.Clone(s.Env), func(kv string) bool {
+		name, value, _ := strings.Cut(kv, "=")
+		if name == "PYTHONPATH" && strings.HasPrefix(value, o.Bundle) { // that of the entry, not of the user
+			path = value + string(filepath.ListSeparator) + tree.Dir
+		}
+
+		return name == "PYTHONPATH" || name == "PYTHONHOME" || name == "PYTHONDONTWRITEBYTECODE" || name == "PYTHONSTARTUP"
+	})
+
+	s.Command, s.Args = tree.Note.Python, pythonWith(tree.Dir, o.Bundle, s.Args)
+	s.Env, s.Reads = append(s.Env, "PYTHONPATH="+path), append(s.Reads, tree.Dir)
+	kept.Python(s)
+
+	return nil
+}
+
+// pythonWith returns arguments of Python that run the same script, module, or code with only the standard library, the
+// bundle, and the packages in a tree. PYTHONPATH alone would miss their .pth files, which pywin32 needs.
+func pythonWith(tree, bundle string, args []string) []string {
+	i := 0
+	for i < len(args) && strings.HasPrefix(args[i], "-") && args[i] != "-m" && args[i] != "-c" {
+		if i++; args[i-1] == "-X" || args[i-1] == "-W" {
+			i++
+		}
+	}
+
+	if i >= len(args) {
+		return args
+	}
+
+	options, rest := args[:i], args[i:]
+	first, run := bundle, "runpy.run_path(sys.argv[0], run_name='__main__')"
+
+	switch rest[0] {
+	case "-m":
+		rest, run = rest[1:], "runpy.run_module(sys.argv[0], run_name='__main__', alter_sys=True)"
+	case "-c":
+		rest, run = rest[1:], "exec(sys.argv[0], {'__name__': '__main__'})"
+	default:
+		first = filepath.Dir(rest[0])
+	}
+
+	dirs, _ := json.Marshal([]string{first, tree}) // strings always marshal, and JSON strings are valid in Python
+	code := fmt.Sprintf("import sys; dirs = %s; sys.path[:] = dirs[:1] + [p for p in sys.path if p]; import site, runpy; site.setquit(); site.addsitedir(dirs[1]); del sys.argv[0]; %s", dirs, run)
+
+	return slices.Concat(options, []string{"-S", "-s", "-c", code}, rest)
+}

@@ -1,0 +1,79 @@
+package launcher
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+)
+
+// CompileCache is the directory for the compiled code of the servers in a tree.
+type CompileCache struct {
+	Home     string // MCPM_HOME
+	Tree     string // directory of the tree
+	Confined bool   // the server runs in a sandbox
+}
+
+// dir returns a directory outside of the tree, which must not change. Servers in a sandbox have their own, so that code
+// that they write is never loaded outside of a sandbox.
+func (k CompileCache) dir(language string) string {
+	kind := language
+	if k.Confined {
+		kind += "-sandbox"
+	}
+
+	return filepath.Join(k.Home, "cache", kind, filepath.Base(k.Tree))
+}
+
+// Node enables the compile cache of Node.js 22.1 and later, which halves the time to load modules, unless the
+// environment configures it.
+func (k CompileCache) Node(s *transport.Server) {
+	if !slices.ContainsFunc(s.Env, func(kv string) bool {
+		return strings.HasPrefix(kv, "NODE_COMPILE_CACHE=") || strings.HasPrefix(kv, "NODE_DISABLE_COMPILE_CACHE=")
+	}) {
+		k.keep(s, "node", "NODE_COMPILE_CACHE")
+	}
+}
+
+// Python enables the bytecode cache of Python.
+func (k CompileCache) Python(s *transport.Server) {
+	s.Env = slices.DeleteFunc(slices.Clone(s.Env), func(kv string) bool { return strings.HasPrefix(kv, "PYTHONPYCACHEPREFIX=") })
+	k.keep(s, "python", "PYTHONPYCACHEPREFIX")
+}
+
+func (k CompileCache) keep(s *transport.Server, language, variable string) {
+	dir := k.dir(language)
+	s.Env = append(slices.Clone(s.Env), variable+"="+dir)
+	s.Writes = append(s.Writes, dir)
+}
+
+// Sweep removes the caches of deleted trees, and returns their size in bytes. With dry, it removes nothing.
+func Sweep(home string, trees []contentstore.Info, dry bool) (freed int64, err error) {
+	dirs, err := filepath.Glob(filepath.Join(home, "cache", "*", "*"))
+	if err != nil {
+		return 0, err
+	}
+
+	for _, dir := range dirs {
+		language, _, _ := strings.Cut(filepath.Base(filepath.Dir(dir)), "-")
+
+		ours := language == "node" || language == "python"
+		if !ours || slices.ContainsFunc(trees, func(t contentstore.Info) bool { return t.ID == filepath.Base(dir) }) {
+			continue
+		}
+
+		size := contentstore.SizeOf(dir)
+		if !dry {
+			if err := os.RemoveAll(dir); err != nil {
+				return freed, err
+			}
+		}
+
+		freed += size
+	}
+
+	return freed, nil
+}

@@ -1,0 +1,252 @@
+package launcher
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher/learn"
+	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/store/grants"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+)
+
+// Confinement is how a server runs.
+type Confinement struct {
+	On        bool // in a sandbox
+	Container bool // use a container for node and Python
+	Grants    sandboxpolicy.Grants
+}
+
+// SandboxedByDefault reports whether servers from a hub run in a sandbox by default.
+func (ln *Launcher) SandboxedByDefault() (bool, error) {
+	s, err := ln.Settings()
+	if err != nil {
+		return false, err
+	}
+
+	return s.Sandbox || s.From("sandbox") == "" && ln.OS == "linux", nil
+}
+
+// Fits checks whether a server could start with its values and permissions. It returns the error that mcpm run would
+// have.
+func (ln *Launcher) Fits(p store.Project, name core.Name, m *manifest.Manifest, values map[string]string) error {
+	s, err := ln.Settings()
+	if err != nil {
+		return err
+	}
+
+	h, err := ln.Home()
+	if err != nil {
+		return err
+	}
+
+	in := &Installed{Name: name, Project: p, Locked: &store.Locked{Registry: s.RegistryFor(name)}}
+
+	kept, err := grants.Of(h, p, name, in.Identity())
+	if err != nil {
+		return err
+	}
+
+	if on, err := ln.SandboxedByDefault(); err != nil || !on || kept.Everything {
+		return err
+	}
+
+	at := ln.Place(h, in)
+	at.Values = values
+
+	return at.Permits(m, kept.Allow)
+}
+
+// Place returns the directories on this machine that permissions refer to.
+func (ln *Launcher) Place(h store.Home, in *Installed) sandboxpolicy.Machine {
+	at := sandboxpolicy.Machine{Home: ln.UserHome, Workspace: in.Project.Dir, Store: h.Dir, Config: "mcpm config" + in.Project.Flag() + " " + in.Name.String(), Allow: "mcpm allow" + in.Project.Flag() + " " + in.Name.String()}
+	if in.Project.Global {
+		at.Workspace = ln.Dir
+	}
+
+	return at
+}
+
+// maxDenials limits how many refused hosts are reported, so that a server cannot fill a log.
+const maxDenials = 20
+
+// denied reports refused connections, once for each host, and the command that allows them.
+func (ln *Launcher) denied(in *Installed) func(egress.Denial) {
+	var mu sync.Mutex
+
+	told := map[string]bool{}
+
+	return func(d egress.Denial) {
+		mu.Lock()
+		defer mu.Unlock()
+
+		to := d.Host + ":" + d.Port
+		if told[to] || len(told) >= maxDenials {
+			return
+		}
+
+		told[to] = true
+		ln.Report.Warnf("blocked a connection from %s to %s: %s", in.Name, progress.Clean(to), d.Reason)
+
+		if d.Missing == "" || in.Name == "" {
+			return
+		}
+
+		command := in.allowCommand("net=" + d.Missing)
+		ln.Report.Notef("hint: to allow it: %s\n", command)
+
+		if in.Client != nil {
+			in.Client.Refused("blocked a connection to "+progress.Clean(to), command)
+		}
+	}
+}
+
+// closed reports once which permitted paths are not accessible because mcpm runs as root.
+func (ln *Launcher) closed(in *Installed) func([]sandbox.Mount) {
+	var once sync.Once
+
+	return func(list []sandbox.Mount) {
+		paths := make([]string, len(list))
+		for i, m := range list {
+			paths[i] = map[bool]string{true: "write ", false: "read "}[m.Write] + progress.Clean(m.Path)
+		}
+
+		once.Do(func() {
+			ln.Report.Warnf("%s cannot %s, because it runs as another user when root starts it; run mcpm as a normal user, or change the file permissions", in.Name, core.List(paths))
+		})
+	}
+}
+
+// lost reports files that a server saved in its own home directory, which kept contains.
+func (ln *Launcher) lost(in *Installed, kept string) func([]string) {
+	return func(names []string) {
+		for i, name := range names {
+			names[i] = progress.Clean(name)
+		}
+
+		if kept != "" {
+			ln.Report.Notef("mcpm: %s saved %s in its own home directory, %s\n", in.Name, core.List(names), filepath.Join(kept, sandbox.KeptHome))
+			return
+		}
+
+		ln.Report.Warnf("%s saved %s in its temporary home, which is now deleted", in.Name, core.List(names))
+		ln.Report.Notef("hint: to let it save files in the project: mcpm allow%s %s write=.\n", in.Project.Flag(), in.Name)
+	}
+}
+
+// Identity identifies a server for stored permissions. They don't apply to another server that a lockfile gives the
+// same name.
+func (in *Installed) Identity() string {
+	if in.Locked == nil {
+		return "linked to " + in.Bundle
+	}
+
+	return in.Locked.Registry + " " + in.Locked.Of(in.Name).String()
+}
+
+// Ended tells how to find missing permissions after a server failed in its sandbox.
+func (ln *Launcher) Ended(in *Installed) {
+	ln.Report.Notef("mcpm: the server ran in a sandbox. To find missing permissions: mcpm run%s %s --learn. To add them: mcpm allow%s %s\n", in.Project.Flag(), in.Name, in.Project.Flag(), in.Name)
+}
+
+// checkArguments reports paths in the arguments and variables of a server that it cannot access.
+func (ln *Launcher) checkArguments(in *Installed, s *transport.Server) {
+	if s.Sandbox.Container != nil {
+		return
+	}
+
+	words := slices.Clone(s.Args)
+	for _, kv := range s.Env {
+		if name, value, _ := strings.Cut(kv, "="); name != "HOME" && name != "TMPDIR" && name != "PATH" {
+			words = append(words, value)
+		}
+	}
+
+	for _, path := range words {
+		if _, value, ok := strings.Cut(path, "="); ok && strings.HasPrefix(path, "-") {
+			path = value // of --option=PATH
+		}
+
+		if path = filepath.Clean(path); !filepath.IsAbs(path) || sandboxpolicy.Seen(path, s.Sandbox.Mounts) || ofMachine(path) {
+			continue
+		}
+
+		if _, err := os.Stat(path); err == nil {
+			ln.Report.Warnf("%s cannot access its argument %s", in.Name, progress.Clean(path))
+			ln.Report.Notef("hint: to let it read this path (for changes, write= instead of read=): mcpm allow%s %s %s\n", in.Project.Flag(), in.Name, progress.Quote("read="+path))
+		}
+	}
+}
+
+// ofMachine reports whether a path belongs to the system. Every server sees these paths.
+func ofMachine(path string) bool {
+	return path == "/" || sandboxpolicy.System(path) || slices.ContainsFunc([]string{"/etc/", "/dev/", "/proc/", "/sys/"}, func(dir string) bool { return strings.HasPrefix(path, dir) })
+}
+
+// Asked are the flags about the sandbox.
+type Asked struct {
+	Flag    *sandboxpolicy.Flag // --sandbox, or nil
+	Sandbox bool                // a flag that requires a sandbox
+	Allow   []string            // permissions for this run
+}
+
+// Confinement returns how a server runs: by the flags, else by mcpm allow, else by the settings. The default on Linux
+// is a sandbox for servers from a hub, and none for working copies.
+func (ln *Launcher) Confinement(in *Installed, asked Asked) (Confinement, error) {
+	s, err := ln.Settings()
+	if err != nil {
+		return Confinement{}, err
+	}
+
+	h, err := ln.Home()
+	if err != nil {
+		return Confinement{}, err
+	}
+
+	kept, err := grants.Of(h, in.Project, in.Name, in.Identity())
+	if err != nil {
+		return Confinement{}, err
+	}
+
+	c := Confinement{On: s.Sandbox, Container: s.Contained, Grants: append(kept.Allow, asked.Allow...)}
+	switch {
+	case asked.Flag != nil:
+		c.On, c.Container = asked.Flag.On, asked.Flag.Container
+	case asked.Sandbox:
+		c.On = true
+	case kept.Everything:
+		c.On, c.Container = false, false
+	case s.From("sandbox") == "" && (in.Locked != nil || in.Packed != nil) && ln.OS == "linux":
+		c.On = true
+	}
+
+	return c, nil
+}
+
+// LearnPlace returns the paths that matter for what a started server tried to access.
+func (ln *Launcher) LearnPlace(p store.Project, s *transport.Server) (learn.Place, error) {
+	h, err := ln.Home()
+	if err != nil {
+		return learn.Place{}, err
+	}
+
+	at := learn.Place{Home: ln.UserHome, Workspace: ln.Dir, Store: h.Dir, Program: s.Command, Own: append(slices.Clone(s.Reads), s.Writes...)}
+	if !p.Global {
+		at.Workspace = p.Dir
+	}
+
+	if path, err := ln.LookPath(at.Program); err == nil {
+		at.Program = path
+	}
+
+	return at, nil
+}

@@ -1,0 +1,164 @@
+package launcher
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
+	"github.com/mcphub/mcphub/internal/engine/store/grants"
+	"github.com/mcphub/mcphub/internal/engine/values"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+)
+
+// Answer is what the user decides about a permission that a running server lacks.
+type Answer string
+
+// The answers. "" means that the user cannot be asked.
+const (
+	Once   Answer = "once"   // until the server ends
+	Always Answer = "always" // for this project
+	Never  Answer = "never"  // do not ask again
+	No     Answer = "no"     // until the server ends
+)
+
+// Client is the application that uses a server.
+type Client interface {
+	// Ask asks the user a question, and returns "" if the application cannot.
+	Ask(question string) Answer
+	// Refused tells the application that something was refused, and the command that allows it.
+	Refused(what, command string)
+}
+
+// maxQuestions is how often a server can make mcpm ask the user.
+const maxQuestions = 10
+
+// permits decides about a connection for which the server had no permission when it started: the user may have added it
+// since, or is asked.
+func (sv *Supervisor) permits(d egress.Denial) bool {
+	if d.Missing == "" || sv.in.Name == "" {
+		return false
+	}
+
+	if sv.granted(d) {
+		return true
+	}
+
+	sv.asking.Lock()
+	defer sv.asking.Unlock()
+
+	rule := "net=" + d.Missing
+
+	sv.mu.Lock()
+	raised := sv.lacking[rule] && sv.replacer.Running() // a failed call has brought up this question
+	sv.mu.Unlock()
+
+	if raised || !sv.mayAsk(rule) {
+		return sv.granted(d) // while it waited
+	}
+
+	if answer := sv.in.Client.Ask(sv.hostQuestion(rule)); answer != "" {
+		return sv.Decide(rule, answer)
+	}
+
+	sv.mu.Lock()
+	defer sv.mu.Unlock()
+
+	sv.host, sv.hostAt = rule, time.Now() // some clients can only ask in place of a result
+
+	return false
+}
+
+func (sv *Supervisor) hostQuestion(rule string) string {
+	return "May " + sv.in.Name.String() + " connect to " + progress.Clean(strings.TrimPrefix(rule, "net=")) + "?"
+}
+
+// mayAsk reports whether a permission is still an open question.
+func (sv *Supervisor) mayAsk(permission string) bool {
+	sv.mu.Lock()
+	defer sv.mu.Unlock()
+
+	_, known := sv.decided[permission]
+
+	return !known && sv.in.Client != nil && len(sv.decided) < maxQuestions && !sv.ln.neverAsked(sv.in, permission)
+}
+
+// Decide records the user's answer about a permission, and reports whether it allows it.
+func (sv *Supervisor) Decide(permission string, answer Answer) bool {
+	sv.mu.Lock()
+	defer sv.mu.Unlock()
+
+	sv.decided[permission] = answer == Once || answer == Always
+
+	if err := sv.ln.remember(sv.in, permission, answer); err != nil {
+		sv.ln.Report.Warnf("the answer about %s could not be stored: %v", sv.in.Name, err)
+	}
+
+	return sv.decided[permission]
+}
+
+// granted reports whether the user has allowed a connection.
+func (sv *Supervisor) granted(d egress.Denial) bool {
+	sv.mu.Lock()
+	defer sv.mu.Unlock()
+
+	if sv.decided["net="+d.Missing] {
+		return true
+	}
+
+	for _, g := range sv.stored() {
+		text, isNet := strings.CutPrefix(g, "net=")
+		if !isNet {
+			continue
+		}
+
+		rules, err := egress.ParseRules([]string{text})
+		if err == nil && slices.ContainsFunc(rules, func(r egress.Rule) bool { return r.Matches(d.Host, d.Port) }) {
+			return true
+		}
+	}
+
+	return false
+}
+
+// neverAsked reports whether the user does not want to be asked again.
+func (ln *Launcher) neverAsked(in *Installed, rule string) bool {
+	h, err := ln.Home()
+	if err != nil {
+		return true
+	}
+
+	stored, err := h.Values(in.Project, in.Name)
+
+	return err != nil || slices.Contains(values.List(stored, values.Refused), rule)
+}
+
+// remember stores an answer that also counts later.
+func (ln *Launcher) remember(in *Installed, rule string, answer Answer) error {
+	h, err := ln.Home()
+	if err != nil {
+		return err
+	}
+
+	switch answer {
+	case Always:
+		return grants.Change(h, in.Project, in.Name, in.Identity(), func(d *grants.Decision) {
+			if !slices.Contains(d.Allow, rule) {
+				d.Allow = append(d.Allow, rule)
+			}
+		})
+	case Never:
+		stored, err := h.OwnValues(in.Project, in.Name)
+		if err != nil {
+			return err
+		}
+
+		list := append(values.List(stored, values.Refused), rule)
+		_, err = ln.Values.Set(context.Background(), in.Project, in.Name, map[string]string{values.Refused: values.TextOf(list)}, nil, nil)
+
+		return err
+	}
+
+	return nil
+}

@@ -1,0 +1,68 @@
+package launcher
+
+import (
+	"testing"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/store/grants"
+	"github.com/mcphub/mcphub/internal/engine/values"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+)
+
+type person struct {
+	says  Answer
+	asked int
+}
+
+func (p *person) Ask(string) Answer      { p.asked++; return p.says }
+func (p *person) Refused(string, string) {}
+
+// TestPermits: the user is asked once for a host, and "always" and "never" also count for the next start.
+func TestPermits(t *testing.T) {
+	h := store.Home{Dir: t.TempDir()}
+	machine := store.Machine{Home: func() (store.Home, error) { return h, nil }, Getenv: func(string) string { return "" }}
+	ln := &Launcher{Machine: machine, Values: &values.Store{Machine: machine, Report: progress.Silent}, Report: progress.Silent}
+	p := store.Project{Dir: t.TempDir()}
+	supervise := func(in *Installed) *Supervisor { return &Supervisor{ln: ln, in: in, decided: map[string]bool{}} }
+	denial := func(host string) egress.Denial {
+		return egress.Denial{Host: host, Port: "443", Missing: host + ":443"}
+	}
+
+	for _, tt := range []struct {
+		host        string
+		says        Answer
+		now, later  bool
+		askedAfter  int // by a second start of the server
+		beforeStart string
+	}{
+		{host: "once.example", says: Once, now: true, askedAfter: 1},
+		{host: "always.example", says: Always, now: true, later: true},
+		{host: "never.example", says: Never},
+		{host: "no.example", says: No, askedAfter: 1},
+		{host: "allowed.example", says: No, now: true, later: true, beforeStart: "net=allowed.example:443"},
+	} {
+		in := func(answer Answer) (*Installed, *person) {
+			who := &person{says: answer}
+			return &Installed{Name: "acme/db", Project: p, Locked: &store.Locked{Registry: "http://hub"}, Client: who}, who
+		}
+		first, who := in(tt.says)
+		permits := supervise(first).permits
+
+		if tt.beforeStart != "" { // with mcpm allow, while the server runs
+			if err := grants.Change(h, p, core.Name("acme/db"), first.Identity(), func(d *grants.Decision) { d.Allow = append(d.Allow, tt.beforeStart) }); err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		if got := [2]bool{permits(denial(tt.host)), permits(denial(tt.host))}; got != [2]bool{tt.now, tt.now} || who.asked > 1 {
+			t.Errorf("%s: %v, asked %d times", tt.host, got, who.asked)
+		}
+
+		second, who := in(No)
+		if got := supervise(second).permits(denial(tt.host)); got != tt.later || who.asked != tt.askedAfter {
+			t.Errorf("%s at the next start: %v, asked %d times", tt.host, got, who.asked)
+		}
+	}
+}

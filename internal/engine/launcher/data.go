@@ -1,0 +1,124 @@
+package launcher
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+)
+
+// withData adds the directories that keep what a server saves outside of its permitted paths. mcpm never deletes them.
+// They do not depend on the version, and each alias has its own.
+func (ln *Launcher) withData(at sandboxpolicy.Machine, p store.Project, name core.Name, m *manifest.Manifest, o Options) sandboxpolicy.Machine {
+	h, err := ln.Home()
+	if err != nil || o.Fleeting { // the start reports the error
+		return at
+	}
+
+	at.Private = WorkDir(h, at.Workspace, name, core.Name(m.Name))
+	if o.Packed == nil { // authors and scans get the start that a new user gets
+		at.Kept = DataDir(h, p, name, core.Name(m.Name))
+	}
+
+	if o.Locked != nil && o.Chosen == nil { // an installation says it at its end
+		TellLeft(ln.Report, h, p, name, o.Locked.Of(name))
+	}
+
+	return at
+}
+
+func ownDir(h store.Home, kind, shown, key string) string {
+	sum := sha256.Sum256([]byte(key))
+	return filepath.Join(h.Dir, kind, core.Nickname(shown)+"-"+hex.EncodeToString(sum[:6]))
+}
+
+// DataDir returns the directory with the home directory, the temporary directories, and the volumes of a server in a
+// sandbox. of is the server or package behind the name.
+func DataDir(h store.Home, p store.Project, name, of core.Name) string {
+	source := ""
+	if name.IsAlias() {
+		source = Source(of)
+	}
+
+	return ownDir(h, "data", string(name), p.Dir+"\x00"+string(name)+"\x00"+source)
+}
+
+// WorkDir returns where a server keeps files that it saves with relative paths, if it may not write to the project.
+// Earlier releases gave all aliases of a package one directory, which stays in use while it has files.
+func WorkDir(h store.Home, workspace string, name, of core.Name) string {
+	shared := ownDir(h, "work", string(of), workspace+"\x00"+string(of))
+	if !name.IsAlias() {
+		return shared
+	}
+
+	own := ownDir(h, "work", string(name), workspace+"\x00"+Source(of)+"\x00"+string(name))
+	if _, err := os.Stat(own); err != nil && HasFiles(shared) {
+		return shared
+	}
+
+	return own
+}
+
+// HasFiles reports whether a directory contains a file that is not empty.
+func HasFiles(dir string) (found bool) {
+	_ = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error { // a missing directory has none
+		if err != nil || !d.Type().IsRegular() {
+			return nil
+		}
+
+		if info, err := d.Info(); err == nil && info.Size() > 0 {
+			found = true
+			return fs.SkipAll
+		}
+
+		return nil
+	})
+
+	return found
+}
+
+// Saved returns the directories of mcpm in which a server has saved files.
+func Saved(h store.Home, p store.Project, name, of core.Name) []string {
+	return slices.DeleteFunc(ownDirs(h, p, name, of), func(dir string) bool { return !HasFiles(dir) })
+}
+
+func ownDirs(h store.Home, p store.Project, name, of core.Name) []string {
+	spelled := of
+	if !of.Unlisted() { // as in its manifest
+		spelled = core.Name(of.String())
+	}
+
+	return []string{DataDir(h, p, name, spelled), WorkDir(h, p.Dir, name, spelled)}
+}
+
+// Source returns a text that is the same for all versions of a server. The names of images, archives, and repositories
+// contain their version.
+func Source(name core.Name) string {
+	switch kind, id := name.Package(); kind {
+	case core.OCIPackage:
+		id, _, _ = strings.Cut(id, "@")
+		if i := strings.LastIndexByte(id, ':'); i > strings.LastIndexByte(id, '/') {
+			id = id[:i]
+		}
+
+		return kind + ":" + id
+	case core.GitPackage:
+		git := core.ParseGitSource(id)
+		return kind + ":" + git.URL + "#" + git.Dir
+	case core.PyPIPackage:
+		project, _, _ := strings.Cut(id, "[")
+		return kind + ":" + project
+	case core.MCPBPackage:
+		return kind + ":" + core.Nickname(string(name))
+	}
+
+	return strings.TrimPrefix(string(name), "@")
+}

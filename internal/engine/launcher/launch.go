@@ -1,0 +1,423 @@
+package launcher
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
+	"github.com/mcphub/mcphub/internal/engine/packages"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/engine/values"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/modelcontextprotocol/registry/pkg/model"
+)
+
+// Launcher starts installed servers.
+type Launcher struct {
+	store.Machine
+	OS       string // GOOS
+	Packages *packages.Manager
+	Values   *values.Store
+	Report   progress.Reporter
+}
+
+// Options are the options for starting a server.
+type Options struct {
+	Bundle    string        // directory of its unpacked bundle
+	Locked    *store.Locked // its entry in the lockfile; nil if it is not installed
+	Packed    *store.Locked // instead of Locked: the files of a project, as its users would get them
+	Entry     string        // Key of Servers; "" takes the preferred one
+	Args      []string      // added after the server's own
+	workspace string
+	AllowHTTP bool
+	Peek      bool // only find missing values: read no secrets and return no Server
+	Confined  bool // in a sandbox with the permissions of its manifest and Grants
+	Contained bool // with Confined: use a container for node and Python
+	Fleeting  bool // with Confined: keep no files of the server, because it is not installed yet
+	Grants    sandboxpolicy.Grants
+	Image     *sandboxpolicy.Unpacked // with Confined: runs instead of the container
+
+	Values map[string]string // replace stored ones
+	InArgs []string          // further secrets that may be in arguments
+	Chosen *manifest.Options // of a server that is being installed; they replace those of Locked
+}
+
+// files returns the locked files that the server starts from, or nil.
+func (o Options) files() *store.Locked { return cmp.Or(o.Locked, o.Packed) }
+
+// Launched is a server that is ready to start, or the values that it lacks.
+type Launched struct {
+	Server  *transport.Server
+	Missing []manifest.Missing
+	Key     string // key of the chosen entry in the manifest
+	Spec    manifest.ServerSpec
+	Secrets map[string]string // the secrets among its values, by name
+
+	options Options
+}
+
+// Launch prepares the start of a server. Values come from the server's entry, else from the environment (not for remote
+// servers), else from mcpm config, else from the defaults in the manifest.
+// They are passed in environment variables or headers. A secret in an
+// argument is refused, unless mcpm config allowed it.
+func (ln *Launcher) Launch(ctx context.Context, p store.Project, name core.Name, m *manifest.Manifest, o Options) (*Launched, error) {
+	s, err := ln.Settings()
+	if err != nil {
+		return nil, err
+	}
+
+	key, spec, err := ln.Packages.Entry(m, o.Entry)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := packages.Startable(spec, o.files()); err != nil {
+		if e := (*core.Error)(nil); errors.As(err, &e) && e.Kind == store.RefusedKind {
+			return nil, store.Refused("%s: %s", name, e.Message).WithHint("%s", e.Hint)
+		}
+
+		return nil, err
+	}
+
+	inputs := values.InputsOf(m, spec)
+
+	stored, err := ln.stored(ctx, p, name, inputs, o)
+	if err != nil {
+		return nil, err
+	}
+
+	workspace := ln.workspaceOf(p, o)
+
+	stored, chosen, err := ln.withOptions(p, name, m, inputs, stored, o)
+	if err != nil {
+		return nil, err
+	}
+
+	stored = o.over(stored)
+
+	vars, err := ln.valuesOf(ctx, p, name, inputs, stored, o)
+	if err != nil {
+		return nil, &valuesError{err}
+	}
+
+	tree, err := ln.openDependencies(&o)
+	if err != nil {
+		return nil, err
+	}
+
+	browser := ln.chooseBrowser(inputs, vars, o.Confined)
+	ln.addPlaces(vars, inputs, spec, workspace, o.Bundle)
+
+	l, missing, err := manifest.Launch(m, spec, vars)
+	if err != nil {
+		return nil, err
+	}
+
+	out := &Launched{options: o, Missing: missing, Key: key, Spec: spec, Secrets: secretsOf(inputs, vars)}
+	if len(missing) > 0 || o.Peek {
+		return out, nil
+	}
+
+	if in := secretInArgs(inputs, vars, stored, l); in != "" {
+		return nil, inArgs(p, name, in)
+	}
+
+	out.Server = &transport.Server{
+		Command: l.Command, Args: slices.Concat(l.Args, chosen, values.List(stored, values.Arguments), o.Args), Dir: l.Dir, Env: ln.serverEnv(l.Env, o.Bundle != ""),
+		Transport: l.Transport, URL: l.URL, Headers: l.Headers, AllowHTTP: o.AllowHTTP,
+	}
+	if err := cmp.Or(ln.useLocked(spec, out.Server, o), ln.useDependencies(tree, out.Server, o)); err != nil {
+		return nil, err
+	}
+
+	if !o.Contained {
+		ln.chooseRuntime(ctx, name, m, out.Server)
+	}
+
+	if s.DockerRuntime != "" && (l.Command == "docker" || l.Command == "podman") {
+		out.Server.Command = s.DockerRuntime
+	}
+
+	if sandboxpolicy.IsContainer(out.Server) || o.Confined && (!remote(spec) || out.Server.Command != "") {
+		at := sandboxpolicy.Machine{Home: ln.UserHome, Getenv: ln.Getenv, Runtime: s.DockerRuntime, Workspace: workspace, Bundle: o.Bundle, LookPath: exec.LookPath, Values: vars,
+			Config: "mcpm config" + p.Flag() + " " + name.String(), Allow: "mcpm allow" + p.Flag() + " " + name.String()}
+
+		if err := ln.confine(ctx, ln.withData(at, p, name, m, o), m, out.Server, l.Env, o); err != nil {
+			return nil, err
+		}
+	}
+
+	return out, cmp.Or(ln.provideBrowser(out.Server, browser), ln.provideAuthor(ctx, out.Server))
+}
+
+func (ln *Launcher) workspaceOf(p store.Project, o Options) string {
+	if p.Global {
+		return cmp.Or(o.workspace, ln.Dir)
+	}
+
+	return cmp.Or(o.workspace, p.Dir)
+}
+
+// addPlaces adds the variables that mcpm sets. Remote servers get none.
+func (ln *Launcher) addPlaces(vars map[string]string, inputs []values.Input, spec manifest.ServerSpec, workspace, bundle string) {
+	if bundle == "" {
+		placeDefaults(inputs, vars, workspace)
+	}
+
+	if !remote(spec) {
+		maps.Copy(vars, map[string]string{"workspace": workspace, "HOME": ln.UserHome, "bundle": bundle})
+
+		for _, k := range []string{"USER", "TMPDIR", "PATH"} {
+			vars[k] = ln.Getenv(k)
+		}
+	}
+
+	if bundle == "" {
+		delete(vars, "bundle")
+	}
+}
+
+// over adds the values of the options to stored ones.
+func (o Options) over(stored map[string]store.Value) map[string]store.Value {
+	all := map[string]store.Value{}
+	maps.Copy(all, stored)
+
+	for name, text := range o.Values {
+		all[name] = store.Value{Text: text, Plain: true, Entry: true, InArgs: all[name].InArgs || slices.Contains(o.InArgs, name)}
+	}
+
+	return all
+}
+
+// useLocked makes an installed server start from its locked files.
+func (ln *Launcher) useLocked(spec manifest.ServerSpec, s *transport.Server, o Options) error {
+	if o.files() == nil {
+		return nil
+	}
+
+	if p := spec.Package; p != nil && p.RegistryType == model.RegistryTypeMCPB {
+		return ln.startArchive(o.files(), p, s, o.Confined)
+	}
+
+	return ln.startPinned(o.files(), s, o.Confined)
+}
+
+// placeDefaults makes paths in the defaults of a package relative to the project. It would look for them among its own files.
+func placeDefaults(inputs []values.Input, vars map[string]string, workspace string) {
+	for _, in := range inputs {
+		if vars[in.Name] == "" && in.Type == "filepath" && in.Default != "" && filepath.IsLocal(in.Default) {
+			vars[in.Name] = filepath.Join(workspace, in.Default)
+		}
+	}
+}
+
+// confine adds the sandbox or container.
+func (ln *Launcher) confine(ctx context.Context, at sandboxpolicy.Machine, m *manifest.Manifest, s *transport.Server, set map[string]string, o Options) error {
+	h, err := ln.Home()
+	if err != nil {
+		return err
+	}
+
+	at.Store = h.Dir
+
+	if o.Image != nil {
+		return at.ConfineUnpacked(m, s, o.Image)
+	}
+
+	if sandboxpolicy.IsContainer(s) {
+		return at.Contain(m, s, o.Grants, o.Confined, func(ref string) error { return ln.Packages.Pull(ctx, ref) })
+	}
+
+	if o.Contained {
+		settings, err := ln.Settings()
+		if err != nil {
+			return err
+		}
+
+		with := sandboxpolicy.Runtimes{Images: settings.RuntimeImages, Pull: func(ref string) error { return ln.Packages.Pull(ctx, ref) }}
+		if done, err := at.OnRuntime(m, s, set, o.Grants, with); done {
+			return err
+		}
+
+		ln.Report.Debugf("mcpm: it is a standalone program and runs in the native sandbox\n")
+	}
+
+	if s.Command, err = ln.Packages.Interpreter(ctx, s.Command); err != nil {
+		return err
+	}
+
+	return at.Confine(m, s, set, o.Grants)
+}
+
+// stored returns the values from mcpm config, after it moved plain-text secrets to the keychain. A server that is not
+// installed gets no global values, because any mcp.json can claim its name.
+func (ln *Launcher) stored(ctx context.Context, p store.Project, name core.Name, inputs []values.Input, o Options) (map[string]store.Value, error) {
+	h, err := ln.Home()
+	if err != nil {
+		return nil, err
+	}
+
+	if o.Locked == nil && !o.Peek {
+		return h.OwnValues(p, name)
+	}
+
+	kept, err := h.Values(p, name)
+	if err != nil || o.Peek || !slices.ContainsFunc(inputs, func(in values.Input) bool { return in.Secret && kept[in.Name].Plain }) {
+		return kept, err
+	}
+
+	if err := ln.Values.MoveSecrets(ctx, p, name, inputs); err != nil {
+		ln.Report.Warnf("%v", err) // the server can still start
+	}
+
+	return h.Values(p, name)
+}
+
+// valuesOf returns the values of a server's inputs. Those in the environment take precedence, except over values
+// that came with the server's entry. It only reads secrets that are needed.
+func (ln *Launcher) valuesOf(ctx context.Context, p store.Project, name core.Name, inputs []values.Input, stored map[string]store.Value, o Options) (map[string]string, error) {
+	given, needed := map[string]string{}, map[string]store.Value{}
+
+	for k, v := range stored {
+		if v.Kept == "" {
+			needed[k] = v // unused ones do no harm
+		}
+	}
+
+	for _, in := range inputs {
+		if in.FromEnv && !o.Peek && unfilled.MatchString(ln.Getenv(in.Name)) {
+			ln.Report.Warnf("%s is ignored for %s: it contains a reference that your AI application did not fill in", progress.Clean(in.Name), name)
+		}
+
+		v := ln.Given(in.Name)
+		switch {
+		case v != "" && in.FromEnv && !(stored[in.Name].Entry && stored[in.Name].Set()):
+			given[in.Name] = v
+			delete(needed, in.Name)
+		case stored[in.Name].Kept != "" && o.Peek:
+			given[in.Name] = anyValue(in)
+		case stored[in.Name].Kept != "":
+			needed[in.Name] = stored[in.Name]
+		}
+	}
+
+	vars, err := ln.Values.Reveal(ctx, p, name, needed)
+	if err != nil {
+		return nil, err
+	}
+
+	maps.Copy(vars, given)
+
+	return vars, ln.dereference(ctx, inputs, vars, o)
+}
+
+// dereference replaces references to password managers, and marks their inputs as secret. A server that the user has not
+// agreed to yet gets none.
+func (ln *Launcher) dereference(ctx context.Context, inputs []values.Input, vars map[string]string, o Options) (err error) {
+	for i, in := range inputs {
+		if !values.IsReference(vars[in.Name]) {
+			continue
+		}
+
+		if inputs[i].Secret = true; o.Peek || o.Fleeting {
+			vars[in.Name] = anyValue(in)
+		} else if vars[in.Name], err = ln.Values.Dereference(ctx, in.Name, vars[in.Name]); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// valuesError is an error about values. Unlike others, it does not mean that files were changed, whatever its kind.
+type valuesError struct{ error }
+
+// Unwrap returns the error.
+func (e *valuesError) Unwrap() error { return e.error }
+
+// anyValue returns a valid value for an input, as a placeholder.
+func anyValue(in values.Input) string {
+	switch {
+	case len(in.Choices) > 0:
+		return in.Choices[0]
+	case in.Type == "number":
+		return "0"
+	case in.Type == "boolean":
+		return "true"
+	}
+
+	return "kept"
+}
+
+// secretsOf returns the values of secret inputs.
+func secretsOf(inputs []values.Input, vars map[string]string) map[string]string {
+	out := map[string]string{}
+
+	for _, in := range inputs {
+		if v := vars[in.Name]; in.Secret && v != "" {
+			out[in.Name] = v
+		}
+	}
+
+	return out
+}
+
+// secretInArgs returns a secret input that is in the command line without permission, or "".
+func secretInArgs(inputs []values.Input, vars map[string]string, stored map[string]store.Value, l manifest.Launched) string {
+	for _, in := range inputs {
+		v := vars[in.Name]
+		if !in.Secret || v == "" || stored[in.Name].InArgs {
+			continue
+		}
+
+		if slices.ContainsFunc(append(slices.Clone(l.Args), l.Command), func(arg string) bool { return strings.Contains(arg, v) }) {
+			return in.Name
+		}
+	}
+
+	return ""
+}
+
+// remote reports whether the server runs on another machine.
+func remote(spec manifest.ServerSpec) bool { return spec.URL != "" || spec.Remote != nil }
+
+// Given returns the value of an input in the environment, or "". It ignores variables of mcpm, because a manifest could
+// ask for MCPM_TOKEN and send it anywhere, and references that an AI application did not fill in.
+func (ln *Launcher) Given(input string) string {
+	if strings.HasPrefix(input, "MCPM_") || unfilled.MatchString(ln.Getenv(input)) {
+		return ""
+	}
+
+	return ln.Getenv(input)
+}
+
+// serverEnv returns the environment of a server: that of mcpm without its own variables, and those that the entry sets.
+func (ln *Launcher) serverEnv(set map[string]string, bundled bool) []string {
+	var env []string
+
+	for _, kv := range ln.Environ() {
+		k, _, _ := strings.Cut(kv, "=")
+		if _, ours := set[k]; !ours && !strings.HasPrefix(k, "MCPM_") {
+			env = append(env, kv)
+		}
+	}
+
+	if _, ok := set["PYTHONDONTWRITEBYTECODE"]; bundled && !ok {
+		env = append(env, "PYTHONDONTWRITEBYTECODE=1") // don't add files to the bundle
+	}
+
+	for _, k := range slices.Sorted(maps.Keys(set)) {
+		env = append(env, k+"="+set[k])
+	}
+
+	return env
+}

@@ -1,0 +1,339 @@
+package learn
+
+import (
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/mcphub/mcphub/internal/engine/sandbox/mask"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/trace"
+)
+
+// Place has the directories of the machine on which a server ran.
+type Place struct {
+	Home      string   // home directory of the user
+	Workspace string   // value of ${workspace}
+	Store     string   // MCPM_HOME
+	Program   string   // path of the started program
+	Own       []string // paths that the server can always read: its packages and its program
+	Server    string   // its name
+
+	checked map[string]bool // results of Foreign, or nil
+}
+
+// scratch are directories that are empty in a sandbox, or that belong to the system.
+var scratch = []string{"/tmp", "/var/tmp", "/run", "/var/run", "/proc", "/sys", "/dev", "/usr", "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/libx32", "/nix/store"}
+
+// settings are files that programs and libraries look for, but don't need.
+var settings = []string{
+	"passwd", "group", "shadow", "hosts", "hostname", "nsswitch.conf", "resolv.conf", "host.conf", "gai.conf", "localtime", "timezone", "ld.so.preload", "ld.so.cache", "ld.so.conf",
+	"os-release", "lsb-release", "debian_version", "mime.types", "services", "protocols", "ssl", "pki", "ca-certificates", "crypto-policies", "fonts", "alternatives", "inputrc",
+	"locale.alias", "environment", "profile", "bash.bashrc", "machine-id", "mtab", "gitconfig", "npmrc", "pip.conf", "python3", "terminfo", "login.defs", "nodejs",
+}
+
+// climbing are files that runtimes look for in all parent directories.
+var climbing = []string{"package.json", "node_modules", "pyvenv.cfg", "pyproject.toml", "tsconfig.json", ".git", ".nvmrc", ".yarnrc", ".pnp.cjs", ".pnp.js"}
+
+// containers are directories below the home with data of many programs, too wide for a permission.
+var containers = []string{"", ".config", ".cache", ".local", ".local/share", ".local/state", ".local/lib", "Library", "Library/Application Support", "Library/Caches"}
+
+func within(path, dir string) bool { return path == dir || strings.HasPrefix(path, dir+"/") }
+
+func withinAny(path string, dirs []string) bool {
+	return slices.ContainsFunc(dirs, func(dir string) bool { return within(path, dir) })
+}
+
+// sort turns attempts into paths to read or write. It adds paths that must not be suggested to out.
+func (at Place) sort(seen []trace.Attempt, out *Learned) map[string]string {
+	needs := map[string]string{}
+
+	for _, a := range seen {
+		if !nameable(a.Path) {
+			continue
+		}
+
+		switch {
+		case a.Kind == trace.Execute:
+			if at.program(a.Path) {
+				add(&out.Programs, inRealDir(a.Path))
+			}
+		case at.ours(a):
+		case at.private(a.Path):
+			if at.exists(a.Path) {
+				add(&out.Secrets, at.named(a.Path))
+			}
+		case a.Kind == trace.Write:
+			at.written(a.Path, needs, out)
+		default:
+			at.read(a, needs, out)
+		}
+	}
+
+	out.Lost = outermost(out.Lost)
+	for _, list := range [][]string{out.Programs, out.Secrets, out.Wide, out.Lost} {
+		slices.Sort(list)
+	}
+
+	return needs
+}
+
+// inRealDir resolves links in the directory of a path, because /bin is /usr/bin on many machines.
+func inRealDir(path string) string {
+	dir, err := filepath.EvalSymlinks(filepath.Dir(path))
+	if err != nil {
+		return path
+	}
+
+	return filepath.Join(dir, filepath.Base(path))
+}
+
+// outermost removes paths that are inside of others.
+func outermost(list []string) []string {
+	out := []string{}
+
+	for _, path := range list {
+		if !slices.ContainsFunc(list, func(o string) bool { return o != path && within(path, o) }) {
+			out = append(out, path)
+		}
+	}
+
+	return out
+}
+
+// nameable reports whether mcp.json can contain a path.
+func nameable(path string) bool {
+	return utf8.ValidString(path) && !strings.Contains(path, "${") && !strings.ContainsFunc(path, func(r rune) bool { return r != ' ' && !unicode.IsGraphic(r) })
+}
+
+func add(list *[]string, text string) {
+	if !slices.Contains(*list, text) {
+		*list = append(*list, text)
+	}
+}
+
+// ours reports whether a path is irrelevant, because the server can always use it or it belongs to the system.
+func (at Place) ours(a trace.Attempt) bool {
+	path := a.Path
+	switch {
+	case within(path, at.Store), withinAny(path, at.Own) && (a.Kind != trace.Write || path == at.Program):
+		return true
+	case within(path, at.Workspace), within(path, at.Home):
+		return false
+	case withinAny(path, scratch):
+		return !mask.Private(at.Home, path) // sockets of container engines are in /run
+	}
+
+	rest, etc := strings.CutPrefix(path, "/etc/")
+	name, _, _ := strings.Cut(rest, "/")
+
+	return path == "/etc" || etc && (slices.Contains(settings, name) || a.Kind == trace.Look)
+}
+
+func (at Place) private(path string) bool { return mask.Private(at.Home, path) }
+
+func (at Place) exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// program reports whether a path is a program that the server started. Searches in PATH also try many missing files.
+func (at Place) program(path string) bool {
+	info, err := os.Stat(path)
+	if err != nil || !info.Mode().IsRegular() || info.Mode()&0o111 == 0 || path == at.Program {
+		return false
+	}
+
+	real, err := filepath.EvalSymlinks(path)
+	own, owerr := filepath.EvalSymlinks(at.Program)
+
+	return err != nil || owerr != nil || real != own
+}
+
+// wide reports whether a directory contains too much for a permission.
+func (at Place) wide(dir string) bool {
+	if dir == "/" || within(at.Home, dir) || within(at.Workspace, dir) && dir != at.Workspace || within(at.Store, dir) && dir != at.Workspace {
+		return true
+	}
+
+	for _, c := range containers {
+		if dir == filepath.Join(at.Home, c) {
+			return true
+		}
+	}
+
+	return slices.Contains([]string{"/etc", "/home", "/var", "/opt", "/srv", "/mnt", "/media", "/root", "/Users"}, dir)
+}
+
+// read records a path that was read. Missing files are not needed.
+func (at Place) read(a trace.Attempt, needs map[string]string, out *Learned) {
+	info, err := os.Stat(a.Path)
+	if err != nil {
+		return
+	}
+
+	onTheWay := func(p string) bool { return within(p, a.Path) }
+	switch {
+	case filepath.Base(a.Path) == "openssl.cnf": // a setting, wherever the library was built
+		return
+	case a.Kind == trace.Look && (info.IsDir() && (onTheWay(at.Home) || onTheWay(at.Workspace) || slices.ContainsFunc(at.Own, onTheWay)) || at.climbed(a.Path)):
+		return
+	case info.IsDir() && at.wide(a.Path):
+		if a.Kind == trace.Read {
+			add(&out.Wide, at.named(a.Path))
+		}
+
+		return
+	case !info.IsDir() && !info.Mode().IsRegular():
+		return // a device or socket
+	}
+
+	if at.Foreign(a.Path) {
+		add(&out.Secrets, at.named(a.Path))
+	} else if needs[a.Path] == "" {
+		needs[a.Path] = "read"
+	}
+}
+
+// climbed reports whether a runtime only looked at the path in a parent directory of the server's files.
+func (at Place) climbed(path string) bool {
+	return slices.Contains(climbing, filepath.Base(path)) &&
+		(slices.ContainsFunc(at.Own, func(own string) bool { return within(own, filepath.Dir(path)) }) || within(at.Workspace, filepath.Dir(path)))
+}
+
+// written records a path that was written. A new file needs its directory.
+func (at Place) written(path string, needs map[string]string, out *Learned) {
+	for p := path; ; p = filepath.Dir(p) {
+		info, err := os.Stat(p)
+		if err != nil {
+			if p == "/" {
+				return
+			}
+
+			continue
+		}
+
+		switch {
+		case !info.IsDir() && (p != path || !info.Mode().IsRegular()):
+		case info.IsDir() && at.wide(p):
+			switch {
+			case p == path: // mkdir -p tries all parent directories
+			case within(path, at.Home):
+				add(&out.Lost, at.named(path))
+			default:
+				add(&out.Wide, at.named(p))
+			}
+		case !at.Foreign(p):
+			needs[p] = "write"
+		case at.ownBelow(p, path) != "":
+			needs[at.ownBelow(p, path)] = "write"
+		default:
+			add(&out.Secrets, at.named(p))
+		}
+
+		return
+	}
+}
+
+// named returns a path in the syntax of mcp.json.
+func (at Place) named(path string) string {
+	names := []struct{ dir, is string }{{at.Workspace, "${workspace}"}, {at.Home, "${HOME}"}}
+	if len(at.Home) > len(at.Workspace) {
+		slices.Reverse(names)
+	}
+
+	for _, n := range names {
+		if n.dir != "" && n.dir != "/" && within(path, n.dir) {
+			return n.is + strings.TrimPrefix(path, n.dir)
+		}
+	}
+
+	return path
+}
+
+// real returns a path of mcp.json on this machine.
+func (at Place) real(path string) string {
+	for name, dir := range map[string]string{"${workspace}": at.Workspace, "${HOME}": at.Home, "~": at.Home} {
+		if within(path, name) {
+			return dir + strings.TrimPrefix(path, name)
+		}
+	}
+
+	if !filepath.IsAbs(path) {
+		return filepath.Join(at.Workspace, path)
+	}
+
+	return filepath.Clean(path)
+}
+
+// many is the number of files in a directory from which on the directory is suggested instead.
+const many = 2
+
+// collapse merges paths into as few sensible directories as possible.
+func collapse(at Place, needs map[string]string) []File {
+	left := maps.Clone(needs)
+	for {
+		covered(left)
+
+		groups := map[string][]string{}
+
+		for _, path := range slices.Sorted(maps.Keys(left)) {
+			if dir := filepath.Dir(path); !at.wide(dir) && !at.private(dir) && !withinAny(dir, scratchOf(at)) && !at.Foreign(dir) {
+				groups[dir] = append(groups[dir], path)
+			}
+		}
+
+		done := true
+
+		for dir, paths := range groups {
+			access := map[string]int{}
+			for _, p := range paths {
+				access[left[p]]++
+			}
+			// One written file among many that are read does not make all of them writable.
+			for _, kind := range []string{"write", "read"} {
+				if access[kind] > many {
+					left[dir], done = kind, false
+					break
+				}
+			}
+		}
+
+		if done {
+			break
+		}
+	}
+
+	out := []File{}
+	for _, path := range slices.Sorted(maps.Keys(left)) {
+		out = append(out, File{path, left[path]})
+	}
+
+	return out
+}
+
+// scratchOf returns the directories in scratch that don't contain the workspace.
+func scratchOf(at Place) []string {
+	return slices.DeleteFunc(slices.Clone(scratch), func(dir string) bool { return within(at.Workspace, dir) || within(at.Home, dir) })
+}
+
+// covered removes paths inside of directories with the same permission.
+func covered(left map[string]string) {
+	for path, access := range left {
+		for dir := filepath.Dir(path); dir != "/" && dir != "."; dir = filepath.Dir(dir) {
+			if outer := left[dir]; (outer == "write" || outer == access) && isDir(dir) {
+				delete(left, path)
+				break
+			}
+		}
+	}
+}
+
+func isDir(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode()&fs.ModeDir != 0
+}

@@ -1,0 +1,61 @@
+package launcher
+
+import (
+	"fmt"
+	"path/filepath"
+	"runtime"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+)
+
+// Left is a directory in which a server saved files for a project that is no longer at its place. mcpm does not hand them to
+// another project by itself: that may be a stranger's repository with the same server.
+type Left struct {
+	Project  string // where the project was
+	From, To string // where the files are, and where the server looks for them now
+}
+
+// LeftBehind returns the files that a server may have saved before its project was moved or renamed.
+func LeftBehind(h store.Home, p store.Project, name, of core.Name) (out []Left) {
+	member, err := filepath.Rel(p.Owner().Dir, p.Dir)
+	if err != nil || p.Global {
+		return nil
+	}
+
+	for _, dir := range h.Gone() {
+		was := store.Project{Dir: filepath.Join(dir, member)}
+
+		for i, from := range ownDirs(h, was, name, of) {
+			if was.Dir != p.Dir && HasFiles(from) {
+				out = append(out, Left{was.Dir, from, ownDirs(h, p, name, of)[i]})
+			}
+		}
+	}
+
+	return out
+}
+
+// String says where the files are.
+func (l Left) String() string {
+	return fmt.Sprintf("the files that it saved for the project %s, which is no longer there, are in %s", l.Project, l.From)
+}
+
+// Command returns the command that gives the server its files. It overwrites none without asking.
+func (l Left) Command() string {
+	if runtime.GOOS == "windows" {
+		return fmt.Sprintf(`xcopy /E /H /I /-Y "%s" "%s"`, l.From, l.To)
+	}
+
+	return "cp -Rip " + progress.Quote(l.From+"/.") + " " + progress.Quote(l.To)
+}
+
+// TellLeft names the files of LeftBehind, until the server has saved others.
+func TellLeft(r progress.Reporter, h store.Home, p store.Project, name, of core.Name) {
+	for _, l := range LeftBehind(h, p, name, of) {
+		if !HasFiles(l.To) {
+			r.Warnf("%s: %s. If this is the same project, get them back: %s", name, l, l.Command())
+		}
+	}
+}

@@ -1,0 +1,161 @@
+package launcher
+
+import (
+	"net/url"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+)
+
+// Failure is a call of a tool that failed.
+type Failure struct {
+	Tool      string
+	Arguments []string // the texts among them
+	Message   string   // of the server
+	Begun     time.Time
+}
+
+// The kernel does not report which files and programs it refuses, and tracing every system call would slow servers down.
+// So these patterns read it from the messages of Node.js, Python, and Go. A server that invents such a message only gets a
+// question for the user.
+var (
+	programRE = lazyregexp.New(`spawn(?:Sync)? (\S+) E(?:ACCES|PERM)|fork/exec (\S+): permission denied|\[Errno (?:2|13)\] [^:]+: '([^']+)'`)
+	refusedRE = lazyregexp.New(`(?i)refused|connect|fetch failed`)
+	localRE   = lazyregexp.New(`(?:localhost|127\.0\.0\.1|::1\]?)(?::|', |"?\)?, port )(\d{2,5})\b`)
+	quotedRE  = lazyregexp.New(`'(/[^'\n]+)'|"(/[^"\\\n]+)\\?"|(?:^|\s)(/[^\s'",:;]+)`)
+	readOnly  = lazyregexp.New(`(?i)\bEROFS\b|read-?only (file system|database)`)
+	ownRule   = lazyregexp.New(`(?i)\b(outside|not (in|within)) (of )?(the )?allowed`)
+	changing  = lazyregexp.New(`(?i)(^|[_-])(write|create|edit|save|move|rename|delete|remove|append|insert|update|patch|commit|export|add)`)
+)
+
+// maxCandidates is how many paths and programs of one message are looked up.
+const maxCandidates = 32
+
+// Lacks returns the permission without which a call probably failed, or an empty Need.
+func (sv *Supervisor) Lacks(f Failure) Need {
+	sv.mu.Lock()
+	s, host, hostAt := sv.server, sv.host, sv.hostAt
+	sv.mu.Unlock()
+
+	var permission, action string
+
+	for _, lacks := range []func(*transport.Server, Failure) (string, string){lacksPort, sv.lacksProgram, sv.lacksPath} {
+		if permission, action = lacks(s, f); permission != "" {
+			break
+		}
+	}
+
+	if permission == "" {
+		if hostAt.Before(f.Begun) || !sv.mayAsk(host) {
+			return Need{}
+		}
+
+		return Need{Permission: host, Question: sv.hostQuestion(host) + " If so, mcpm repeats the call."} // the refusal is reported already
+	}
+
+	sv.mu.Lock()
+	if len(sv.lacking) < maxCandidates {
+		sv.lacking[permission] = true
+	}
+	sv.mu.Unlock()
+
+	n := Need{Permission: permission, Refusal: "did not let the server " + action, Command: sv.in.allowCommand(permission)}
+	if sv.replacer.Running() && sv.mayAsk(permission) {
+		n.Question = "May " + sv.in.Name.String() + " " + action + "? If so, mcpm restarts it and repeats the call."
+	}
+
+	return n
+}
+
+// lacksPort finds connections to localhost. The sandbox has its own, where they fail before the user can be asked.
+func lacksPort(s *transport.Server, f Failure) (permission, action string) {
+	rules, err := egress.ParseRules(s.Sandbox.Network)
+	if err != nil || !refusedRE.MatchString(f.Message) {
+		return "", ""
+	}
+
+	for _, port := range groupsOf(localRE, f.Message+" "+strings.Join(f.Arguments, " ")) {
+		at := "localhost:" + port
+		if _, err := egress.ParseRule(at); err == nil && !slices.ContainsFunc(rules, func(r egress.Rule) bool { return r.Matches("localhost", port) }) {
+			return "net=" + at, "connect to " + at
+		}
+	}
+
+	return "", ""
+}
+
+func (sv *Supervisor) lacksProgram(s *transport.Server, f Failure) (permission, action string) {
+	if s.Sandbox.Subprocess {
+		return "", ""
+	}
+
+	for _, name := range groupsOf(programRE, f.Message) {
+		if slices.Contains(f.Arguments, name) && filepath.IsAbs(name) && strings.Contains(f.Message, "[Errno 2]") {
+			continue // an executable file that it was asked to read
+		}
+
+		if _, err := exec.LookPath(name); err == nil {
+			return "subprocess", "start other programs, such as " + progress.Clean(filepath.Base(name))
+		}
+	}
+
+	return "", ""
+}
+
+func (sv *Supervisor) lacksPath(s *transport.Server, f Failure) (permission, action string) {
+	at, err := sv.ln.LearnPlace(sv.in.Project, s)
+	if err != nil || ownRule.MatchString(f.Message) {
+		return "", ""
+	}
+
+	at.Server = string(sv.in.Name)
+	refusedWrite := readOnly.MatchString(f.Message)
+	write := refusedWrite || changing.MatchString(f.Tool)
+
+	for _, path := range slices.Concat(f.Arguments, groupsOf(quotedRE, f.Message)) {
+		if u, err := url.Parse(path); err == nil && u.Scheme == "file" {
+			path = u.Path
+		}
+
+		if rest, ok := strings.CutPrefix(path, "~/"); ok {
+			path = filepath.Join(at.Home, rest)
+		}
+
+		if path = filepath.Clean(path); !filepath.IsAbs(path) || ofMachine(path) {
+			continue
+		}
+
+		mounts := s.Sandbox.Mounts
+		if sandboxpolicy.Writable(path, mounts) || sandboxpolicy.Seen(path, mounts) && !refusedWrite {
+			continue
+		}
+
+		switch grant := at.Grant(path, write); {
+		case grant == "" || sandboxpolicy.Writable(grant, mounts) || !write && sandboxpolicy.Seen(grant, mounts):
+		case write:
+			return "write=" + grant, "read and change " + progress.Clean(grant)
+		default:
+			return "read=" + grant, "read " + progress.Clean(grant)
+		}
+	}
+
+	return "", ""
+}
+
+// groupsOf returns what the alternatives of a pattern capture.
+func groupsOf(re *lazyregexp.Regexp, text string) []string {
+	var out []string
+	for _, m := range re.FindAllStringSubmatch(text, maxCandidates) {
+		out = append(out, strings.Join(m[1:], ""))
+	}
+
+	return out
+}

@@ -1,0 +1,64 @@
+package launcher
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/values"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+)
+
+// unfilled matches references of AI applications. One that does not know a kind of reference passes it on as it is.
+var unfilled = lazyregexp.New(`\$\{(?:input|env|secrets|config|command)[:.][^}]+\}|\{(?:env|file):[^}]+\}|\$\{\{[^}]+\}\}|(?:^|\s)\$\{[A-Za-z_]\w*(?::-[^}]*)?\}$|^\$[A-Z]+(?:_[A-Z0-9]+)+$|^%[A-Z]+(?:_[A-Z0-9]+)+%$`)
+
+// withOptions adds the values that the project chose for a server to the stored ones. args are the arguments for a server
+// whose manifest does not have them already.
+func (ln *Launcher) withOptions(p store.Project, name core.Name, m *manifest.Manifest, inputs []values.Input, stored map[string]store.Value, o Options) (_ map[string]store.Value, args []string, err error) {
+	chosen := o.Chosen
+	if chosen == nil && o.Locked != nil {
+		h, err := ln.Home()
+		if err != nil {
+			return nil, nil, err
+		}
+
+		if chosen = o.Locked.Options; !h.Accepted(o.Locked) {
+			return nil, nil, store.NotAccepted(p)
+		}
+	}
+
+	if chosen == nil {
+		return stored, nil, nil
+	}
+
+	at := store.Places{Workspace: ln.workspaceOf(p, o), Home: ln.UserHome}
+	stored = at.WithOptions(stored, chosen)
+
+	for name, text := range chosen.Settings() { // "API_KEY": "${SHOP_KEY}"
+		variable := strings.TrimSuffix(strings.TrimPrefix(text, "${"), "}")
+		local := slices.ContainsFunc(inputs, func(in values.Input) bool { return in.Name == name && in.FromEnv })
+
+		if v := ln.Given(variable); local && v != "" && variable != name && text == "${"+variable+"}" && !stored[name].Set() {
+			stored[name] = store.Value{Text: v, Plain: true, Entry: true}
+		}
+	}
+
+	repeated := o.Chosen != nil && o.Locked != nil // the first start; the installation reports it at its end
+
+	for _, in := range inputs { // a required one is reported as missing
+		if manifest.Personal(chosen.Values[in.Name]) && !in.Required && !stored[in.Name].Set() && o.Values[in.Name] == "" && (!in.FromEnv || ln.Given(in.Name) == "") && !repeated {
+			ln.Report.Warnf("the project expects a value for %s of %s, but you have none: mcpm config%s %[2]s --set %[1]s", progress.Clean(in.Name), name, p.Flag())
+		}
+	}
+
+	if kind, _ := core.Name(m.Name).Package(); kind == "" || kind == core.GitPackage {
+		for _, word := range chosen.Args {
+			args = append(args, at.Fill(word))
+		}
+	}
+
+	return stored, args, nil
+}

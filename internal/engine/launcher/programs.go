@@ -1,0 +1,246 @@
+// Package launcher starts installed servers. It finds the locked files, fills in the user's values, and chooses the
+// command: node or Python for packages, the engine for container images, or a program of a bundle.
+package launcher
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/packages"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/input"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+)
+
+// startNPM starts the program of an npm package with node, like npx, with the programs of its dependencies in PATH.
+func startNPM(doc *packages.Document, r manifest.Runner, s *transport.Server, k CompileCache) error {
+	dir := k.Tree
+	root := filepath.Join(dir, "node_modules", filepath.FromSlash(doc.Name))
+
+	raw, err := os.ReadFile(filepath.Join(root, "package.json"))
+	if err != nil {
+		return err
+	}
+
+	raw = input.Decoded(raw)
+
+	program, err := programIn(raw, doc.Name, r.Command)
+	if err != nil {
+		return err
+	}
+
+	file := filepath.Join(root, filepath.FromSlash(program))
+
+	s.Args, s.Reads = r.Args, append(s.Reads, dir)
+	if s.Command = file; isScript(file) {
+		s.Command, s.Args = "node", append([]string{file}, r.Args...)
+	}
+
+	var needs struct {
+		Engines struct {
+			Node string `json:"node"`
+		} `json:"engines"`
+	}
+
+	_ = json.Unmarshal(raw, &needs) // old packages have a list here, which npm ignores, too
+
+	s.Runtime = needs.Engines.Node
+	s.Env = withPath(s.Env, filepath.Join(dir, "node_modules", ".bin"))
+	k.Node(s)
+
+	return nil
+}
+
+// programIn returns the file of a package's program by the rules of npx: the requested one, the only one, or the one
+// with the name of the package.
+func programIn(manifest []byte, name, asked string) (string, error) {
+	var m struct {
+		Bin json.RawMessage `json:"bin"`
+	}
+	if err := json.Unmarshal(manifest, &m); err != nil {
+		return "", core.Errorf(core.Invalid, "invalid package.json of %s: %v", name, err)
+	}
+
+	base := path.Base(name)
+	bins := map[string]string{}
+
+	var one string
+	if json.Unmarshal(m.Bin, &one) == nil {
+		bins[base] = one
+	} else if err := json.Unmarshal(m.Bin, &bins); err != nil || len(bins) == 0 {
+		return "", core.Errorf(core.Invalid, "the package %s has no program to start", name)
+	}
+
+	if asked == "" {
+		asked = base
+
+		if only := onlyProgram(bins); only != "" {
+			asked = only
+		}
+	}
+
+	file := path.Clean(bins[asked])
+	if bins[asked] == "" || !filepath.IsLocal(filepath.FromSlash(file)) {
+		return "", core.Errorf(core.NotFound, "the package %s has no program %q", name, progress.Clean(asked))
+	}
+
+	return file, nil
+}
+
+// onlyProgram returns the name of a package's program if it has only one, possibly with several names.
+func onlyProgram(bins map[string]string) string {
+	names := slices.Sorted(maps.Keys(bins))
+	for _, name := range names {
+		if path.Clean(bins[name]) != path.Clean(bins[names[0]]) {
+			return ""
+		}
+	}
+
+	return names[0]
+}
+
+// isScript reports whether a file runs with node: its first line says so, or it has none and is text.
+func isScript(file string) bool {
+	f, err := os.Open(file)
+	if err != nil {
+		return true // node reports the error
+	}
+	defer f.Close()
+
+	head := make([]byte, 256)
+	n, _ := f.Read(head)
+
+	first, _, _ := bytes.Cut(head[:n], []byte{'\n'})
+	if bytes.HasPrefix(first, []byte("#!")) {
+		return bytes.Contains(first, []byte("node"))
+	}
+
+	return slices.Contains([]string{".js", ".mjs", ".cjs"}, path.Ext(filepath.ToSlash(file))) || !bytes.Contains(head[:n], []byte{0})
+}
+
+// withPath adds a directory to the front of PATH.
+func withPath(env []string, dir string) []string {
+	out := slices.Clone(env)
+	for i, kv := range out {
+		if rest, ok := strings.CutPrefix(kv, "PATH="); ok {
+			out[i] = "PATH=" + dir + string(filepath.ListSeparator) + rest
+			return out
+		}
+	}
+
+	return append(out, "PATH="+dir)
+}
+
+var entryPoint = lazyregexp.New(`^\s*([A-Za-z0-9._-]+)\s*=\s*([A-Za-z_][\w.]*)\s*:\s*([A-Za-z_][\w.]*)\s*(?:\[.*\])?\s*$`)
+
+// startPyPI starts the program of a PyPI package with the Python that it was installed for. It can only import the
+// standard library and the locked packages.
+func startPyPI(r manifest.Runner, s *transport.Server, k CompileCache) error {
+	args, err := Python(k.Tree, k.Tree, r)
+	if file, isPython, found := shipped(k.Tree, r); core.KindOf(err) == core.NotFound && found {
+		args, err = []string{"-S", "-s", file}, nil
+		if !isPython {
+			s.Command, args = file, nil
+		}
+	}
+
+	if err != nil {
+		return err
+	}
+
+	s.Args = append(args, r.Args...)
+	env := slices.DeleteFunc(slices.Clone(s.Env), func(kv string) bool {
+		name, _, _ := strings.Cut(kv, "=")
+		return name == "PYTHONPATH" || name == "PYTHONHOME" || name == "PYTHONDONTWRITEBYTECODE" || name == "PYTHONSTARTUP"
+	})
+	s.Env = append(env, "PYTHONPATH="+k.Tree) // also for processes that it starts
+	s.Reads = append(s.Reads, k.Tree)
+	k.Python(s)
+
+	return nil
+}
+
+// shipped finds a program that a package has as a file instead of an entry point, and reports whether Python runs it.
+func shipped(dir string, r manifest.Runner) (file string, isPython, found bool) {
+	for _, name := range []string{"", ".exe"} {
+		file = filepath.Join(dir, "bin", filepath.Base(cmp.Or(r.Command, r.Name))+name)
+
+		f, err := os.Open(file)
+		if err != nil {
+			continue
+		}
+		defer f.Close()
+
+		head := make([]byte, 8)
+		n, _ := f.Read(head) // unreadable files are reported by the system
+
+		return file, string(head[:n]) == "#!python", true
+	}
+
+	return "", false, false
+}
+
+// Python returns the arguments that start the program of a package. The packages are in dir now, and in at when the
+// program starts.
+func Python(dir, at string, r manifest.Runner) ([]string, error) {
+	program := r.Command
+	if program == "" {
+		program = r.Name
+	}
+
+	module, function, err := entryOf(dir, program)
+	if err != nil {
+		return nil, err
+	}
+
+	literal := func(v string) string {
+		b, _ := json.Marshal(v) // strings always marshal, and JSON strings are valid in Python
+		return string(b)
+	}
+	code := fmt.Sprintf("import sys, site, importlib, functools; sys.path[:] = [p for p in sys.path if p]; site.setquit(); site.addsitedir(%s); sys.argv[0] = %s; "+
+		"sys.exit(functools.reduce(getattr, %s.split('.'), importlib.import_module(%s))())", literal(at), literal(program), literal(function), literal(module))
+
+	return []string{"-S", "-s", "-c", code}, nil
+}
+
+// entryOf finds a program in the entry points of all packages in a directory.
+func entryOf(dir, program string) (module, function string, err error) {
+	files, err := filepath.Glob(filepath.Join(dir, "*.dist-info", "entry_points.txt"))
+	if err != nil {
+		return "", "", err
+	}
+
+	for _, file := range files {
+		raw, err := os.ReadFile(file)
+		if err != nil {
+			return "", "", err
+		}
+
+		section := ""
+
+		for line := range strings.Lines(string(raw)) {
+			if line = strings.TrimSpace(line); strings.HasPrefix(line, "[") {
+				section = line
+				continue
+			}
+
+			m := entryPoint.FindStringSubmatch(line)
+			if m != nil && (section == "[console_scripts]" || section == "[gui_scripts]") && packages.SameProject(m[1], program) {
+				return m[2], m[3], nil
+			}
+		}
+	}
+
+	return "", "", core.Errorf(core.NotFound, "none of its packages has a program %q", progress.Clean(program))
+}

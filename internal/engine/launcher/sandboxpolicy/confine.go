@@ -1,0 +1,468 @@
+// Package sandboxpolicy combines the permissions that a server declares with those that the user added into a
+// sandbox.Spec.
+package sandboxpolicy
+
+import (
+	"cmp"
+	"net/url"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/mask"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+)
+
+// Machine has the directories and variables of the machine on which a server runs.
+type Machine struct {
+	Home      string // home directory of the user
+	Getenv    func(string) string
+	Runtime   string // the container engine that was chosen: "docker", "podman", "" for the one that is there
+	Workspace string // value of ${workspace}
+	Store     string // MCPM_HOME, whose secrets are always hidden
+	Bundle    string // the directory of the server's own files, "" when it has none
+	Private   string // where it works if it may not write to the workspace; "" for its temporary home
+	Kept      string // keeps its home directory, temporary files, and volumes; "" if they are deleted when it ends
+	LookPath  func(string) (string, error)
+	Values    map[string]string // the server's values, which its permissions can refer to
+	Config    string            // the command that gives it others, "mcpm config NAME"
+	Allow     string            // the command that changes what it is allowed, "mcpm allow NAME"
+}
+
+// Grants are the permissions that the user added, each "KIND=VALUE" or "subprocess".
+type Grants []string
+
+// Waived returns the aspects that the sandbox doesn't have to enforce if the machine cannot (sandbox.Aspects).
+func (g Grants) Waived() []string {
+	var out []string
+	for _, one := range g {
+		if what, ok := strings.CutPrefix(one, "waive="); ok && !slices.Contains(out, what) {
+			out = append(out, what)
+		}
+	}
+
+	return out
+}
+
+// kinds are the kinds of permissions with their values.
+const kinds = "net=HOST:PORT, read=PATH, write=PATH, env=NAME, memory=AMOUNT, subprocess or waive=WHAT"
+
+// ours are variables that every server gets.
+var ours = []string{"PATH", "LANG", "LANGUAGE", "TZ", "TERM", "NO_COLOR", "PYTHONPATH", "PYTHONPYCACHEPREFIX", "PYTHONDONTWRITEBYTECODE", "NODE_OPTIONS", "NODE_COMPILE_CACHE", "NODE_DISABLE_COMPILE_CACHE"}
+
+// Confine adds the sandbox to a server that is ready to start. set are the variables that its entry sets. See Contain
+// for servers in containers. It fails with Invalid for wrong permissions and missing paths, and with Forbidden for a
+// server that listens on another address than localhost.
+func (at Machine) Confine(m *manifest.Manifest, s *transport.Server, set map[string]string, grants Grants) error {
+	if at.Bundle != "" {
+		s.Reads = append(s.Reads, at.Bundle)
+	}
+
+	spec, err := at.spec(m, s, set, grants)
+	if err == nil && s.Remote() {
+		spec.Listens, err = portOf(s)
+	}
+
+	s.Sandbox = spec
+
+	return err
+}
+
+// portOf returns the port of a local server that is reached over HTTP.
+func portOf(s *transport.Server) (int, error) {
+	u, err := url.Parse(s.URL)
+	if err != nil || !core.Loopback(u.Host) {
+		return 0, listens(s)
+	}
+
+	port, err := strconv.Atoi(cmp.Or(u.Port(), map[string]string{"http": "80", "https": "443"}[u.Scheme]))
+	if err != nil {
+		return 0, listens(s)
+	}
+
+	return port, nil
+}
+
+const withRights = "to run it with full access to your account, use --sandbox=false, or for all runs: mcpm allow NAME --everything"
+
+func listens(s *transport.Server) error {
+	return core.Errorf(core.Forbidden, "a server in a sandbox must listen on a port of localhost, not on %s", s.URL).
+		WithHint("%s", withRights)
+}
+
+func (at Machine) spec(m *manifest.Manifest, s *transport.Server, set map[string]string, grants Grants) (*sandbox.Spec, error) {
+	p, given, err := at.given(m, grants)
+	if err != nil {
+		return nil, err
+	}
+
+	out := &sandbox.Spec{Home: at.Home, Keep: at.Kept, Subprocess: p.Subprocess, Waive: grants.Waived()}
+	if p.Network != nil {
+		out.Network = p.Network.Outbound
+	}
+
+	if out.Hidden, err = at.hidden(given); err != nil {
+		return nil, err
+	}
+
+	program, err := at.program(s.Command)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, m := range program {
+		s.Reads = append(s.Reads, m.Path)
+	}
+
+	out.Mounts = given
+	for _, dir := range s.Reads {
+		out.Mounts = append(out.Mounts, sandbox.Mount{Path: dir})
+	}
+
+	if s.Dir == "" { // in its temporary home, files with relative paths would be lost
+		if Writable(at.Workspace, out.Mounts) {
+			s.Dir = at.Workspace // as without a sandbox
+		} else if at.Private != "" {
+			s.Dir, s.Writes = at.Private, append(slices.Clone(s.Writes), at.Private)
+		}
+	}
+
+	for _, dir := range s.Writes {
+		if err := os.MkdirAll(dir, 0o700); err != nil {
+			return nil, err
+		}
+
+		if os.Getuid() == 0 {
+			if err := os.Chown(dir, sandbox.Nobody, sandbox.Nobody); err != nil {
+				return nil, err
+			}
+		}
+
+		out.Mounts = append(out.Mounts, sandbox.Mount{Path: dir, Write: true})
+	}
+
+	names := append(p.Environment, p.Secrets...)
+	if len(out.Network) > 0 {
+		names = append(names, authorities...)
+		out.Mounts = append(out.Mounts, authoritiesIn(s.Env, set)...)
+	}
+
+	out.Limits, err = limits(p.Resources)
+
+	s.Env = environment(s.Env, set, names, at.Home)
+	if !out.Subprocess && strings.HasPrefix(filepath.Base(s.Command), "python") {
+		SetPath(s, nowhere)
+	}
+
+	return out, err
+}
+
+// Writable reports whether a server can write to a directory. The innermost mount decides.
+func Writable(dir string, mounts []sandbox.Mount) bool {
+	var nearest sandbox.Mount
+	for _, m := range mounts {
+		if Seen(dir, []sandbox.Mount{m}) && len(m.Path) >= len(nearest.Path) {
+			nearest = sandbox.Mount{Path: m.Path, Write: m.Write || m.Path == nearest.Path && nearest.Write}
+		}
+	}
+
+	return nearest.Write
+}
+
+// nowhere is a PATH without programs. Python libraries continue if a program is missing, but fail if it exists and
+// cannot be started.
+const nowhere = "/nowhere"
+
+// SetPath replaces the PATH of a server.
+func SetPath(s *transport.Server, path string) {
+	s.Env = slices.DeleteFunc(slices.Clone(s.Env), func(kv string) bool { return strings.HasPrefix(kv, "PATH=") })
+	s.Env = append(s.Env, "PATH="+path)
+}
+
+// authorities are variables with certificates of a company's network.
+var authorities = []string{"SSL_CERT_FILE", "SSL_CERT_DIR", "NODE_EXTRA_CA_CERTS", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE"}
+
+// authoritiesIn returns the files and directories in those variables of the user's environment, except for system
+// paths. Variables that the manifest sets don't count, because they come from the publisher.
+func authoritiesIn(env []string, set map[string]string) []sandbox.Mount {
+	var out []sandbox.Mount
+
+	for _, kv := range env {
+		name, path, _ := strings.Cut(kv, "=")
+		if _, theirs := set[name]; theirs || !slices.Contains(authorities, name) || !filepath.IsAbs(path) || path == "/" || System(path) {
+			continue
+		}
+
+		if _, err := os.Stat(path); err != nil {
+			continue
+		}
+
+		if m := (sandbox.Mount{Path: filepath.Clean(path)}); !slices.Contains(out, m) {
+			out = append(out, m)
+		}
+	}
+
+	return out
+}
+
+// hidden returns the paths that stay hidden although a permission covers them.
+func (at Machine) hidden(given []sandbox.Mount) ([]string, error) {
+	paths := make([]string, len(given))
+	for i, m := range given {
+		paths[i] = m.Path
+	}
+
+	out, err := mask.Masked(at.Home, paths)
+	if err != nil {
+		return nil, core.Errorf(core.Invalid, "%v", err)
+	}
+
+	for _, name := range []string{"credentials.json", "config.json", "secrets.age", "secrets.key", "grants.json"} {
+		out = append(out, filepath.Join(at.Store, name))
+	}
+
+	return out, nil
+}
+
+// Check returns what is wrong with permissions. Missing paths are reported when the server starts.
+func Check(grants Grants) error {
+	_, err := permissions(new(manifest.Manifest), grants)
+	return err
+}
+
+// permissions combines the permissions of the manifest with the user's.
+func permissions(m *manifest.Manifest, grants Grants) (manifest.Permissions, error) {
+	var p manifest.Permissions
+	if m.Permissions != nil {
+		p = *m.Permissions
+	}
+
+	p.Filesystem, p.Environment = slices.Clone(p.Filesystem), slices.Clone(p.Environment)
+
+	outbound := []string{}
+	if p.Network != nil {
+		outbound = slices.Clone(p.Network.Outbound)
+	}
+
+	for _, g := range grants {
+		kind, value, _ := strings.Cut(g, "=")
+		switch {
+		case g == "subprocess":
+			p.Subprocess = true
+		case value == "":
+			return p, core.Errorf(core.Invalid, "%q is not a permission", g).WithHint("use %s", kinds)
+		case kind == "net":
+			if _, err := egress.ParseRule(value); err != nil {
+				return p, core.Errorf(core.Invalid, "%v", err)
+			}
+
+			outbound = append(outbound, value)
+		case kind == "read" || kind == "write":
+			var unknown string
+
+			manifest.Expand(value, func(name string) string {
+				if name != "workspace" && name != "HOME" {
+					unknown = name
+				}
+
+				return ""
+			})
+
+			if unknown != "" {
+				return p, core.Errorf(core.Invalid, "the path %s contains an unknown variable", value)
+			}
+
+			p.Filesystem = append(p.Filesystem, manifest.PathPermission{Path: value, Access: kind})
+		case kind == "waive":
+			if !slices.Contains(sandbox.Aspects, value) {
+				return p, core.Errorf(core.Invalid, "waive does not support %q", value).WithHint("use one of %s", strings.Join(sandbox.Aspects, ", "))
+			}
+		case kind == "env":
+			p.Environment = append(p.Environment, value)
+		case kind == "memory":
+			limits := manifest.ResourceLimits{}
+			if p.Resources != nil {
+				limits = *p.Resources
+			}
+
+			limits.Memory = value
+			p.Resources = &limits
+		default:
+			return p, core.Errorf(core.Invalid, "unknown permission %q", kind).WithHint("use %s", kinds)
+		}
+	}
+
+	p.Network = &manifest.NetworkPermissions{Outbound: outbound}
+
+	return p, nil
+}
+
+// place returns a permitted path on this machine.
+func (at Machine) place(path string) string {
+	for name, to := range map[string]string{"${workspace}": at.Workspace, "${HOME}": at.Home, "~": at.Home} {
+		if rest, ok := strings.CutPrefix(path, name); ok && (rest == "" || rest[0] == '/' || rest[0] == filepath.Separator) {
+			path = to + rest
+		}
+	}
+
+	if !filepath.IsAbs(path) {
+		path = filepath.Join(at.Workspace, path)
+	}
+
+	return filepath.Clean(path)
+}
+
+// mount returns the mount for a permitted path.
+func (at Machine) mount(f manifest.PathPermission, grants Grants) (sandbox.Mount, error) {
+	path := at.place(f.Path)
+	if strings.Contains(path, "${") {
+		return sandbox.Mount{}, core.Errorf(core.Invalid, "the path %s contains an unknown variable", f.Path)
+	}
+
+	if own := f.Access + "=" + f.Path; strings.HasPrefix(own, "write=${HOME}/") && !slices.Contains(grants, own) && DataDir(at.Home, path) {
+		_ = os.MkdirAll(path, 0o700) // as the server would without a sandbox; reported below
+	}
+
+	if _, err := os.Stat(path); err != nil {
+		e := core.Errorf(core.Invalid, "the server has the permission to %s %s, which does not exist", f.Access, path)
+		if own := f.Access + "=" + f.Path; slices.Contains(grants, own) {
+			return sandbox.Mount{}, e.WithHint("create it, or remove the permission: %s --remove %s", at.Allow, progress.Quote(own))
+		}
+
+		return sandbox.Mount{}, e.WithHint("create it")
+	}
+
+	return sandbox.Mount{Path: path, Write: f.Access == "write"}, nil
+}
+
+// program returns what a program needs to start: its installation directory (of nvm or uv), or its file. System
+// programs are always visible.
+func (at Machine) program(command string) ([]sandbox.Mount, error) {
+	if command == "" {
+		return nil, nil // it is in an image
+	}
+
+	path, err := at.LookPath(command)
+	if err != nil {
+		return nil, nil // starting it fails with a better error
+	}
+
+	if path, err = filepath.Abs(path); err != nil {
+		return nil, err
+	}
+
+	real, err := filepath.EvalSymlinks(path)
+	if err != nil {
+		return nil, err
+	}
+
+	var out []sandbox.Mount
+
+	for _, p := range slices.Compact([]string{path, real}) {
+		if System(p) {
+			continue
+		}
+
+		mount := sandbox.Mount{Path: p}
+		if root := filepath.Dir(filepath.Dir(p)); filepath.Base(filepath.Dir(p)) == "bin" && at.own(root) {
+			mount.Path = root
+		}
+
+		out = append(out, mount)
+	}
+
+	return out, nil
+}
+
+// own reports whether a directory contains one installation and no other data, unlike a home directory with a bin.
+func (at Machine) own(root string) bool {
+	if root == "/" || root == at.Home || strings.HasPrefix(at.Home+"/", root+"/") || root == filepath.Join(at.Home, ".local") {
+		return false
+	}
+
+	for _, name := range []string{"lib", "lib64", "share", "include"} {
+		if info, err := os.Stat(filepath.Join(root, name)); err == nil && info.IsDir() {
+			return true
+		}
+	}
+
+	return false
+}
+
+// System reports whether a path belongs to the system's programs, libraries, or certificates, which every server sees.
+func System(path string) bool {
+	return slices.ContainsFunc([]string{"/usr/", "/bin/", "/sbin/", "/lib/", "/lib64/", "/nix/store/", "/etc/ssl/", "/etc/pki/", "/etc/ca-certificates/"}, func(dir string) bool { return strings.HasPrefix(path, dir) })
+}
+
+// ofWindows are variables that Windows programs need to start. They contain paths and no secrets.
+var ofWindows = []string{"SYSTEMROOT", "SYSTEMDRIVE", "WINDIR", "COMSPEC", "PATHEXT", "TEMP", "TMP", "USERPROFILE", "APPDATA", "LOCALAPPDATA", "PROGRAMDATA",
+	"PROGRAMFILES", "NUMBER_OF_PROCESSORS", "PROCESSOR_ARCHITECTURE"}
+
+// environment returns the variables that every server gets, those that the entry sets, and the permitted ones.
+func environment(all []string, set map[string]string, names []string, home string) []string {
+	var out []string
+
+	for _, kv := range all {
+		name, _, _ := strings.Cut(kv, "=")
+
+		_, own := set[name]
+		if own || runtime.GOOS == "windows" && slices.Contains(ofWindows, strings.ToUpper(name)) || slices.Contains(ours, name) || strings.HasPrefix(name, "LC_") || slices.Contains(names, name) {
+			out = append(out, kv)
+		}
+	}
+
+	return append(out, "HOME="+home, "TMPDIR=/tmp")
+}
+
+func limits(r *manifest.ResourceLimits) (sandbox.Limits, error) {
+	var out sandbox.Limits
+	if r == nil {
+		return out, nil
+	}
+
+	memory, err := amount(r.Memory)
+	if err != nil {
+		return out, err
+	}
+
+	out.Memory, out.Pids = memory, r.Pids
+	if r.CPUs > 0 {
+		out.CPUs = min(max(1, int(r.CPUs+0.999)), runtime.NumCPU())
+	}
+
+	return out, nil
+}
+
+// amount parses a size such as 512Mi. An empty text is 0.
+func amount(text string) (int64, error) {
+	if text == "" {
+		return 0, nil
+	}
+
+	unit := float64(1)
+
+	for _, u := range []struct {
+		name string
+		is   float64
+	}{{"Ki", 1 << 10}, {"Mi", 1 << 20}, {"Gi", 1 << 30}, {"K", 1e3}, {"k", 1e3}, {"M", 1e6}, {"m", 1e6}, {"G", 1e9}, {"g", 1e9}} {
+		if n, ok := strings.CutSuffix(text, u.name); ok {
+			text, unit = n, u.is
+			break
+		}
+	}
+
+	n, err := strconv.ParseFloat(text, 64)
+	if err != nil || n < 0 || n*unit > 1<<50 {
+		return 0, core.Errorf(core.Invalid, "%q is not a valid amount of memory, such as 512Mi", text)
+	}
+
+	return int64(n * unit), nil
+}

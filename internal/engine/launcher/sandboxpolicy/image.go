@@ -1,0 +1,332 @@
+package sandboxpolicy
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/packages/images"
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/engine"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+)
+
+// asked is the time limit for asking an engine for an image.
+const asked = 20 * time.Second
+
+// command is a parsed docker run command.
+type command struct {
+	image  string
+	args   []string
+	env    []string // NAME=VALUE, or NAME to pass a variable on
+	mounts []sandbox.Mount
+	dir    string
+	entry  string
+	ports  []string // that are published, "8080:3000"
+	none   bool     // --network none
+	beyond string   // the first option that the sandbox does not support
+}
+
+// readCommand parses the arguments of docker run.
+func readCommand(s *transport.Server) (command, bool) {
+	at, ok := images.In(programOf(s.Command), s.Args)
+	if !ok {
+		return command{}, false
+	}
+
+	c := command{image: s.Args[at], args: s.Args[at+1:]}
+	for i := 1; i < at; i++ {
+		flag, value, joined := strings.Cut(s.Args[i], "=")
+		if !strings.HasPrefix(flag, "--") && len(flag) > 2 && strings.ContainsAny(flag[1:2], "evwp") { // -eNAME=VALUE
+			flag, value, joined = s.Args[i][:2], s.Args[i][2:], true
+		}
+
+		if slices.Contains([]string{"-e", "--env", "-v", "--volume", "--mount", "-w", "--workdir", "--entrypoint", "--network", "--net", "--name", "-p", "--publish"}, flag) && !joined && i+1 < at {
+			i++
+			value = s.Args[i]
+		}
+
+		if !c.option(flag, value) && c.beyond == "" {
+			c.beyond = s.Args[i]
+		}
+	}
+
+	return c, true
+}
+
+// option applies an option. It returns false if the option is unknown.
+func (c *command) option(flag, value string) bool {
+	switch flag {
+	case "--rm", "-i", "--interactive", "--init", "--name", "--":
+	case "-e", "--env":
+		c.env = append(c.env, value)
+	case "-w", "--workdir":
+		c.dir = value
+	case "--entrypoint":
+		c.entry = value
+	case "--network", "--net":
+		c.none = value == "none"
+		return c.none || value == "bridge" || value == "default"
+	case "-p", "--publish":
+		c.ports = append(c.ports, value)
+	case "-v", "--volume":
+		return c.volume(value)
+	case "--mount":
+		return c.mount(value)
+	default:
+		return false
+	}
+
+	return true
+}
+
+// volume parses "/here:/there" with ":ro" or ":rw". Named volumes are not supported.
+func (c *command) volume(value string) bool {
+	parts := strings.Split(value, ":")
+	if len(parts) < 2 || len(parts) > 3 || len(parts) == 3 && parts[2] != "ro" && parts[2] != "rw" {
+		return false
+	}
+
+	return c.bind(parts[0], parts[1], len(parts) == 3 && parts[2] == "ro")
+}
+
+// mount parses "type=bind,src=/here,dst=/there,readonly".
+func (c *command) mount(value string) bool {
+	var kind, from, to string
+
+	readOnly := false
+
+	for field := range strings.SplitSeq(value, ",") {
+		name, v, set := strings.Cut(field, "=")
+		switch name {
+		case "type":
+			kind = v
+		case "src", "source":
+			from = v
+		case "dst", "destination", "target":
+			to = v
+		case "ro", "readonly":
+			readOnly = !set || v == "true" || v == "1"
+		default:
+			return false
+		}
+	}
+
+	return kind == "bind" && c.bind(from, to, readOnly)
+}
+
+func (c *command) bind(from, to string, readOnly bool) bool {
+	if !filepath.IsAbs(from) || !filepath.IsAbs(to) {
+		return false
+	}
+
+	c.mounts = append(c.mounts, sandbox.Mount{Path: filepath.Clean(from), At: filepath.Clean(to), Write: !readOnly})
+
+	return true
+}
+
+// reached returns the port on this machine and the port in the container, or 0 for a server on stdin and stdout. It
+// fails with Forbidden for other published ports, which the user has not allowed.
+func (c *command) reached(s *transport.Server) (outside, inside int, err error) {
+	if s.Remote() {
+		if outside, err = portOf(s); err != nil {
+			return 0, 0, err
+		}
+	}
+
+	inside = outside
+
+	for _, p := range c.ports {
+		parts := strings.Split(strings.TrimSuffix(p, "/tcp"), ":")
+
+		to, err := strconv.Atoi(parts[len(parts)-1])
+		if outside == 0 || err != nil || len(parts) < 2 || parts[len(parts)-2] != strconv.Itoa(outside) {
+			return 0, 0, core.Errorf(core.Forbidden, "its command publishes the port %q; in a sandbox, only the port of its URL is available", progress.Clean(p)).WithHint("%s", withRights)
+		}
+
+		inside = to
+	}
+
+	return outside, inside, nil
+}
+
+// programOf returns docker or podman for the path of either.
+func programOf(name string) string {
+	return strings.TrimSuffix(filepath.Base(name), ".exe")
+}
+
+// IsContainer reports whether a container engine starts the server.
+func IsContainer(s *transport.Server) bool {
+	name := programOf(s.Command)
+	return name == "docker" || name == "podman"
+}
+
+// Contain makes a server run in a container that mcpm creates over the engine's socket, without its program. If
+// confined is true, the server only gets its permissions. Otherwise it gets what its command says, and the engine's
+// program starts it if mcpm does not support an option. pull downloads missing images.
+func (at Machine) Contain(m *manifest.Manifest, s *transport.Server, grants Grants, confined bool, pull func(ref string) error) error {
+	c, ok := readCommand(s)
+	if !ok {
+		if confined {
+			return core.Errorf(core.Forbidden, "its command is not docker run and cannot run in a sandbox").WithHint("%s", withRights)
+		}
+
+		return nil
+	}
+
+	if !confined && (c.beyond != "" || s.Remote() || len(c.ports) > 0) {
+		return nil
+	}
+
+	outside, inside, err := c.reached(s)
+	if err != nil {
+		return err
+	}
+
+	if c.beyond != "" {
+		return core.Errorf(core.Forbidden, "the sandbox does not support its Docker option %q", progress.Clean(c.beyond)).
+			WithHint("%s", withRights)
+	}
+
+	runtime := at.Runtime
+	if runtime == "" && programOf(s.Command) == "podman" {
+		runtime = "podman"
+	}
+
+	client, err := at.engine(runtime)
+	if err != nil && !confined {
+		return nil // its program may find the engine
+	}
+
+	if err != nil {
+		return err
+	}
+
+	defer client.Close()
+
+	id, err := imageOf(client, c.image, pull)
+	if err != nil {
+		return err
+	}
+
+	spec := &sandbox.Spec{Command: c.entry, Dir: c.dir, Listens: outside, Inside: inside, Container: &sandbox.Container{Engine: client.Address, Image: id, Server: string(m.Name), Open: !confined, NoNetwork: c.none}}
+	if confined {
+		err = at.grantContainer(m, s, c, grants, spec)
+	} else {
+		spec.Mounts, s.Env = c.mounts, passed(s.Env, c.env, nil)
+	}
+
+	if s.Sandbox, s.Args = spec, c.args; err != nil {
+		return err
+	}
+
+	return at.keepVolumes(client, spec)
+}
+
+// engine returns the container engine. It fails with Unavailable if the sandbox cannot use any.
+func (at Machine) engine(runtime string) (*engine.Client, error) {
+	if cannot := sandbox.Containers(); cannot != nil { // this system has no sandbox in containers
+		return nil, core.Errorf(core.Unavailable, "cannot run the container in a sandbox: %v", cannot).WithHint("%s", withRights).WithCause(cannot)
+	}
+
+	client, err := engine.Find(runtime, engine.Place{Getenv: at.Getenv, Home: at.Home})
+	if err != nil {
+		return nil, core.Errorf(core.Unavailable, "cannot connect to a container engine: %v", err).
+			WithHint("start Docker or Podman; for Podman: systemctl --user start podman.socket").WithCause(err)
+	}
+
+	return client, nil
+}
+
+// grantContainer adds the permissions, and the mounts of the command that they cover.
+func (at Machine) grantContainer(m *manifest.Manifest, s *transport.Server, c command, grants Grants, spec *sandbox.Spec) error {
+	p, given, err := at.given(m, grants)
+	if err != nil {
+		return err
+	}
+
+	spec.Network, spec.Subprocess, spec.Waive = p.Network.Outbound, p.Subprocess, grants.Waived()
+	spec.Mounts = slices.Clone(given)
+
+	for _, wish := range c.mounts {
+		covers := func(g sandbox.Mount) bool {
+			return (g.Path == wish.Path || strings.HasPrefix(wish.Path, g.Path+"/")) && (g.Write || !wish.Write)
+		}
+		if !slices.ContainsFunc(given, covers) {
+			access := map[bool]string{true: "write", false: "read"}[wish.Write]
+
+			return core.Errorf(core.Forbidden, "its command mounts %s to %s, which is not allowed", progress.Clean(wish.Path), access).
+				WithHint("to allow it, use --allow %s", progress.Quote(access+"="+wish.Path))
+		}
+
+		spec.Mounts = append(spec.Mounts, wish)
+	}
+
+	if spec.Hidden, err = at.hidden(spec.Mounts); err != nil {
+		return err
+	}
+
+	spec.Limits, err = limits(p.Resources)
+	s.Env = passed(s.Env, c.env, append(p.Environment, p.Secrets...))
+
+	return err
+}
+
+// passed returns the environment of a container: the variables that docker would pass on, and the permitted ones.
+func passed(all, wishes, names []string) []string {
+	var out []string
+
+	for _, w := range wishes {
+		if name, _, set := strings.Cut(w, "="); set && name != "" {
+			out = append(out, w)
+		} else {
+			names = append(names, name)
+		}
+	}
+
+	for _, kv := range all {
+		name, _, _ := strings.Cut(kv, "=")
+
+		set := func(o string) bool { return strings.HasPrefix(o, name+"=") }
+		if slices.Contains(names, name) && !slices.ContainsFunc(out, set) {
+			out = append(out, kv)
+		}
+	}
+
+	return out
+}
+
+// imageOf returns the ID of an image at the engine.
+func imageOf(client *engine.Client, ref string, pull func(string) error) (string, error) {
+	if _, err := images.Parse(ref); err != nil {
+		return "", err
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), asked)
+	defer cancel()
+
+	img, err := client.Image(ctx, ref)
+	if errors.Is(err, engine.ErrNotFound) {
+		if err := pull(ref); err != nil {
+			return "", err
+		}
+
+		again, cancel := context.WithTimeout(context.Background(), asked)
+		defer cancel()
+
+		img, err = client.Image(again, ref)
+	}
+
+	if err != nil {
+		return "", core.Errorf(core.Unavailable, "its image %s: %v", progress.Clean(ref), err).WithHint("docker pull %s", progress.Clean(ref)).WithCause(err)
+	}
+
+	return "sha256:" + strings.TrimPrefix(img.ID, "sha256:"), nil
+}

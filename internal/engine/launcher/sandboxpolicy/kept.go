@@ -1,0 +1,82 @@
+package sandboxpolicy
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"maps"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/engine"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/mask"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+)
+
+// LikeFile reports whether a path that does not exist yet is the name of a file: it has an extension.
+func LikeFile(path string) bool {
+	return strings.Contains(strings.TrimLeft(filepath.Base(path), "."), ".")
+}
+
+// createNamed creates a directory that the user named for a package, as the server would without a sandbox. Mounting reports
+// a failure.
+func (at Machine) createNamed(m *manifest.Manifest, f manifest.PathPermission, grants Grants) {
+	path := at.place(f.Path)
+	if at.Private == "" || f.Access != "write" || !core.Name(m.Name).Unlisted() || slices.Contains(grants, "write="+f.Path) {
+		return
+	}
+
+	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) && !LikeFile(path) && !strings.Contains(path, "${") && !mask.Private(at.Home, path) {
+		_ = os.MkdirAll(path, 0o700)
+	}
+}
+
+// keptDir returns a mount of a directory in at.Kept. Only the user can enter at.Kept, so the directory can be open to
+// whichever user a container has.
+func (at Machine) keptDir(name, target string) (sandbox.Mount, error) {
+	dir := filepath.Join(at.Kept, name)
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return sandbox.Mount{}, err
+	}
+
+	return sandbox.Mount{Path: dir, At: target, Write: true}, os.Chmod(dir, 0o777)
+}
+
+// keepVolumes mounts a kept directory at each volume of an image that the command does not mount itself. The container is
+// removed when the server ends.
+func (at Machine) keepVolumes(client *engine.Client, spec *sandbox.Spec) error {
+	if at.Kept == "" {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), asked)
+	defer cancel()
+
+	img, err := client.Image(ctx, spec.Container.Image)
+	if err != nil {
+		return err
+	}
+
+	for _, volume := range slices.Sorted(maps.Keys(img.Config.Volumes)) {
+		volume = filepath.Clean(volume)
+
+		covers := func(m sandbox.Mount) bool { return m.At == volume || m.At == "" && m.Path == volume }
+		if !filepath.IsAbs(volume) || mask.OverSystem(volume) != nil || slices.Contains([]string{"/tmp", "/run", "/var/tmp"}, volume) || slices.ContainsFunc(spec.Mounts, covers) {
+			continue
+		}
+
+		m, err := at.keptDir("volume-"+url.PathEscape(volume[1:]), volume)
+		if err != nil {
+			return err
+		}
+
+		spec.Mounts = append(spec.Mounts, m)
+	}
+
+	return nil
+}

@@ -1,0 +1,220 @@
+package sandboxpolicy
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+)
+
+// Runtimes are the images with node and Python for servers in containers.
+type Runtimes struct {
+	Images map[string]string      // "node", "python" to the image, by its digest
+	Pull   func(ref string) error // downloads a missing image
+}
+
+// imagePath is the default PATH of an image.
+const imagePath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+// runtimeOf returns node or python if it runs the server, otherwise "".
+func runtimeOf(s *transport.Server) (runtime, program string) {
+	name := strings.TrimSuffix(filepath.Base(s.Command), ".exe")
+	switch {
+	case name == "node":
+		return "node", "node"
+	case name == "python" || strings.HasPrefix(name, "python3"):
+		return "python", "python3"
+	}
+
+	return "", ""
+}
+
+// OnRuntime makes a node or Python server run in a container: with the interpreter of an image that the user chose by
+// digest, its locked files mounted read-only at the same path, and the same permissions as in the native sandbox. It
+// returns false for servers that are programs themselves. It fails with Unavailable if there is no engine, and with
+// Forbidden if no image was chosen.
+func (at Machine) OnRuntime(m *manifest.Manifest, s *transport.Server, set map[string]string, grants Grants, with Runtimes) (bool, error) {
+	runtime, program := runtimeOf(s)
+	if runtime == "" {
+		return false, nil
+	}
+
+	port := 0
+
+	if s.Remote() {
+		var err error
+		if port, err = portOf(s); err != nil {
+			return true, err
+		}
+	}
+
+	ref := with.Images[runtime]
+	if ref == "" {
+		return true, core.Errorf(core.Forbidden, "it needs %s, but no container image with %s is configured", runtime, runtime).
+			WithHint(`set "runtimeImage.%s": "NAME@sha256:DIGEST" in ~/.mcpmrc; to list local images: docker image ls --digests`, runtime)
+	}
+
+	client, err := at.engine(at.Runtime)
+	if err != nil {
+		return true, err
+	}
+	defer client.Close()
+
+	id := ref
+	if strings.Contains(ref, "@") { // otherwise it only exists in this engine
+		if id, err = imageOf(client, ref, with.Pull); err != nil {
+			return true, err
+		}
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), asked)
+	defer cancel()
+
+	img, err := client.Image(ctx, id)
+	if err != nil {
+		return true, core.Errorf(core.Unavailable, "the image %s of runtimeImage.%s: %v", progress.Clean(ref), runtime, err).
+			WithHint("to list local images: docker image ls --no-trunc").WithCause(err)
+	}
+
+	if at.Bundle != "" {
+		s.Reads = append(s.Reads, at.Bundle)
+	}
+
+	if os.Getuid() == 0 {
+		s.Writes = nil // the server runs as another user, who cannot write to files of mcpm and does not need to
+	}
+
+	command := s.Command
+	s.Command = "" // the program is in the image
+	spec, err := at.spec(m, s, set, grants)
+	s.Command = command
+
+	if err != nil {
+		return true, err
+	}
+
+	spec.Command, spec.Home, spec.Listens = program, "", port
+
+	if runtime == "python" {
+		s.Args = sameVersion(command, s.Args)
+	}
+
+	if s.Dir != "" && Seen(s.Dir, spec.Mounts) {
+		spec.Dir = s.Dir
+	}
+
+	spec.Container = &sandbox.Container{Engine: client.Address, Image: id, Server: string(m.Name)}
+	s.Env = inImage(s.Env, spec.Mounts, img.Config.Env)
+	s.Sandbox = spec
+
+	if at.Kept == "" {
+		return true, nil
+	}
+
+	home, err := at.keptDir(sandbox.KeptHome, "")
+	s.Env[slices.Index(s.Env, "HOME=/tmp")], spec.Mounts = "HOME="+home.Path, append(spec.Mounts, home)
+
+	return true, err
+}
+
+var versioned = lazyregexp.New(`python(3)\.(\d+)$`)
+
+// sameVersion adds a check of the Python version to a program that mcpm starts with -c. Compiled packages for another
+// version would fail with confusing errors. The name of the interpreter has the expected version.
+func sameVersion(command string, args []string) []string {
+	real, err := filepath.EvalSymlinks(command)
+
+	v := versioned.FindStringSubmatch(real)
+	if err != nil || v == nil || len(args) < 4 || !slices.Equal(args[:3], []string{"-S", "-s", "-c"}) {
+		return args // not one of ours, see startPyPI in launcher
+	}
+
+	out := slices.Clone(args)
+	out[3] = fmt.Sprintf("import sys; sys.version_info[:2] == (%s, %s) or sys.exit('the image has Python %%d.%%d, but the packages need %s.%s; "+
+		"use an image with this version in runtimeImage.python, or reinstall the server with the other version' %% sys.version_info[:2]); ", v[1], v[2], v[1], v[2]) + out[3]
+
+	return out
+}
+
+// Flag is the value of --sandbox: true, false, or container.
+type Flag struct{ On, Container bool }
+
+// String implements pflag.Value.
+func (f *Flag) String() string {
+	if f.Container {
+		return "container"
+	}
+
+	return fmt.Sprint(f.On)
+}
+
+// Set implements pflag.Value.
+func (f *Flag) Set(value string) error {
+	switch value {
+	case "true", "1":
+		*f = Flag{On: true}
+	case "false", "0":
+		*f = Flag{}
+	case "container":
+		*f = Flag{On: true, Container: true}
+	default:
+		return fmt.Errorf("%q is none of true, false, container", progress.Clean(value))
+	}
+
+	return nil
+}
+
+// Type implements pflag.Value.
+func (f *Flag) Type() string { return "bool" }
+
+// Usage is the help text of the flag.
+const Usage = "use the sandbox (default on Linux); =false disables it, =container uses a container"
+
+// Seen reports whether a path is visible to a server.
+func Seen(path string, mounts []sandbox.Mount) bool {
+	return slices.ContainsFunc(mounts, func(m sandbox.Mount) bool { return path == m.Path || strings.HasPrefix(path, m.Path+"/") })
+}
+
+// inImage adapts the environment to an image. It adds visible directories in PATH before those of the image, and
+// removes HOME.
+func inImage(env []string, mounts []sandbox.Mount, image []string) []string {
+	path := imagePath
+
+	for _, kv := range image {
+		if v, ok := strings.CutPrefix(kv, "PATH="); ok && v != "" {
+			path = v
+		}
+	}
+
+	var out []string
+
+	for _, kv := range env {
+		name, value, _ := strings.Cut(kv, "=")
+		switch name {
+		case "PATH":
+			var own []string
+
+			for _, dir := range filepath.SplitList(value) {
+				if Seen(dir, mounts) {
+					own = append(own, dir)
+				}
+			}
+
+			path = strings.Join(append(own, path), string(filepath.ListSeparator))
+		case "HOME", "TMPDIR":
+		default:
+			out = append(out, kv)
+		}
+	}
+
+	return append(out, "PATH="+path, "HOME=/tmp", "TMPDIR=/tmp")
+}

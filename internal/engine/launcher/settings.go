@@ -1,0 +1,72 @@
+package launcher
+
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/values"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+)
+
+// Setting is an input of a server without a value.
+type Setting struct {
+	values.Input
+	Needed   bool   // the server cannot do its job without it, even if it starts
+	Proposal string // the project, if it is the directory to work in
+}
+
+// workDirectory matches the names of settings for the directory in which a server works, and not for its caches or output.
+var workDirectory = lazyregexp.New(`(?i)^(allowed[-_]?)?(dirs?|director(y|ies)|folder|root|repo|repository|project)([-_]?(path|dir|root))?\d*$`)
+
+// Unset returns the settings of a server that have no value in a project, required ones first.
+func (ln *Launcher) Unset(p store.Project, name core.Name, m *manifest.Manifest) ([]Setting, error) {
+	h, err := ln.Home()
+	if err != nil {
+		return nil, err
+	}
+
+	stored, err := h.Values(p, name)
+	if err != nil {
+		return nil, err
+	}
+
+	_, inputs, err := ln.Inputs(p, m, "")
+	if err != nil {
+		return nil, err
+	}
+
+	// A project in or above the home directory is too much to give away by default.
+	toHome, err := filepath.Rel(p.Dir, ln.UserHome)
+	narrow := !p.Global && (err != nil || !filepath.IsLocal(toHome))
+
+	var out []Setting
+
+	for _, in := range inputs {
+		if v := stored[in.Name]; v.Plain || v.Kept != "" || in.FromEnv && ln.Given(in.Name) != "" {
+			continue
+		}
+
+		s := Setting{Input: in, Needed: in.Required && in.Default == ""}
+
+		switch {
+		case slices.Contains(browserPaths, in.Name):
+			s.Needed = ln.browser() == ""
+		case in.Type == "filepath" && in.Default == "" && workDirectory.MatchString(in.Name) && (in.Required || opens(m, in.Name)):
+			if s.Needed = true; narrow {
+				s.Proposal = p.Dir
+			}
+		}
+
+		out = append(out, s)
+	}
+
+	return out, nil
+}
+
+// opens reports whether a setting decides which files a server can access.
+func opens(m *manifest.Manifest, setting string) bool {
+	return m.Permissions != nil && slices.ContainsFunc(m.Permissions.Filesystem, func(f manifest.PathPermission) bool { return f.Path == "${"+setting+"}" })
+}

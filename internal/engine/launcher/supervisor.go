@@ -1,0 +1,140 @@
+package launcher
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/engine/store/grants"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+)
+
+// Supervisor gives a running server the permissions that the user adds. Hosts apply at once. For files and programs, it
+// starts the server again in a new sandbox. It is safe for concurrent use.
+type Supervisor struct {
+	ln       *Launcher
+	in       *Installed
+	options  Options // with the grants of the command line only
+	replacer *transport.Replacer
+
+	asking sync.Mutex // one question about a host at a time
+
+	mu      sync.Mutex
+	server  *transport.Server
+	applied []string        // the grants of its sandbox
+	decided map[string]bool // answers until the server ends, by permission
+	lacking map[string]bool // permissions without which calls failed, and that need a new sandbox
+	host    string          // the last permission for a host about which the user could not be asked
+	hostAt  time.Time
+}
+
+// Need is a permission that a running server lacks.
+type Need struct {
+	Permission string // as for mcpm allow
+	Question   string // "" if the user must not be asked
+	Refusal    string // what the sandbox did
+	Command    string // allows it
+}
+
+// Supervise reports what a server in a sandbox is refused, and asks in.Client for permission. It must be called before
+// the server starts. It returns nil for a server without a sandbox.
+func (ln *Launcher) Supervise(in *Installed, l *Launched) *Supervisor {
+	s := l.Server
+	if s.Sandbox == nil || s.Sandbox.Container != nil && s.Sandbox.Container.Open {
+		return nil
+	}
+
+	sv := &Supervisor{ln: ln, in: in, options: l.options, server: s, applied: l.options.Grants, decided: map[string]bool{}, lacking: map[string]bool{}}
+	stored := sv.stored()
+	sv.options.Grants = slices.DeleteFunc(slices.Clone(sv.applied), func(g string) bool { return slices.Contains(stored, g) })
+
+	if in.Client != nil && !s.Remote() {
+		sv.replacer = &transport.Replacer{}
+		s.Replacer = sv.replacer
+	}
+
+	sv.watch(s)
+	ln.checkArguments(in, s)
+
+	return sv
+}
+
+func (sv *Supervisor) watch(s *transport.Server) {
+	s.Sandbox.Permits = sv.permits
+	s.Sandbox.Denied, s.Sandbox.Closed, s.Sandbox.Lost = sv.ln.denied(sv.in), sv.ln.closed(sv.in), sv.ln.lost(sv.in, s.Sandbox.Keep)
+}
+
+// stored returns what the user has allowed with mcpm allow, or nothing if that cannot be read.
+func (sv *Supervisor) stored() []string {
+	h, err := sv.ln.Home()
+	if err != nil {
+		return nil
+	}
+
+	kept, err := grants.Of(h, sv.in.Project, sv.in.Name, sv.in.Identity())
+	if err != nil {
+		return nil
+	}
+
+	return kept.Allow
+}
+
+// grants returns all that the user allows now. The caller holds sv.mu.
+func (sv *Supervisor) grants() []string {
+	all := slices.Concat(sv.options.Grants, sv.stored())
+
+	for permission, allowed := range sv.decided {
+		if allowed {
+			all = append(all, permission)
+		}
+	}
+
+	slices.Sort(all)
+
+	return slices.Compact(all)
+}
+
+// Outdated reports whether the user has allowed something after a refusal, which only applies after Restart.
+func (sv *Supervisor) Outdated() bool {
+	sv.mu.Lock()
+	defer sv.mu.Unlock()
+
+	return len(sv.lacking) > 0 && sv.replacer.Running() && slices.ContainsFunc(sv.grants(), func(g string) bool {
+		return (sv.lacking[g] || !strings.HasPrefix(g, "net=")) && !slices.Contains(sv.applied, g)
+	})
+}
+
+// Restart replaces the process of the server by one with the current permissions.
+func (sv *Supervisor) Restart(ctx context.Context) error {
+	o := sv.options
+
+	sv.mu.Lock()
+	o.Grants = sv.grants()
+	sv.applied = o.Grants // also if it fails, so that not every call tries again
+	sv.mu.Unlock()
+
+	l, err := sv.ln.Launch(ctx, sv.in.Project, sv.in.Name, sv.in.Manifest, o)
+	if err != nil {
+		return sv.in.Wrap(err)
+	}
+
+	if len(l.Missing) > 0 {
+		return sv.in.Needs(l.Missing, l.Spec)
+	}
+
+	sv.watch(l.Server)
+
+	sv.mu.Lock()
+	sv.server = l.Server
+	sv.mu.Unlock()
+
+	return sv.replacer.Replace(l.Server)
+}
+
+// allowCommand returns the command that gives a server a permission.
+func (in *Installed) allowCommand(permission string) string {
+	return "mcpm allow" + in.Project.Flag() + " " + in.Name.String() + " " + progress.Quote(permission)
+}

@@ -1,0 +1,150 @@
+package launcher
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/engine/values"
+)
+
+// StartTime is the time that a new server has to start and to list its tools.
+const StartTime = time.Minute
+
+// Attempt has the options of Try.
+type Attempt struct {
+	Values     map[string]string // that are not stored yet
+	InArgs     []string          // secrets that may be in arguments
+	Unconfined bool              // also start a server that has no sandbox
+	Version    string            // of mcpm
+}
+
+// Try starts a server that is being installed, as mcpm run will, and reports whether it answered. It returns false without
+// an error if that cannot be tried: values are missing, or the server is remote and may need a sign-in.
+func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, error) {
+	h, err := ln.Home()
+	if err != nil {
+		return false, err
+	}
+
+	if recalls := ln.Recalls(in); len(recalls) > 0 {
+		return false, store.Refused("it was recalled: %s", recalls[0].Title()).WithHint("see %s", recalls[0].Page())
+	}
+
+	c, err := ln.Confinement(in, Asked{})
+	if err != nil || !c.On && !a.Unconfined {
+		return false, err
+	}
+
+	if b := in.Locked.Bundle(); b != nil {
+		if in.Bundle, _, err = h.OpenBundle(*b); err != nil {
+			return false, err
+		}
+	}
+
+	o := Options{Bundle: in.Bundle, Locked: in.Locked, Confined: c.On, Contained: c.Container, Grants: c.Grants, Values: a.Values, InArgs: a.InArgs, Peek: true, Chosen: in.Locked.Options}
+
+	l, err := ln.Launch(ctx, in.Project, in.Name, in.Manifest, o)
+	if err != nil || len(l.Missing) > 0 || remote(l.Spec) {
+		return false, err
+	}
+
+	mark := answeredMark(h, in.Locked)
+	if _, err := os.Stat(mark); err == nil && onlyProject(a.Values, in.Project) {
+		return true, nil
+	}
+
+	defer ln.Report.Progress("starting "+in.Name.String(), 0).Done()
+
+	o.Peek = false
+	if l, err = ln.Launch(ctx, in.Project, in.Name, in.Manifest, o); err != nil || l.Server == nil {
+		return false, err
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, StartTime)
+	defer cancel()
+
+	r, err := transport.Inspect(ctx, l.Server, nil, "mcpm", a.Version)
+	if err != nil {
+		if e, ok := errors.AsType[*core.Error](err); ok && e.Kind == core.Unavailable { // a path in the store means nothing to users
+			e.Message = strings.Replace(e.Message, l.Server.Command, "it", 1)
+			e.Hint = otherRuntime(l.Server.Command) // the hints for mcpm test do not help here
+		}
+
+		return false, in.StartError(l.Server, err)
+	}
+
+	_ = store.WriteCache(mark, []byte(values.TextOf(ToolNames(r.Capabilities)))) // otherwise it starts again
+
+	return true, nil
+}
+
+// otherRuntime names the Node.js or Python of a server if it is not the one in the user's PATH. Otherwise, the server may
+// work in their terminal, and they could not tell what differs.
+func otherRuntime(command string) string {
+	usual, name := "node", "Node.js"
+
+	if base := strings.TrimSuffix(filepath.Base(command), ".exe"); strings.HasPrefix(base, "python") {
+		usual, name = "python3", "Python"
+	} else if base != usual {
+		return ""
+	}
+
+	used, err := os.Stat(command)
+	if err != nil {
+		return ""
+	}
+
+	if path, err := exec.LookPath(usual); err == nil {
+		if found, err := os.Stat(path); err == nil && os.SameFile(used, found) {
+			return ""
+		}
+	}
+
+	return "it ran with the " + name + " at " + command
+}
+
+// answeredMark returns the file that says that these exact files have answered on this machine, so that further projects
+// need not wait for a start.
+func answeredMark(h store.Home, e *store.Locked) string {
+	return filepath.Join(h.Dir, "cache", "answered", e.Fingerprint())
+}
+
+// Answered returns the names of the tools that a server listed when it was installed, or nil.
+func Answered(h store.Home, e *store.Locked) (tools []string) {
+	if text, err := os.ReadFile(answeredMark(h, e)); err == nil {
+		_ = json.Unmarshal(text, &tools) // a damaged file says nothing
+	}
+
+	return tools
+}
+
+// ToolNames returns the names of the tools among capabilities.
+func ToolNames(all []core.Capability) (names []string) {
+	for _, c := range all {
+		if c.Type == core.Tool {
+			names = append(names, c.Name)
+		}
+	}
+
+	return names
+}
+
+// onlyProject reports whether there are no new values that could be wrong.
+func onlyProject(given map[string]string, p store.Project) bool {
+	for _, v := range given {
+		if v != p.Dir {
+			return false
+		}
+	}
+
+	return true
+}

@@ -1,0 +1,71 @@
+package packages
+
+import (
+	"context"
+	"path/filepath"
+	"runtime"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/engine/packages/build"
+	"github.com/mcphub/mcphub/internal/engine/packages/npm"
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/store"
+)
+
+// builder returns what builds packages, or nil if the system has no sandbox that protects the user's files and network.
+func (pm *Manager) builder(h store.Home) *build.Builder {
+	weak := sandbox.Unenforced(runtime.GOOS)
+	if pm.Builds == nil || slices.Contains(weak, sandbox.Files) || slices.Contains(weak, sandbox.Network) {
+		return nil
+	}
+
+	return &build.Builder{
+		Consent: pm.Builds, Environ: pm.Environ(), Home: pm.UserHome, Temp: filepath.Join(h.Dir, "cache", "builds"), Report: pm.Report,
+	}
+}
+
+// nodePrograms finds the programs that install scripts of npm packages need.
+func (pm *Manager) nodePrograms(ctx context.Context) (npm.Programs, error) {
+	var out npm.Programs
+
+	node, err := pm.tools().Interpreter(ctx, "node")
+	if err != nil {
+		return out, err
+	}
+
+	if !filepath.IsAbs(node) {
+		if node, err = pm.LookPath(node); err != nil {
+			return out, nil //nolint:nilerr // the caller says who needs it
+		}
+	}
+
+	if out.Node, err = filepath.EvalSymlinks(node); err != nil {
+		return out, err
+	}
+
+	root := filepath.Dir(filepath.Dir(out.Node))
+	if isRegular(filepath.Join(root, "include", "node", "node.h")) {
+		out.Headers = root
+	}
+
+	places := []string{filepath.Join(root, "lib", "node_modules", "npm")}
+
+	if npm, err := pm.LookPath("npm"); err == nil {
+		if real, err := filepath.EvalSymlinks(npm); err == nil {
+			places = append(places, filepath.Dir(filepath.Dir(real)))
+		}
+	}
+
+	for _, dir := range places {
+		if gyp := filepath.Join(dir, "node_modules", "node-gyp", "bin", "node-gyp.js"); isRegular(gyp) {
+			out.NodeGyp = gyp
+			break
+		}
+	}
+
+	if python, err := pm.python(ctx, ""); err == nil {
+		out.Python = python.Path
+	}
+
+	return out, nil
+}

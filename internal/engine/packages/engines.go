@@ -1,0 +1,117 @@
+package packages
+
+import (
+	"context"
+	"os/exec"
+	"runtime"
+	"sync"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/engine/packages/archives"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+)
+
+// Engines knows the installed versions of Node.js and Python.
+type Engines struct {
+	// Installed returns all programs for "node" or "python". If it is nil, only those on PATH count.
+	Installed func(name string) []string
+
+	mu       sync.Mutex
+	versions map[string]string // by command
+}
+
+// HowToGet says how to install another version of "node" or "python". It need not be the one on PATH.
+var HowToGet = map[string]string{
+	"node":   "install it from https://nodejs.org, or with nvm, fnm, or mise",
+	"python": "install it from https://www.python.org, or with uv, pyenv, or mise",
+}
+
+// engineTime is the timeout for a program to print its version.
+const engineTime = 2 * time.Second
+
+var engineRE = lazyregexp.New(`\d+\.\d+\.\d+`)
+
+// Version returns the installed version of "node" or "python", or "" if it is unknown.
+func (e *Engines) Version(ctx context.Context, name string) string {
+	command := map[string]string{"node": "node", "python": "python3"}[name]
+	if command == "" {
+		return ""
+	}
+
+	if name == "python" && runtime.GOOS == "windows" {
+		command = "python"
+	}
+
+	return e.versionOf(ctx, command)
+}
+
+// Choose returns the version of "node" or "python" for a range. That is the one on PATH, unless only another installed one
+// fits; path is then its program.
+func (e *Engines) Choose(ctx context.Context, name, rng string) (path, version string, fits bool) {
+	version = e.Version(ctx, name)
+
+	r, err := resolve.ParseRange(rng)
+	if version == "" || err != nil || r.Tag() != "" || r.Fits(version, nil) {
+		return "", version, true
+	}
+
+	for _, path := range e.all(name) {
+		if other := e.versionOf(ctx, path); other != "" && r.Fits(other, nil) {
+			return path, other, true
+		}
+	}
+
+	return "", version, false
+}
+
+func (e *Engines) all(name string) []string {
+	if e == nil || e.Installed == nil {
+		return nil
+	}
+
+	return e.Installed(name)
+}
+
+func (e *Engines) versionOf(ctx context.Context, command string) string {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+
+	if v, ok := e.versions[command]; ok {
+		return v
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, engineTime)
+	defer cancel()
+
+	if e.versions == nil {
+		e.versions = map[string]string{}
+	}
+
+	out, err := exec.CommandContext(ctx, command, "--version").Output()
+	if err != nil {
+		out = nil
+	}
+
+	e.versions[command] = engineRE.FindString(string(out))
+
+	return e.versions[command]
+}
+
+// Entry returns the entry of a server to start: the named one, or the preferred one for "".
+func (pm *Manager) Entry(m *manifest.Manifest, named string) (string, manifest.ServerSpec, error) {
+	if named != "" {
+		spec, err := m.EntryNamed(named)
+		return named, spec.For(runtime.GOOS, runtime.GOARCH), err
+	}
+
+	s, err := pm.Settings()
+	if err != nil {
+		return "", manifest.ServerSpec{}, err
+	}
+
+	key, spec, err := archives.Preferred(m, runtime.GOOS).Entry(s.DefaultTransport)
+
+	return key, spec.For(runtime.GOOS, runtime.GOARCH), err
+}

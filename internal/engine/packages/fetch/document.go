@@ -1,0 +1,221 @@
+package fetch
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"io"
+	"io/fs"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/klauspost/compress/gzip"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/packages/inflate"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
+)
+
+// kept is the first line of a cached document. The document follows.
+type kept struct {
+	URL          string    `json:"url"`
+	ETag         string    `json:"etag,omitempty"`
+	LastModified string    `json:"lastModified,omitempty"`
+	Until        time.Time `json:"until"` // no request is needed before
+	Gzip         bool      `json:"gzip,omitempty"`
+
+	raw []byte // the document as the registry sent it
+}
+
+// maxFresh is the longest time for which a document is used without asking the registry.
+const maxFresh = 10 * time.Minute
+
+// Get returns a document. It asks the registry only if the cached one is out of date, and downloads it only if it has
+// changed. It fails with NotFound if the registry does not have it.
+func (c *Client) Get(ctx context.Context, r Request) ([]byte, error) {
+	path := c.path(r)
+	have, body := load(path)
+
+	if have != nil && (c.Offline || time.Now().Before(have.Until)) {
+		return body, nil
+	}
+
+	if c.Offline {
+		return nil, core.Errorf(core.Unavailable, "%s is not on this machine, and --offline is set", withoutUser(r.URL)).WithHint("run it again without --offline")
+	}
+
+	known, wanted := http.Header{"Accept-Encoding": {"gzip"}}, []int{http.StatusOK}
+
+	if have != nil && have.ETag+have.LastModified != "" {
+		wanted = append(wanted, http.StatusNotModified)
+
+		if have.ETag != "" {
+			known.Set("If-None-Match", have.ETag)
+		} else {
+			known.Set("If-Modified-Since", have.LastModified)
+		}
+	}
+
+	res, err := c.send(ctx, r, known, wanted...)
+	if err != nil {
+		return nil, err
+	}
+	defer res.Body.Close()
+
+	next := &kept{URL: withoutUser(r.URL), ETag: res.Header.Get("ETag"), LastModified: res.Header.Get("Last-Modified"), Until: freshUntil(res.Header)}
+	if res.StatusCode == http.StatusNotModified {
+		next.ETag, next.LastModified, next.Gzip, next.raw = have.ETag, have.LastModified, have.Gzip, have.raw
+		save(path, next)
+
+		return body, nil
+	}
+
+	received := bufferFor(res.ContentLength)
+	if _, err = received.ReadFrom(io.LimitReader(res.Body, maxDocument+1)); err == nil {
+		next.raw, next.Gzip = received.Bytes(), res.Header.Get("Content-Encoding") == "gzip"
+		body, err = next.text()
+	}
+
+	if err != nil {
+		return nil, unreachable(ctx, res.Request.URL, err)
+	}
+
+	if len(body) > maxDocument {
+		return nil, core.Errorf(core.TooLarge, "%s is larger than %d MB", withoutUser(r.URL), maxDocument>>20)
+	}
+
+	save(path, next)
+
+	return body, nil
+}
+
+// text returns the document, which is compressed if the registry can do that. Package http would take longer.
+func (k *kept) text() ([]byte, error) {
+	if !k.Gzip {
+		return k.raw, nil
+	}
+
+	if text, ok := inflate.Gzip(inflate.New, k.raw, maxDocument); ok {
+		return text, nil
+	}
+
+	zipped, err := gzip.NewReader(bytes.NewReader(k.raw))
+	if err != nil {
+		return nil, err
+	}
+
+	return io.ReadAll(io.LimitReader(zipped, maxDocument+1))
+}
+
+// path returns the file of a cached document, or "". Documents for different credentials are different.
+func (c *Client) path(r Request) string {
+	if c.Dir == "" {
+		return ""
+	}
+
+	key, err := json.Marshal([]any{r.URL, r.Accept, r.Header})
+	if err != nil {
+		return ""
+	}
+
+	sum := sha256.Sum256(key)
+
+	return filepath.Join(c.Dir, hex.EncodeToString(sum[:]))
+}
+
+// load returns a cached document, or nil. Damaged ones count as missing.
+func load(path string) (*kept, []byte) {
+	if path == "" {
+		return nil, nil
+	}
+
+	raw, err := os.ReadFile(path)
+	if err != nil {
+		return nil, nil
+	}
+
+	head, body, ok := bytes.Cut(raw, []byte("\n"))
+	k := &kept{raw: body}
+
+	if !ok || json.Unmarshal(head, k) != nil {
+		return nil, nil
+	}
+
+	if body, err = k.text(); err != nil {
+		return nil, nil
+	}
+
+	return k, body
+}
+
+// save caches a document. Errors are ignored, since it can be downloaded again.
+func save(path string, k *kept) {
+	head, err := json.Marshal(k)
+	if path == "" || err != nil {
+		return
+	}
+
+	next := path + ".new-" + rand.Text()
+
+	f, err := os.OpenFile(next, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if errors.Is(err, fs.ErrNotExist) && os.MkdirAll(filepath.Dir(path), 0o700) == nil {
+		f, err = os.OpenFile(next, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	}
+
+	if err != nil {
+		return
+	}
+
+	_, err = f.Write(append(head, '\n'))
+	if err == nil {
+		_, err = f.Write(k.raw)
+	}
+
+	if err == nil {
+		err = atomicfile.Replace(f, path)
+	}
+
+	if err != nil {
+		_ = atomicfile.Discard(f) // the cleanup of the cache removes leftovers
+	}
+}
+
+// freshUntil returns until when a document may be used without a request, by Cache-Control and Age.
+func freshUntil(h http.Header) time.Time {
+	fresh := time.Duration(0)
+
+	for part := range strings.SplitSeq(strings.ToLower(h.Get("Cache-Control")), ",") {
+		name, value, _ := strings.Cut(strings.TrimSpace(part), "=")
+		switch name {
+		case "no-cache", "no-store":
+			return time.Time{}
+		case "max-age":
+			if seconds, err := strconv.ParseInt(value, 10, 32); err == nil {
+				fresh = time.Duration(seconds) * time.Second
+			}
+		}
+	}
+
+	if age, err := strconv.ParseInt(h.Get("Age"), 10, 32); err == nil {
+		fresh -= time.Duration(age) * time.Second
+	}
+
+	return time.Now().Add(min(fresh, maxFresh))
+}
+
+// withoutUser removes a user name and password from a URL.
+func withoutUser(address string) string {
+	scheme, rest, ok := strings.Cut(address, "://")
+	if host, _, _ := strings.Cut(rest, "/"); ok && strings.Contains(host, "@") {
+		return scheme + "://" + rest[strings.LastIndexByte(host, '@')+1:]
+	}
+
+	return address
+}

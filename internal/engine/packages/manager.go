@@ -1,0 +1,350 @@
+package packages
+
+import (
+	"context"
+	"maps"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/engine/packages/archives"
+	"github.com/mcphub/mcphub/internal/engine/packages/build"
+	"github.com/mcphub/mcphub/internal/engine/packages/npm"
+	"github.com/mcphub/mcphub/internal/engine/packages/pypi"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/modelcontextprotocol/registry/pkg/model"
+)
+
+// Manager installs packages of servers from npm, PyPI, container registries and MCPB archives. It locks each package
+// with all its dependencies, downloads it without running its scripts, and verifies it before it starts.
+type Manager struct {
+	store.Machine
+	Report    progress.Reporter
+	HTTP      http.RoundTripper // for container registries
+	UserAgent string
+	Engines   *Engines
+	// Builds decides which packages may be built. If it is nil, none are.
+	Builds *build.Consent
+	// Trace tells of each request to a package registry; it may be nil.
+	Trace func(method, url, answer string, took time.Duration)
+	// Token returns the user's token for a hub, or "".
+	Token func(ctx context.Context, registry string) (string, error)
+	// Avoid reports whether a version should only be chosen if no other fits. It may be nil, and is set before the first lock.
+	Avoid func(kind, name, version string) bool
+
+	mu      sync.Mutex
+	npm     map[string]*npm.Engine  // by registry
+	pypi    map[string]*pypi.Engine // by index and interpreter
+	pythons map[string]Python       // by requested version
+
+	line line
+}
+
+// Close ends downloads that were begun ahead of need.
+func (pm *Manager) Close() {
+	pm.mu.Lock()
+	defer pm.mu.Unlock()
+
+	for _, e := range pm.npm {
+		e.Close()
+	}
+
+	for _, e := range pm.pypi {
+		e.Close()
+	}
+}
+
+func (pm *Manager) tools() Tools {
+	var env []string
+
+	for _, kv := range pm.Environ() {
+		if !strings.HasPrefix(kv, "MCPM_") {
+			env = append(env, kv)
+		}
+	}
+
+	t := Tools{LookPath: pm.LookPath, Environ: env, Offline: pm.Offline, Fresh: pm.Avoid != nil}
+	if h, err := pm.Home(); err == nil {
+		t.Recent = Resolved(h)
+	}
+
+	return t
+}
+
+// Resolved returns the directory with the results of the last hour's package resolutions.
+func Resolved(h store.Home) string { return filepath.Join(h.Dir, "resolved") }
+
+// PackageOf returns the package that a command such as npx starts.
+func PackageOf(r manifest.Runner) Package {
+	return Package{Type: r.Type, Name: r.Name, Version: r.Version, Extras: r.Extras, With: r.With, Python: r.Python, Registry: r.Registry}
+}
+
+// Lock locks the npm, PyPI, container and archive packages of a server's entries in e. If old has the same version, it
+// uses its packages. It fails with NotFound if a required program is not installed, with Invalid if a package cannot be
+// locked, and with store.RefusedKind if no entry can start here.
+func (pm *Manager) Lock(ctx context.Context, m *manifest.Manifest, e, old *store.Locked) error {
+	keeper, err := pm.Archives(ctx)
+	if err != nil {
+		return err
+	}
+
+	if err := pm.lockBundled(m, e, old); err != nil {
+		return err
+	}
+
+	var refused error
+
+	for _, key := range slices.Sorted(maps.Keys(m.Servers)) {
+		spec := m.Servers[key]
+		if Startable(spec, nil) != nil {
+			continue
+		}
+
+		if p := spec.Package; p != nil && p.RegistryType == model.RegistryTypeMCPB {
+			err := store.AsRefused(keeper.Pin(ctx, p, e, old))
+			if k := core.KindOf(err); k == store.RefusedKind || k == core.Invalid || k == core.Malformed {
+				refused, err = err, nil // another entry may work
+			}
+
+			if err != nil {
+				return err
+			}
+
+			continue
+		}
+
+		ref, contained, err := ImageIn(m, m.Servers[key])
+		if err != nil {
+			return err
+		}
+
+		if contained {
+			if err := pm.pinImage(ctx, ref, e, old); err != nil {
+				return err
+			}
+
+			continue
+		}
+
+		r, ok, err := manifest.RunnerIn(m, m.Servers[key])
+		if err != nil {
+			return err
+		}
+
+		if !ok {
+			continue
+		}
+
+		p := PackageOf(r)
+		if doc, _ := pinnedAs(e, p); doc != nil {
+			continue
+		}
+
+		if old != nil && old.Version == e.Version {
+			if doc, art := pinnedAs(old, p); doc != nil {
+				put(e, *art)
+				continue
+			}
+		}
+
+		art, err := pm.pin(ctx, p)
+		if err != nil {
+			return err
+		}
+
+		put(e, art)
+	}
+
+	return pm.anyStartable(m, e, refused)
+}
+
+// anyStartable returns why no entry of a server can start here: the refusal, if there is one, or the reason for each
+// entry.
+func (pm *Manager) anyStartable(m *manifest.Manifest, e *store.Locked, refused error) error {
+	if len(m.Servers) == 0 {
+		return store.AsRefused(archives.Empty(m))
+	}
+
+	ready, err := pm.Ready(m, e)
+	if err != nil {
+		return err
+	}
+
+	_, spec, err := pm.Entry(ready, "")
+	if err != nil {
+		return err
+	}
+
+	if err := Startable(spec, e); err != nil && (refused == nil || core.KindOf(err) != core.NotFound) {
+		return err
+	} else if err != nil {
+		return refused
+	}
+
+	if refused != nil {
+		pm.Report.Warnf("skipped an archive: %v", refused)
+	}
+
+	return nil
+}
+
+func (pm *Manager) pin(ctx context.Context, p Package) (store.Artifact, error) {
+	defer pm.progress("resolving the dependencies of " + p.Name)()
+
+	t := pm.tools()
+
+	t.NPM = func() (*npm.Engine, error) { return pm.npmEngine(ctx, p.Registry) }
+	t.PyPI = func() (*pypi.Engine, error) {
+		e, _, err := pm.engineFor(ctx, p)
+		return e, err
+	}
+
+	doc, err := t.Resolve(ctx, p)
+	if err != nil {
+		return store.Artifact{}, err
+	}
+
+	raw, err := doc.Canonical()
+	if err != nil {
+		return store.Artifact{}, err
+	}
+
+	return store.Artifact{Type: doc.Type, Identifier: doc.Name, Version: doc.Version, Tree: &store.Tree{
+		Integrity: digest.SRI512(raw), Files: map[string]string{}, Document: raw,
+	}}, nil
+}
+
+// put adds a locked package, or replaces the entry of the same one.
+func put(e *store.Locked, art store.Artifact) {
+	e.Artifacts = slices.DeleteFunc(e.Artifacts, func(x store.Artifact) bool {
+		return x.Tree == nil && x.Type == art.Type && (x.Identifier == art.Identifier || x.Type == model.RegistryTypePyPI && SameProject(x.Identifier, art.Identifier))
+	})
+	e.Artifacts = append(e.Artifacts, art)
+}
+
+// pinnedAs returns the locked package for a request, or nil. It ignores packages whose document does not match its
+// digest.
+func pinnedAs(e *store.Locked, p Package) (*Document, *store.Artifact) {
+	for i := range e.Artifacts {
+		art := &e.Artifacts[i]
+		if art.Tree == nil {
+			continue
+		}
+
+		if doc, err := DocumentOf(art); err == nil && doc.Is(p) {
+			return doc, art
+		}
+	}
+
+	return nil, nil
+}
+
+// DocumentOf parses the document of a locked package. It fails with Integrity if it was changed.
+func DocumentOf(art *store.Artifact) (*Document, error) {
+	doc, err := ParseDocument(art.Tree.Document)
+	if err != nil {
+		return nil, archives.Damaged(art, err)
+	}
+
+	got := digest.SRI512(art.Tree.Document)
+	if got != art.Tree.Integrity { // lockfiles have it in another format
+		if got, err = doc.Integrity(); err != nil {
+			return nil, archives.Damaged(art, err)
+		}
+	}
+
+	return doc, archives.Same(art, got, doc.Type == art.Type && doc.Name == art.Identifier && doc.Version == art.Version)
+}
+
+// checkDocument parses the document of a locked package of any type. It fails with Integrity if it was changed.
+func checkDocument(art *store.Artifact) (err error) {
+	if art.Type == model.RegistryTypeMCPB {
+		_, err = archives.Of(art)
+	} else {
+		_, err = DocumentOf(art)
+	}
+
+	return err
+}
+
+// Fetch installs the locked packages into the store and records the digests of their files in e. It fails with
+// Integrity if they differ from the locked ones.
+func (pm *Manager) Fetch(ctx context.Context, e *store.Locked) error {
+	h, err := pm.Home()
+	if err != nil {
+		return err
+	}
+
+	for i := range e.Artifacts {
+		art := &e.Artifacts[i]
+		if art.Type == model.RegistryTypeOCI && art.Integrity != "" {
+			if err := pm.fetchImage(ctx, *art); err != nil {
+				return err
+			}
+		}
+
+		if art.Tree == nil {
+			continue
+		}
+
+		if art.Type == model.RegistryTypeMCPB {
+			if err := pm.fetchArchive(ctx, art); err != nil {
+				return err
+			}
+
+			continue
+		}
+
+		doc, err := DocumentOf(art)
+		if err != nil {
+			return err
+		}
+
+		if err := pm.fetchTree(ctx, h, art, doc); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// Verify reads all files of a server's packages and compares them with the lockfile.
+func (pm *Manager) Verify(e *store.Locked) error { return pm.lookAtTrees(e, true) }
+
+// Check verifies a server's packages like mcpm run: it only reads files whose size or modification time changed.
+func (pm *Manager) Check(e *store.Locked) error { return pm.lookAtTrees(e, false) }
+
+func (pm *Manager) lookAtTrees(e *store.Locked, whole bool) error {
+	for i := range e.Artifacts {
+		art := &e.Artifacts[i]
+		if art.Tree == nil {
+			continue
+		}
+
+		if err := checkDocument(art); err != nil {
+			return err
+		}
+
+		if !art.Here(store.Platform) {
+			continue
+		}
+
+		if _, err := pm.OpenArtifact(art, whole); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// Interpreter returns the real program of a command such as python, see Tools.Interpreter.
+func (pm *Manager) Interpreter(ctx context.Context, command string) (string, error) {
+	return pm.tools().Interpreter(ctx, command)
+}

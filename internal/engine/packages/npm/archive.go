@@ -1,0 +1,226 @@
+package npm
+
+import (
+	"archive/tar"
+	"bufio"
+	"bytes"
+	"context"
+	"crypto/sha512"
+	"encoding/base64"
+	"encoding/hex"
+	"errors"
+	"io"
+	"net/http"
+	"path"
+	"strings"
+
+	"github.com/klauspost/compress/gzip"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
+	"github.com/mcphub/mcphub/internal/engine/packages/inflate"
+	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
+	"github.com/mcphub/mcphub/internal/lib/input"
+)
+
+// Limits of an archive. The largest packages that servers use have about 300 MB.
+const (
+	maxUnpacked = 4 << 30 // bytes
+	maxEntries  = 200_000
+	maxManifest = 16 << 20 // bytes
+)
+
+// archive is a package to download.
+type archive struct {
+	name, version string
+	integrity     string // "sha512-..."
+	url           string
+	header        http.Header
+	programs      map[string]bool // files that people start
+	whole         bool            // with the files that Node.js does not read, see spares
+}
+
+// key identifies the files of the archive.
+func (x archive) key() string {
+	if x.whole {
+		return x.integrity
+	}
+
+	return "code " + x.integrity
+}
+
+// start begins to download a package and to unpack it into the store.
+func (e *Engine) start(ctx context.Context, x archive) {
+	e.archives().Start(ctx, x.key(), func(ctx context.Context) (*contentstore.Pack, error) { return e.load(ctx, x) })
+}
+
+// get returns the files of a package.
+func (e *Engine) get(ctx context.Context, x archive) (*contentstore.Pack, error) {
+	for {
+		pack, err := e.archives().Get(ctx, x.key(), func(ctx context.Context) (*contentstore.Pack, error) { return e.load(ctx, x) })
+		if err != nil || !pack.Gone() {
+			return pack, err
+		}
+
+		e.archives().Forget(x.key()) // it was in a tree that was removed
+	}
+}
+
+func (e *Engine) load(ctx context.Context, x archive) (*contentstore.Pack, error) {
+	want, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(x.integrity, "sha512-"))
+	if err != nil || len(want) != sha512.Size {
+		return nil, core.Errorf(core.Invalid, "%s %s has no strong digest", x.name, x.version).WithHint("use another version")
+	}
+
+	id := hex.EncodeToString(want[:20])
+	if !x.whole {
+		id += "-code3"
+	}
+
+	if p := e.Store.Pack(id); p != nil {
+		return p, nil
+	}
+
+	early := &early{store: e.Store, id: id, x: x}
+
+	body, err := e.download(ctx, x, want, early.arrived)
+	if err != nil {
+		early.finish(nil)
+		return nil, err
+	}
+	defer body.Close()
+
+	if p := early.finish(body.Bytes()); p != nil {
+		return p, nil
+	}
+
+	return e.Store.UnpackNew(id, func(to *contentstore.Packer) error {
+		if err := unpack(body, to, x); err != nil {
+			return core.Errorf(core.Invalid, "%s %s cannot be unpacked: %v", x.name, x.version, err).WithCause(err).WithHint("use another version")
+		}
+
+		return nil
+	})
+}
+
+// download returns an archive that has the digest.
+func (e *Engine) download(ctx context.Context, x archive, want []byte, arrived func([]byte, int)) (*fetch.Archive, error) {
+	sum := sha512.New()
+
+	body, err := e.Fetch.Download(ctx, fetch.Request{URL: x.url, Header: x.header, Arrived: arrived}, sum, maxUnpacked)
+	if err != nil {
+		return nil, err
+	}
+
+	if got := sum.Sum(nil); !bytes.Equal(got, want) {
+		body.Close()
+
+		return nil, core.Errorf(core.Integrity, "%s %s is not what was locked", x.name, x.version).WithIssues([]core.Issue{
+			{Message: "locked    " + x.integrity}, {Message: "received  sha512-" + base64.StdEncoding.EncodeToString(got)},
+		}).WithHint("the files in the registry do not match the lockfile; contact the publisher")
+	}
+
+	return body, nil
+}
+
+// maxInMemory is the size in bytes up to which archives are decompressed at once, which takes half the time.
+const maxInMemory = 128 << 20
+
+// unpack stores the files of an npm archive.
+func unpack(body *fetch.Archive, to *contentstore.Packer, x archive) error {
+	if text, ok := inflate.Gzip(inflate.Borrow, body.Bytes(), maxInMemory); ok {
+		defer inflate.Return(text)
+		defer to.Wait()
+
+		return unpackTar(&tarText{text: text}, to, x)
+	}
+
+	zipped, err := gzip.NewReader(body.Reader())
+	if err != nil {
+		return err
+	}
+
+	return unpackTar(tarStream{tar.NewReader(&limited{zipped, maxUnpacked})}, to, x)
+}
+
+// unpackTar stores the files without their first directory. Like npm, it leaves out links, and names a .gitignore
+// .npmignore.
+func unpackTar(files entries, to *contentstore.Packer, x archive) error {
+	ignores := map[string]bool{}
+	spares := newSpares()
+
+	for n := 0; ; n++ {
+		head, body, err := files.next()
+		if errors.Is(err, io.EOF) {
+			return spares.finish(to)
+		}
+
+		switch {
+		case err != nil:
+			return err
+		case n > maxEntries:
+			return core.Errorf(core.TooLarge, "it has more than %d files", maxEntries)
+		case head.Typeflag != tar.TypeReg:
+			continue
+		}
+
+		_, name, _ := strings.Cut(path.Clean("/" + head.Name)[1:], "/")
+		if name == "" {
+			continue
+		}
+
+		switch path.Base(name) {
+		case ".npmignore":
+			ignores[name] = true
+		case ".gitignore":
+			name = path.Join(path.Dir(name), ".npmignore")
+			if ignores[name] {
+				continue
+			}
+		}
+
+		if name == "package.json" && head.Size <= maxManifest {
+			if spares.manifest, err = all(body); err != nil {
+				return err
+			}
+
+			body, spares.manifest = bytes.NewBuffer(spares.manifest), input.Decoded(spares.manifest)
+		}
+
+		exec := head.Mode&0o111 != 0 || x.programs[name]
+
+		if !x.whole {
+			if taken, err := spares.take(name, exec, head.Size, body); taken || err != nil {
+				if err != nil {
+					return err
+				}
+
+				continue
+			}
+		}
+
+		if x.programs[name] {
+			body = unixFirstLine(body)
+		}
+
+		if err := to.Borrow(name, exec, body); err != nil {
+			return err
+		}
+	}
+}
+
+// unixFirstLine removes a carriage return from the end of a first line such as "#!/usr/bin/env node", since the system
+// would look for a program with that name.
+func unixFirstLine(r io.Reader) io.Reader {
+	b := bufio.NewReaderSize(r, 2048)
+	head, _ := b.Peek(2048)
+
+	line, _, ok := bytes.Cut(head, []byte("\r\n"))
+	if !ok || !bytes.HasPrefix(line, []byte("#!")) || bytes.IndexByte(line, '\n') >= 0 {
+		return b
+	}
+
+	first := append(bytes.Clone(line), '\n')
+	_, _ = b.Discard(len(line) + 2) // was peeked
+
+	return io.MultiReader(bytes.NewReader(first), b)
+}

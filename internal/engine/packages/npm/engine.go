@@ -1,0 +1,199 @@
+package npm
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"path"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/packages/build"
+	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
+	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
+	"github.com/mcphub/mcphub/internal/lib/input"
+)
+
+// Engine chooses and installs packages.
+type Engine struct {
+	Fetch  *fetch.Client
+	Config *Config
+	Store  contentstore.Store
+	Host   Host
+	Before func(name string) time.Time // only versions published before; nil or zero for all
+	Show   func(done, total int)       // reports downloads; may be nil
+
+	// Avoid reports whether a version should only be chosen if no other fits. It may be nil.
+	Avoid func(name, version string) bool
+
+	// Build runs install scripts. If it is nil, packages that need them cannot be used.
+	Build    *build.Builder
+	Programs func(context.Context) (Programs, error)
+
+	once  sync.Once
+	files *fetch.Queue[*contentstore.Pack]
+
+	mu        sync.Mutex
+	documents *fetch.Queue[*packument]
+	since     time.Time // when the first of them was requested
+}
+
+func (e *Engine) archives() *fetch.Queue[*contentstore.Pack] {
+	e.once.Do(func() { e.files = fetch.NewQueue[*contentstore.Pack](e.Show) })
+	return e.files
+}
+
+// fresh is how long descriptions of packages are used again, for example for all servers of an installation.
+const fresh = time.Minute
+
+func (e *Engine) descriptions() *fetch.Queue[*packument] {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+
+	if e.documents == nil || time.Since(e.since) > fresh {
+		e.documents, e.since = fetch.NewQueue[*packument](nil), time.Now()
+	}
+
+	return e.documents
+}
+
+// Close ends downloads that were begun ahead of need, and keeps what arrived for the next time.
+func (e *Engine) Close() {
+	e.archives().Close()
+
+	for _, p := range e.archives().Results() {
+		_ = p.Keep() // otherwise it is downloaded again
+	}
+}
+
+func (e *Engine) registry(server string) *registry {
+	return &registry{
+		server: server, fetch: e.Fetch, config: e.Config, by: preferences{node: e.Host.Node, before: e.Before, avoid: e.Avoid},
+		documents: e.descriptions(), ahead: map[string]bool{}, expected: map[string]bool{},
+	}
+}
+
+// Resolve chooses all packages that a version of a package needs, "latest" or another tag included. The result has the
+// form of "packages" in package-lock.json. Meanwhile it downloads what this machine probably needs.
+func (e *Engine) Resolve(ctx context.Context, name, version string) (map[string]json.RawMessage, error) {
+	return e.resolve(ctx, name, &Manifest{Dependencies: dependencies{{name, version}}}, nil, nil)
+}
+
+func (e *Engine) resolve(ctx context.Context, name string, own *Manifest, tested map[string][]string, overrides *rule) (map[string]json.RawMessage, error) {
+	whole := ctx // downloads go on when the tree is known
+
+	ctx, cancel := context.WithCancel(ctx)
+
+	r := e.registry(name)
+	defer r.group.Wait()
+	defer cancel() // stop requests that are no longer needed
+
+	r.chosen = func(m *Manifest) {
+		if e.Host.supports(m) && m.Dist.Integrity != "" {
+			e.start(whole, r.archive(m))
+		}
+	}
+
+	root, err := buildTree(ctx, &withBundles{r, e, tested}, cmp.Or(name, "the project"), own, overrides)
+	if err != nil {
+		return nil, err
+	}
+
+	return lock(root)
+}
+
+func (r *registry) archive(m *Manifest) archive {
+	a := archive{name: m.Name, version: m.Version, integrity: m.Dist.Integrity, programs: map[string]bool{}, whole: m.Name == r.server}
+	a.url, a.header = r.address(m)
+
+	for _, file := range m.programs() {
+		a.programs[file] = true
+	}
+
+	return a
+}
+
+// withBundles also reads the packages inside of archives.
+type withBundles struct {
+	*registry
+	e      *Engine
+	tested map[string][]string
+}
+
+// pick implements source.
+func (w *withBundles) pick(ctx context.Context, s spec) (*Manifest, error) {
+	return w.registry.pick(ctx, testedVersion(s, w.tested))
+}
+
+// bundled implements source.
+func (w *withBundles) bundled(ctx context.Context, m *Manifest) (map[string]*Manifest, error) {
+	pack, err := w.e.get(ctx, w.archive(m))
+	if err != nil {
+		return nil, err
+	}
+
+	out := map[string]*Manifest{}
+
+	for _, file := range pack.Paths() {
+		dir := path.Dir(file)
+		if path.Base(file) != "package.json" || !strings.HasPrefix(dir, "node_modules/") || !isPackageDir(dir) {
+			continue
+		}
+
+		raw, err := pack.Read(file)
+		if err != nil {
+			return nil, err
+		}
+
+		inner := &Manifest{}
+		if err := json.Unmarshal(input.Decoded(raw), inner); err != nil {
+			return nil, core.Errorf(core.Invalid, "%s %s contains an invalid %s", m.Name, m.Version, file)
+		}
+
+		out[dir] = inner
+	}
+
+	return out, nil
+}
+
+// isPackageDir reports whether a path is a package, and not a directory inside of one.
+func isPackageDir(dir string) bool {
+	name := dir[strings.LastIndex(dir, "node_modules/")+len("node_modules/"):]
+	if strings.HasPrefix(name, "@") {
+		return strings.Count(name, "/") == 1
+	}
+
+	return !strings.Contains(name, "/")
+}
+
+// Install puts locked packages into a tree of the store: those that this machine needs for the package with a name.
+func (e *Engine) Install(ctx context.Context, name string, packages map[string]json.RawMessage, b *contentstore.Builder) error {
+	return e.install(ctx, name, []string{name}, packages, b)
+}
+
+func (e *Engine) install(ctx context.Context, name string, needs []string, packages map[string]json.RawMessage, b *contentstore.Builder) error {
+	root, all, err := parse(packages)
+	if err != nil {
+		return err
+	}
+
+	r, in := e.registry(name), wanted(root, all, needs, e.Host)
+	for n := range in {
+		if n.m != nil && !n.inBundle {
+			if err := r.check(ctx, n.m.Name, n.m.Version); err != nil {
+				return err
+			}
+		}
+	}
+
+	find := func(l *locked) archive {
+		m := l.Manifest
+		m.Dist.Integrity = l.Integrity
+
+		return r.archive(&m)
+	}
+
+	return e.place(ctx, b, root, all, in, find)
+}

@@ -1,0 +1,225 @@
+package npm
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
+	"golang.org/x/sync/errgroup"
+)
+
+// Host is the machine that runs the packages, in the words of Node.js.
+type Host struct {
+	OS, CPU string        // "linux", "x64"
+	Libc    string        // "glibc", "musl", or "" where there is no choice
+	Node    func() string // version, or "" if unknown; it is called when it matters, and may be nil
+}
+
+// supports reports whether a package runs on the machine.
+func (h Host) supports(m *Manifest) bool {
+	return listed(m.OS, h.OS) && listed(m.CPU, h.CPU) && (h.Libc == "" && h.OS != "linux" || listed(m.Libc, h.Libc))
+}
+
+// listed reports whether a list allows a value. Entries such as "!win32" exclude one.
+func listed(list []string, value string) bool {
+	if len(list) == 0 || len(list) == 1 && list[0] == "any" {
+		return true
+	}
+
+	found, excludes := false, 0
+
+	for _, x := range list {
+		if no, ok := strings.CutPrefix(x, "!"); ok {
+			if no == value {
+				return false
+			}
+
+			excludes++
+		}
+
+		found = found || x == value
+	}
+
+	return found || excludes == len(list)
+}
+
+// locked is a package of a lockfile.
+type locked struct {
+	Manifest
+	Integrity string `json:"integrity"`
+	InBundle  bool   `json:"inBundle"`
+	Maybe     bool   `json:"optional"`
+}
+
+// parse returns the packages of a lockfile as a tree.
+func parse(packages map[string]json.RawMessage) (*node, map[*node]*locked, error) {
+	root, all := &node{children: map[string]*node{}}, map[*node]*locked{}
+
+	paths := make([]string, 0, len(packages))
+	for at := range packages {
+		paths = append(paths, at)
+	}
+
+	slices.SortFunc(paths, func(a, b string) int { return strings.Count(a, "node_modules/") - strings.Count(b, "node_modules/") })
+
+	for _, at := range paths {
+		l := &locked{}
+		if err := json.Unmarshal(packages[at], l); err != nil {
+			return nil, nil, core.Errorf(core.Invalid, "invalid locked package %.80q: %v", at, err)
+		}
+
+		parent, name := root.inner(at)
+		if parent == nil {
+			return nil, nil, core.Errorf(core.Invalid, "the locked package %.80q has no parent", at)
+		}
+
+		if l.Name == "" {
+			l.Name = name
+		}
+
+		n := newNode(name, &l.Manifest)
+		n.inBundle = l.InBundle
+		n.put(parent)
+
+		all[n] = l
+	}
+
+	return root, all, nil
+}
+
+// wanted returns the packages that this machine needs, starting with those in needs: an optional one for another
+// system is left out, with what only it needs.
+func wanted(root *node, all map[*node]*locked, needs []string, h Host) map[*node]bool {
+	in := map[*node]bool{}
+
+	for _, n := range reach(root, func(x *node, add func(*node)) {
+		if x == root {
+			for _, name := range needs {
+				if c := root.children[name]; c != nil && (!all[c].Maybe || h.supports(c.m)) {
+					add(c)
+				}
+			}
+		}
+
+		for _, e := range x.edges {
+			if to := e.to(); to != nil && e.kind != optionalPeer && (!all[to].Maybe || h.supports(to.m)) {
+				add(to)
+			}
+		}
+	}) {
+		in[n] = true
+	}
+
+	return in
+}
+
+// place puts the files of all packages into a tree, and links their programs.
+func (e *Engine) place(ctx context.Context, b *contentstore.Builder, root *node, all map[*node]*locked, in map[*node]bool, find func(*locked) archive) error {
+	var nodes []*node
+
+	root.walk(func(n *node) {
+		if in[n] && n != root {
+			nodes = append(nodes, n)
+		}
+	})
+
+	group, ctx := errgroup.WithContext(ctx)
+
+	// Each package is placed as soon as it has arrived, but after the one around it, whose whole directory may be moved.
+	placed := map[*node]chan struct{}{}
+
+	for _, n := range nodes {
+		outer, done := placed[n.parent], make(chan struct{})
+		placed[n] = done
+
+		group.Go(func() error {
+			defer close(done)
+
+			if !n.inBundle {
+				e.start(ctx, find(all[n]))
+			}
+
+			if outer != nil {
+				<-outer
+			}
+
+			if n.inBundle {
+				return nil
+			}
+
+			return e.put(ctx, b, n.location(), find(all[n]))
+		})
+	}
+
+	if err := group.Wait(); err != nil {
+		return err
+	}
+
+	return linkPrograms(b, nodes, e.Host.OS == "win32")
+}
+
+// put adds the files of a package to a tree. It fetches them again if they were removed in the meantime.
+func (e *Engine) put(ctx context.Context, b *contentstore.Builder, at string, x archive) error {
+	for {
+		pack, err := e.get(ctx, x)
+		if err != nil {
+			return err
+		}
+
+		if adopted, err := b.Adopt(at, pack); adopted || err != nil {
+			return err
+		}
+
+		if err := b.Place(at, pack); !errors.Is(err, contentstore.ErrGone) {
+			return err
+		}
+	}
+}
+
+// linkPrograms creates the links in the .bin directories, or scripts on Windows, where links need special rights. Of two
+// programs with the same name, the first package wins.
+func linkPrograms(b *contentstore.Builder, nodes []*node, windows bool) error {
+	taken := map[string]bool{}
+
+	for _, n := range nodes {
+		programs := n.m.programs()
+		for _, name := range sortedPrograms(programs) {
+			at := path.Join(n.parent.location(), "node_modules", ".bin", name)
+			if taken[at] {
+				continue
+			}
+
+			taken[at] = true
+
+			target := path.Join("..", n.name, programs[name])
+
+			err := error(nil)
+			if windows {
+				err = b.File(at+".cmd", false, strings.NewReader(script(target)))
+			} else {
+				err = b.Link(at, target)
+			}
+
+			if err != nil {
+				return err
+			}
+		}
+	}
+
+	return nil
+}
+
+// script returns a batch file that starts a program of a package, with Node.js unless it is a program for Windows.
+func script(target string) string {
+	start := "node "
+	if ext := strings.ToLower(path.Ext(target)); slices.Contains([]string{".exe", ".cmd", ".bat"}, ext) {
+		start = ""
+	}
+
+	return "@" + start + `"%~dp0` + strings.ReplaceAll(strings.ReplaceAll(target, "%", "%%"), "/", `\`) + "\" %*\r\n"
+}

@@ -1,0 +1,148 @@
+package npm
+
+import (
+	"slices"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/resolve"
+)
+
+// preferences decide between versions that fit.
+type preferences struct {
+	node   func() string               // version of Node.js, or "" if unknown; nil for unknown
+	before func(name string) time.Time // only versions published before; zero for all
+	avoid  func(name, version string) bool
+}
+
+func (by preferences) avoids(name, version string) bool {
+	return by.avoid != nil && by.avoid(name, version)
+}
+
+func (by preferences) limit(name string) time.Time {
+	if by.before == nil {
+		return time.Time{}
+	}
+
+	return by.before(name)
+}
+
+// pick is like best, and remembers the answer: many packages have the same dependency. The preferences must stay the same.
+func (p *packument) pick(s spec, by preferences) (*Manifest, error) {
+	if m, ok := p.picked.Load(s.text); ok {
+		return m.(*Manifest), nil
+	}
+
+	m, err := p.best(s, by)
+	if err == nil {
+		p.picked.Store(s.text, m)
+	}
+
+	return m, err
+}
+
+// best returns the version of a package to install, like npm: the one with the tag "latest" if it fits, or else the
+// highest. Versions that are deprecated, need another Node.js, or are avoided come last.
+func (p *packument) best(s spec, by preferences) (*Manifest, error) {
+	missing := func() error {
+		return core.Errorf(core.NotFound, "the registry has no version of %s that fits %q", s.name, s.text).WithHint("use another version")
+	}
+
+	if tag := s.rng.Tag(); tag != "" && !s.any {
+		version := p.Tags[tag]
+		if version == "" {
+			return nil, missing()
+		}
+
+		if m := p.manifest(version); m != nil && p.oldEnough(version, by) {
+			return m, nil
+		}
+
+		// the newest that is old enough, at most the tagged one
+		s.rng, _ = resolve.ParseRange("<=" + version) // valid, since the registry accepted the version
+	}
+
+	if latest := p.Tags["latest"]; s.any || s.rng.Fits(latest, nil) {
+		if m := p.manifest(latest); m != nil && p.oldEnough(latest, by) && !bool(m.Deprecated) && m.runsOn(by.node) && !by.avoids(p.Name, latest) {
+			return m, nil
+		}
+	}
+
+	var fits []string
+
+	for version := range p.Versions {
+		if s.rng.Fits(version, nil) && p.oldEnough(version, by) {
+			fits = append(fits, version)
+		}
+	}
+
+	if avoided := func(version string) bool { return by.avoids(p.Name, version) }; by.avoid != nil {
+		if rest := slices.DeleteFunc(slices.Clone(fits), avoided); len(rest) > 0 {
+			fits = rest
+		}
+	}
+
+	slices.SortFunc(fits, func(a, b string) int { return resolve.Compare(b, a) })
+
+	var (
+		best *Manifest
+		rank int
+	)
+
+	for _, version := range fits {
+		if m := p.manifest(version); m != nil && m.rank(by.node) > rank {
+			best, rank = m, m.rank(by.node)
+		}
+
+		if rank == highest { // most versions are never parsed
+			break
+		}
+	}
+
+	if best == nil {
+		return nil, missing()
+	}
+
+	return best, nil
+}
+
+// highest is the rank of versions without a fault.
+const highest = 4
+
+// rank is higher for versions that people should get, and never 0.
+func (m *Manifest) rank(node func() string) int {
+	switch runs := m.runsOn(node); {
+	case runs && !bool(m.Deprecated):
+		return highest
+	case runs:
+		return 3
+	case !bool(m.Deprecated):
+		return 2
+	}
+
+	return 1
+}
+
+// runsOn reports whether a version supports a version of Node.js, as far as it says.
+func (m *Manifest) runsOn(node func() string) bool {
+	text := m.Engines["node"]
+	if text == "" || node == nil || node() == "" {
+		return true
+	}
+
+	s := parseSpec("node", text)
+
+	return !s.bad && s.rng.Fits(node(), nil)
+}
+
+// oldEnough reports whether a version was published early enough.
+func (p *packument) oldEnough(version string, by preferences) bool {
+	before := by.limit(p.Name)
+	if before.IsZero() || !p.Modified.IsZero() && p.Modified.Before(before) {
+		return true
+	}
+
+	at, ok := p.Time[version]
+
+	return ok && at.Before(before)
+}

@@ -1,0 +1,71 @@
+package npm
+
+import (
+	"strings"
+	"sync"
+
+	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+)
+
+// spec is what a dependency asks for.
+type spec struct {
+	text  string
+	name  string // of the package, which may be installed under another name
+	alias bool
+	any   bool // "*" also accepts prereleases that are installed
+	rng   resolve.Range
+	bad   bool // not from a registry: a URL, a repository, or a directory
+	rare  bool // the package is hardly ever installed, so it is not downloaded ahead of need
+}
+
+var nameRE = lazyregexp.New(`^(@[A-Za-z0-9~][A-Za-z0-9._~-]*/)?[A-Za-z0-9~_][A-Za-z0-9._~-]*$`)
+
+// specs caches parsed ranges: a tree asks for the same ones again and again.
+var specs sync.Map
+
+// parseSpec parses the value of a dependency, such as "^1.2.0", "latest", or "npm:other@1".
+func parseSpec(name, text string) spec {
+	key := name + "\x00" + text
+	if s, ok := specs.Load(key); ok {
+		return s.(spec)
+	}
+
+	s := newSpec(name, text)
+	specs.Store(key, s)
+
+	return s
+}
+
+func newSpec(name, text string) spec {
+	s := spec{text: text, name: name}
+	text = strings.TrimSpace(text)
+
+	if target, ok := strings.CutPrefix(text, "npm:"); ok {
+		s.alias, s.name, text = true, target, ""
+		if i := strings.LastIndexByte(target, '@'); i > 0 {
+			s.name, text = target[:i], target[i+1:]
+		}
+	}
+
+	if text == "" || text == "*" || strings.EqualFold(text, "x") {
+		s.any, text = true, "*"
+	}
+
+	var err error
+
+	s.rng, err = resolve.ParseRange(text)
+	s.bad = err != nil || !nameRE.MatchString(s.name) || strings.ContainsAny(text, "/:")
+
+	return s
+}
+
+// fits reports whether a version of a package is what the dependency asks for. Any version fits a tag, which was looked
+// up when the version was chosen.
+func (s spec) fits(m *Manifest) bool {
+	if m == nil || s.bad || m.Name != s.name {
+		return false
+	}
+
+	return s.any || s.rng.Tag() != "" || s.rng.Fits(m.Version, nil)
+}

@@ -1,0 +1,119 @@
+package packages
+
+import (
+	"context"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/resolve"
+)
+
+// onlyVersion is the version of packages without versions, such as remote servers.
+const onlyVersion = "latest"
+
+// Offer returns the versions of a package that no hub describes, from its own registry.
+func (pm *Manager) Offer(ctx context.Context, name core.Name) (*resolve.Offer, error) {
+	o := &resolve.Offer{Name: name, DistTags: map[string]string{}}
+
+	switch kind, identifier := name.Package(); kind {
+	case core.NPMPackage:
+		return o, pm.offerNPM(ctx, o, identifier)
+	case core.PyPIPackage:
+		return o, pm.offerPyPI(ctx, o, identifier)
+	}
+
+	version, err := pm.currentVersion(ctx, name)
+	o.Versions, o.DistTags["latest"] = []resolve.Version{{Version: version, State: core.Published}}, version
+
+	return o, err
+}
+
+// currentVersion returns the version of a package that has one at a time.
+func (pm *Manager) currentVersion(ctx context.Context, name core.Name) (string, error) {
+	kind, identifier := name.Package()
+	_, local := core.FilePath(identifier)
+
+	switch tag := strings.LastIndexByte(identifier, ':'); {
+	case kind == core.GitPackage:
+		return pm.commitOf(ctx, core.ParseGitSource(identifier))
+	case kind == core.OCIPackage && tag > strings.LastIndexByte(identifier, '/'):
+		return identifier[tag+1:], nil
+	case kind == core.MCPBPackage && local: // so that a changed file is an update
+		sum, err := pm.ArchiveDigest(ctx, identifier)
+		return "sha256-" + sum[:min(len(sum), 12)], err
+	}
+
+	return onlyVersion, nil
+}
+
+// ArchiveDigest returns the SHA-256 that an archive has now.
+func (pm *Manager) ArchiveDigest(ctx context.Context, identifier string) (string, error) {
+	k, err := pm.Archives(ctx)
+	if err != nil {
+		return "", err
+	}
+
+	return k.SHA256(ctx, identifier)
+}
+
+func (pm *Manager) offerNPM(ctx context.Context, o *resolve.Offer, identifier string) error {
+	e, err := pm.npmEngine(ctx, "")
+	if err != nil {
+		return err
+	}
+
+	tags, list, err := e.Releases(ctx, identifier)
+	if err != nil {
+		return err
+	}
+
+	o.DistTags = tags
+
+	for _, r := range list {
+		v := resolve.Version{Version: r.Version, State: core.Published, PublishedAt: r.Published}
+
+		switch {
+		case r.TooNew:
+			v.State = resolve.TooNew
+		case r.Deprecated:
+			v.State = core.Deprecated
+		}
+
+		o.Versions = append(o.Versions, v)
+	}
+
+	return nil
+}
+
+func (pm *Manager) offerPyPI(ctx context.Context, o *resolve.Offer, identifier string) error {
+	e, _, err := pm.pypiEngine(ctx, "", "")
+	if err != nil {
+		return err
+	}
+
+	project, _, _ := strings.Cut(identifier, "[") // without extras
+
+	list, err := e.Releases(ctx, project)
+	if err != nil {
+		return err
+	}
+
+	for _, r := range list {
+		v := resolve.Version{Version: r.Version, State: core.Published}
+
+		switch {
+		case r.TooNew:
+			v.State = resolve.TooNew
+		case r.Yanked:
+			v.State = core.Yanked
+		}
+
+		if o.DistTags["latest"] == "" && v.State == core.Published {
+			o.DistTags["latest"] = r.Version // final versions come first
+		}
+
+		o.Versions = append(o.Versions, v)
+	}
+
+	return nil
+}

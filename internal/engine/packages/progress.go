@@ -1,0 +1,86 @@
+package packages
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/mcphub/mcphub/internal/lib/progress"
+)
+
+// line shows the work on all servers in one line. They share their downloads, so only the sum tells how much is left.
+type line struct {
+	mu     sync.Mutex
+	bar    progress.Progress // nil without tasks
+	tasks  []*string         // labels, the oldest first
+	counts []count           // of each engine
+}
+
+// count is a number of packages.
+type count struct{ done, total int }
+
+// progress shows what is being done until the result is called.
+func (pm *Manager) progress(label string) (done func()) { return pm.line.begin(pm.Report, label) }
+
+func (l *line) begin(to progress.Reporter, label string) (done func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	if l.bar == nil {
+		l.bar = to.Progress(label, 0)
+	}
+
+	l.tasks = append(l.tasks, &label)
+	l.show()
+
+	return func() { l.end(&label) }
+}
+
+func (l *line) end(task *string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	if l.tasks = slices.DeleteFunc(l.tasks, func(t *string) bool { return t == task }); len(l.tasks) > 0 {
+		l.show()
+		return
+	}
+
+	l.bar.Done()
+	l.bar = nil
+}
+
+// counter returns the function to which one engine reports its downloads.
+func (l *line) counter() func(done, total int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	i := len(l.counts)
+	l.counts = append(l.counts, count{})
+
+	return func(done, total int) {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+
+		if l.counts[i] = (count{done, total}); l.bar != nil {
+			l.show()
+		}
+	}
+}
+
+func (l *line) show() {
+	label := *l.tasks[0]
+	if more := len(l.tasks) - 1; more > 0 {
+		label += fmt.Sprintf(" and %d more", more)
+	}
+
+	l.bar.Label(label)
+
+	var all count
+	for _, c := range l.counts {
+		all.done, all.total = all.done+c.done, all.total+c.total
+	}
+
+	if all.total > 0 {
+		l.bar.Note(fmt.Sprintf("%d of %d packages", all.done, all.total))
+	}
+}

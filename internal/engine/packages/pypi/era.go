@@ -1,0 +1,179 @@
+package pypi
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/format/pep508"
+)
+
+// era is the time at which a package was released. Many packages set no upper bounds for what they need, and stop working
+// when a new major version of it appears. So the search prefers the major versions of that time, with their newest
+// releases, which have fixes. Others are only used if nothing else fits.
+type era struct {
+	own   string               // the package itself
+	until time.Time            // its release; zero if the index has no dates
+	later []pep508.Requirement // without dates: what its next releases need, which have the bounds that were added since
+	needs []pep508.Requirement // what it needs itself
+}
+
+// calendar is the lowest first number of versions that are dates, such as 2025.1 or 24.2. They do not tell what is
+// compatible, and data such as time zones should be new.
+const calendar = 20
+
+// eraOf returns the time of a package, or nil if nothing is known of it.
+func (x *indexes) eraOf(ctx context.Context, t *target, own pep508.Requirement) *era {
+	p, err := x.project(ctx, own.Name)
+	if err != nil {
+		return nil // reported by the search
+	}
+
+	in := p.in(own.Range)
+
+	i := slices.IndexFunc(p.releases, func(r *release) bool { return in[r.place] })
+	if i < 0 {
+		return nil
+	}
+
+	e, r := &era{own: own.Name}, p.releases[i]
+
+	if len(r.wheels) > 0 { // otherwise, reading its needs would take a build
+		if m, err := x.needs(ctx, p, r, t.likely(p, r, r.first())); err == nil { // the search reports the error
+			e.needs = m.Requires
+		}
+	}
+
+	if e.until, err = time.Parse(time.RFC3339, r.first().uploaded); err != nil {
+		e.later = x.needsSince(ctx, t, p, i)
+	}
+
+	return e
+}
+
+// frozen reports whether the package needs one exact version of the SDK. That gets no fixes for what changes around it,
+// also in minor versions, so everything should be as it was then.
+func (e *era) frozen() bool {
+	return !e.until.IsZero() && slices.ContainsFunc(e.needs, func(need pep508.Requirement) bool {
+		return need.Name == "mcp" && strings.HasPrefix(need.Range.String(), "==") && !strings.Contains(need.Range.String(), "*")
+	})
+}
+
+// maxLater is how many later releases of a package are read.
+const maxLater = 8
+
+// needsSince returns what the next releases after one need, the oldest first.
+func (x *indexes) needsSince(ctx context.Context, t *target, p *project, i int) []pep508.Requirement {
+	next := slices.DeleteFunc(slices.Clone(p.releases[:i]), func(r *release) bool { return r.version.IsPrerelease() || r.yanked })
+	slices.Reverse(next)
+
+	next = next[:min(len(next), maxLater)]
+	needs := make([][]pep508.Requirement, len(next))
+
+	var wg sync.WaitGroup
+
+	for i, r := range next {
+		wg.Go(func() {
+			if m, err := x.needs(ctx, p, r, t.likely(p, r, r.first())); err == nil { // the others can be enough
+				needs[i] = m.Requires
+			}
+		})
+	}
+
+	wg.Wait()
+
+	return slices.Concat(needs...)
+}
+
+// order returns the releases of a project in the order in which they are tried.
+func (e *era) order(p *project) []*release {
+	if e == nil || p.name == e.own {
+		return p.releases
+	}
+
+	last := e.last(p)
+	if last == nil || last.version.Series()[0] >= calendar {
+		return p.releases
+	}
+
+	var first, rest []*release
+
+	frozen := e.frozen()
+
+	for _, r := range p.releases {
+		if slices.Compare(r.version.Series(), last.version.Series()) > 0 || frozen && !published(r.first().uploaded, e.until) {
+			rest = append(rest, r)
+		} else {
+			first = append(first, r)
+		}
+	}
+
+	return append(first, rest...)
+}
+
+// last returns the highest release of a project that the package can have been made for, or nil for any.
+func (e *era) last(p *project) *release {
+	if !e.until.IsZero() {
+		i := slices.IndexFunc(p.releases, func(r *release) bool {
+			return published(r.first().uploaded, e.until) && !r.version.IsPrerelease()
+		})
+		if i < 0 {
+			return nil
+		}
+
+		return p.releases[i]
+	}
+
+	for _, need := range e.later {
+		if need.Name != p.name {
+			continue
+		}
+
+		in := p.in(need.Range)
+
+		i := slices.IndexFunc(p.releases, func(r *release) bool { return in[r.place] && !r.version.IsPrerelease() })
+		if i > 0 && slices.Compare(p.releases[i].version.Series(), p.releases[0].version.Series()) < 0 {
+			return p.releases[i]
+		}
+	}
+
+	return e.lowestSDK(p)
+}
+
+// lowestSDK returns the lowest release of an MCP SDK that the package accepts, or nil. Without any dates, that is the best
+// sign of its major version. Its imports do not tell whether a newer one works, since that may also lack arguments and methods.
+func (e *era) lowestSDK(p *project) *release {
+	i := slices.IndexFunc(e.needs, func(need pep508.Requirement) bool { return need.Name == p.name })
+	if i < 0 || p.name != "mcp" && p.name != "fastmcp" || bounded(p, e.needs[i].Range) {
+		return nil
+	}
+
+	in, first := p.in(e.needs[i].Range), map[string]int{"mcp": 1, "fastmcp": 2}[p.name] // few packages used earlier ones
+
+	for _, r := range slices.Backward(p.releases) {
+		if in[r.place] && !r.version.IsPrerelease() && int(r.version.Series()[0]) >= first {
+			return r
+		}
+	}
+
+	return nil
+}
+
+// bounded reports whether a range ends with a major version that exists, such as "<5" when there is a 4. Then the author has
+// said which ones work. A bound far above all releases says nothing.
+func bounded(p *project, accepted pep508.Specifiers) bool {
+	newest := slices.IndexFunc(p.releases, func(r *release) bool { return !r.version.IsPrerelease() })
+	if newest < 0 {
+		return false
+	}
+
+	major := p.releases[newest].version.Series()[0]
+
+	return slices.ContainsFunc(accepted, func(s pep508.Specifier) bool {
+		bound := s.Version.Series()[0]
+
+		return s.Operator == "<" && bound <= major+1 || s.Operator == "<=" && bound <= major
+	})
+}

@@ -1,0 +1,328 @@
+package pypi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
+	"github.com/mcphub/mcphub/internal/engine/packages/pypi/wheel"
+	"github.com/mcphub/mcphub/internal/format/pep508"
+)
+
+// Index is a package index, a directory of pages with one page for each project.
+type Index struct {
+	Name   string      // "" if it has none
+	URL    string      // without credentials
+	Header http.Header // credentials
+	Flat   bool        // a single page, or a directory of this machine, with files of many projects
+}
+
+const (
+	requests    = 32       // at the same time
+	maxMetadata = 16 << 20 // bytes; the largest known has 1 MB, most of it a description
+	maxWheel    = 8 << 30  // bytes
+	maxProjects = 2000     // for one package
+	accepted    = "application/vnd.pypi.simple.v1+json, application/vnd.pypi.simple.v1+html;q=0.2, text/html;q=0.01"
+)
+
+// indexes answers questions about projects from all configured indexes. Each answer is requested once, so asking early
+// saves time later.
+type indexes struct {
+	client *fetch.Client
+	list   []Index
+	before func(name string) time.Time
+	avoid  func(name, version string) bool
+	turns  chan struct{}
+	inside func(context.Context, *file) ([]byte, error) // reads the metadata in a wheel and keeps it; nil without a store
+
+	mu       sync.Mutex
+	projects map[string]*answer[*project]
+	metadata map[*release]*answer[*wheel.Metadata]
+}
+
+func newIndexes(client *fetch.Client, list []Index, before func(name string) time.Time) *indexes {
+	return &indexes{
+		client: client, list: list, before: before, turns: make(chan struct{}, requests),
+		projects: map[string]*answer[*project]{}, metadata: map[*release]*answer[*wheel.Metadata]{},
+	}
+}
+
+// answer is a value that several goroutines wait for.
+type answer[T any] struct {
+	once  sync.Once
+	value T
+	err   error
+}
+
+// ask returns the answer to a question. Errors of the connection are forgotten, so that it can be asked again, which
+// happens at once if another caller asked and gave up.
+func ask[K comparable, T any](ctx context.Context, x *indexes, all map[K]*answer[T], key K, find func() (T, error)) (T, error) {
+	for {
+		value, err := askOnce(x, all, key, find)
+		if !errors.Is(err, context.Canceled) || ctx.Err() != nil {
+			return value, err
+		}
+	}
+}
+
+func askOnce[K comparable, T any](x *indexes, all map[K]*answer[T], key K, find func() (T, error)) (T, error) {
+	x.mu.Lock()
+
+	a, ok := all[key]
+	if !ok {
+		a = &answer[T]{}
+		all[key] = a
+	}
+
+	x.mu.Unlock()
+
+	a.once.Do(func() {
+		a.value, a.err = find()
+		if k := core.KindOf(a.err); a.err == nil || k == core.NotFound || k == core.Invalid {
+			return
+		}
+
+		x.mu.Lock()
+		defer x.mu.Unlock()
+
+		delete(all, key)
+	})
+
+	return a.value, a.err
+}
+
+// project returns a project from the first index that has it, with its files in all flat ones. Other indexes may have a
+// package of the same name by someone else. It fails with NotFound if no index has it.
+func (x *indexes) project(ctx context.Context, name string) (*project, error) {
+	x.mu.Lock()
+	many := len(x.projects) >= maxProjects && x.projects[name] == nil
+	x.mu.Unlock()
+
+	if many {
+		return nil, core.Errorf(core.TooLarge, "more than %d projects are needed", maxProjects).WithHint("use another version or another server")
+	}
+
+	return ask(ctx, x, x.projects, name, func() (*project, error) {
+		files, err := x.files(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+
+		limit := time.Time{}
+		if x.before != nil {
+			limit = x.before(name)
+		}
+
+		return newProject(name, files, limit), nil
+	})
+}
+
+func (x *indexes) files(ctx context.Context, name string) ([]*file, error) {
+	var all []*file
+
+	found := false
+
+	for _, index := range x.list {
+		if index.Flat {
+			files, err := x.listed(ctx, index, name)
+			if err != nil {
+				return nil, err
+			}
+
+			all = append(all, files...)
+
+			continue
+		}
+
+		if found {
+			continue
+		}
+
+		at := strings.TrimSuffix(index.URL, "/") + "/" + name + "/"
+
+		raw, err := x.get(ctx, fetch.Request{URL: at, Accept: accepted, Header: index.Header})
+		if core.KindOf(err) == core.NotFound {
+			continue
+		}
+
+		if err != nil {
+			return nil, err
+		}
+
+		files, err := parseFiles(name, at, raw)
+		if err != nil {
+			return nil, err
+		}
+
+		all, found = append(all, files...), true
+	}
+
+	if len(all) == 0 && !found {
+		return nil, core.Errorf(core.NotFound, "there is no PyPI package %s", name).WithHint("check the name and the configured package indexes")
+	}
+
+	return all, nil
+}
+
+func (x *indexes) get(ctx context.Context, r fetch.Request) ([]byte, error) {
+	select {
+	case x.turns <- struct{}{}:
+		defer func() { <-x.turns }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+
+	return x.client.Get(ctx, r)
+}
+
+// headerFor returns the credentials for a file, which may be on the same host as its index.
+func headerFor(list []Index, at string) http.Header {
+	u, err := url.Parse(at)
+	if err != nil {
+		return nil
+	}
+
+	for _, index := range list {
+		if home, err := url.Parse(index.URL); err == nil && home.Host == u.Host && home.Scheme == u.Scheme {
+			return index.Header
+		}
+	}
+
+	return nil
+}
+
+// needs returns what a release needs. All of its wheels need the same, so the one that is probably installed is read.
+func (x *indexes) needs(ctx context.Context, p *project, r *release, f *file) (*wheel.Metadata, error) {
+	return ask(ctx, x, x.metadata, r, func() (*wheel.Metadata, error) {
+		raw, err := x.text(ctx, r.described(f))
+		if err != nil {
+			return nil, err
+		}
+
+		m, err := wheel.ParseMetadata(raw)
+		if err == nil && (m.Name != p.name || m.Version.Compare(r.version) != 0) {
+			return nil, core.Errorf(core.Invalid, "%.200s has the metadata of %s %s", f.name, m.Name, m.Version)
+		}
+
+		return m, err
+	})
+}
+
+// text returns the metadata of a wheel. Older indexes only have it in the wheel.
+func (x *indexes) text(ctx context.Context, f *file) ([]byte, error) {
+	header := headerFor(x.list, f.url)
+
+	if f.metadata {
+		raw, err := x.get(ctx, fetch.Request{URL: f.url + ".metadata", Header: header})
+		if err == nil && len(raw) > maxMetadata {
+			return nil, core.Errorf(core.TooLarge, "the metadata of %s has %d bytes; the limit is %d", f.name, len(raw), maxMetadata)
+		}
+
+		if core.KindOf(err) != core.NotFound {
+			return raw, err
+		}
+	}
+
+	if x.inside != nil {
+		return x.inside(ctx, f)
+	}
+
+	a, err := download(ctx, x.client, x.list, f)
+	if err != nil {
+		return nil, err
+	}
+	defer a.Close()
+
+	return wheel.ReadMetadata(a, a.Size)
+}
+
+// best returns the release that a requirement gets if no other one needs the same project, and its wheel, or nil.
+func (p *project) best(r pep508.Requirement, t *target) (*release, *file) {
+	for i, in := range p.in(r.Range) {
+		if !in {
+			continue
+		}
+
+		if f, err := t.wheel(p, p.releases[i], false); err == nil {
+			return p.releases[i], f
+		}
+	}
+
+	return nil, nil
+}
+
+// early has the requests that were sent ahead of need.
+type early struct {
+	seen    sync.Map // requirements by name, extras, and whether this machine needs them
+	running sync.WaitGroup
+	chosen  func(*file) // called for wheels that are probably installed; can be nil
+}
+
+// ahead requests everything that a requirement probably needs, so that the search rarely waits. Errors are ignored: the
+// search asks again if it needs the answer.
+//
+// here says that this machine needs it, for which the first target stands.
+func (x *indexes) ahead(ctx context.Context, r pep508.Requirement, here bool, targets []*target, sent *early) {
+	if _, known := sent.seen.LoadOrStore(fmt.Sprint(r.Name, r.Extras, here), true); known || r.URL != "" {
+		return
+	}
+
+	sent.running.Go(func() {
+		p, err := x.project(ctx, r.Name)
+		if err != nil {
+			return
+		}
+
+		asked := map[*release]bool{}
+
+		for i, t := range targets {
+			found, f := p.best(r, t)
+			if found == nil || asked[found] {
+				continue
+			}
+
+			if i == 0 && here && sent.chosen != nil {
+				sent.chosen(f)
+			}
+
+			asked[found] = true
+
+			if found.described(f).source != nil {
+				continue // nothing is built ahead of need
+			}
+
+			sent.running.Go(func() {
+				m, err := x.needs(ctx, p, found, targets[0].likely(p, found, f))
+				if err != nil {
+					return
+				}
+
+				for _, next := range m.Requires {
+					if neededBy(next, r.Extras, targets) {
+						x.ahead(ctx, next, here && i == 0 && neededBy(next, r.Extras, targets[:1]), targets, sent)
+					}
+				}
+			})
+		}
+	})
+}
+
+// neededBy reports whether a requirement applies to one of the targets.
+func neededBy(r pep508.Requirement, extras []string, targets []*target) bool {
+	for _, t := range targets {
+		for _, extra := range append([]string{""}, extras...) {
+			if r.Marker.True(t.python.Markers, extra) {
+				return true
+			}
+		}
+	}
+
+	return false
+}

@@ -1,0 +1,181 @@
+package pypi
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/packages/pypi/wheel"
+	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
+	"github.com/mcphub/mcphub/internal/format/pep508"
+	"golang.org/x/sync/errgroup"
+)
+
+// part is a locked release to install.
+type part struct {
+	name   string
+	locked locked
+	file   *file
+	pack   chan *contentstore.Pack // receives the unpacked wheel, or is closed after an error
+}
+
+// Install adds the locked packages that this interpreter needs to a tree. Archives come from the store if it has them.
+// name is the package for which the others are locked; it keeps its programs if it has no entry points. It fails with
+// Integrity if a file differs from the locked one.
+func (e *Engine) Install(ctx context.Context, name string, packages map[string]json.RawMessage, b *contentstore.Builder) error {
+	t, err := newTarget(e.Python)
+	if err != nil {
+		return err
+	}
+
+	t.builds = e.canBuild()
+
+	parts, err := needed(packages, t)
+	if err != nil {
+		return err
+	}
+
+	var located sync.WaitGroup
+
+	located.Add(len(parts))
+
+	group, ctx := errgroup.WithContext(ctx)
+
+	for _, p := range parts {
+		group.Go(func() error {
+			defer close(p.pack)
+
+			err := e.begin().indexes.locate(ctx, p, t)
+
+			located.Done()
+
+			if err != nil {
+				return err
+			}
+
+			if p.file.source != nil {
+				located.Wait() // for one question about all of them
+
+				if err := e.agree(ctx, sourcesIn(parts)...); err != nil {
+					return err
+				}
+			}
+
+			pack, err := e.unpacked(ctx, p.file)
+			if err == nil {
+				p.pack <- pack
+			}
+
+			return err
+		})
+	}
+
+	// Files that several packages have come from the last one by name, whatever is downloaded first.
+	group.Go(func() error {
+		for _, p := range parts {
+			pack := <-p.pack
+			if pack == nil {
+				return nil // another goroutine returns the error
+			}
+
+			if err := wheel.Place(pack, b, p.name == pep508.Normalize(name)); err != nil {
+				return about(p.file, err)
+			}
+		}
+
+		return nil
+	})
+
+	return group.Wait()
+}
+
+// needed returns the packages whose marker is true, sorted by name.
+func needed(packages map[string]json.RawMessage, t *target) ([]*part, error) {
+	var out []*part
+
+	for _, key := range slices.Sorted(maps.Keys(packages)) {
+		p := &part{pack: make(chan *contentstore.Pack, 1)}
+		if err := json.Unmarshal(packages[key], &p.locked); err != nil {
+			return nil, core.Errorf(core.Invalid, "invalid locked package %.80q: %v", key, err)
+		}
+
+		name, _, _ := strings.Cut(key, " ")
+		p.name = pep508.Normalize(name)
+
+		if p.locked.Marker != "" {
+			m, err := pep508.ParseMarker(p.locked.Marker)
+			if err != nil {
+				return nil, err
+			}
+
+			if !m.True(t.python.Markers, "") {
+				continue
+			}
+		}
+
+		if slices.ContainsFunc(out, func(other *part) bool { return other.name == p.name }) {
+			return nil, core.Errorf(core.Invalid, "the lockfile has two versions of %s for %s", p.name, t).WithHint("lock it again")
+		}
+
+		out = append(out, p)
+	}
+
+	return out, nil
+}
+
+// sourcesIn returns the source distributions that will be built.
+func sourcesIn(parts []*part) []*file {
+	var out []*file
+
+	for _, p := range parts {
+		if p.file != nil && p.file.source != nil {
+			out = append(out, p.file)
+		}
+	}
+
+	return out
+}
+
+// locate finds the file of a locked package that fits the interpreter.
+func (x *indexes) locate(ctx context.Context, p *part, t *target) error {
+	what := p.name + " " + p.locked.Version
+
+	v, err := pep508.ParseVersion(p.locked.Version)
+	if err != nil {
+		return err
+	}
+
+	project, err := x.project(ctx, p.name)
+	if err != nil {
+		return err
+	}
+
+	i := slices.IndexFunc(project.releases, func(r *release) bool { return r.version.Compare(v) == 0 })
+	if i < 0 {
+		return core.Errorf(core.NotFound, "the package index does not have %s any more", what).WithHint("update the package, or use the index for which it was locked")
+	}
+
+	// Files that were added later do not count.
+	known := &release{version: project.releases[i].version}
+	for _, f := range project.releases[i].wheels {
+		if slices.Contains(p.locked.Hashes, "sha256:"+f.sha256) {
+			known.wheels = append(known.wheels, f)
+		}
+	}
+
+	if f := project.releases[i].source; f != nil && slices.Contains(p.locked.Hashes, "sha256:"+f.sha256) {
+		known.source = f
+	}
+
+	if known.first() == nil && project.releases[i].first() != nil {
+		return core.Errorf(core.Integrity, "the package index has other files of %s than the lockfile", what).WithHint("do not install it; contact the publisher")
+	}
+
+	p.file, err = t.wheel(project, known, true)
+
+	return err
+}

@@ -1,0 +1,237 @@
+package pypi
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/engine/packages/pypi/wheel"
+)
+
+// need says whether an interpreter needs a release.
+type need byte
+
+const (
+	unknown need = iota // no solution for it, so it does not matter
+	no
+	yes
+)
+
+// column is a version of Python.
+type column struct{ minor, patch int }
+
+// marker returns the condition under which a release is needed, or "" for always. For each system, it looks at the
+// versions of Python in their order and describes the ranges that need the release. Systems with the same ranges share a
+// condition.
+func (g *grid) marker(name string, r *release) string {
+	var (
+		systems []wheel.System
+		columns []column
+	)
+
+	for _, c := range g.cells {
+		if !slices.Contains(systems, c.system) {
+			systems = append(systems, c.system)
+		}
+
+		if at := (column{c.minor, c.patch}); !slices.Contains(columns, at) {
+			columns = append(columns, at)
+		}
+	}
+
+	slices.SortFunc(columns, func(a, b column) int { return cmp.Or(cmp.Compare(a.minor, b.minor), cmp.Compare(a.patch, b.patch)) })
+	slices.SortFunc(systems, func(a, b wheel.System) int { return cmp.Or(cmp.Compare(a.OS, b.OS), cmp.Compare(a.Machine, b.Machine)) })
+
+	rows := make([][]need, len(systems))
+	for i, s := range systems {
+		rows[i] = make([]need, len(columns))
+
+		for _, c := range g.cells {
+			if c.system != s {
+				continue
+			}
+
+			at := slices.Index(columns, column{c.minor, c.patch})
+			rows[i][at] = no
+
+			if c.found[name].release == r {
+				rows[i][at] = yes
+			}
+		}
+	}
+
+	for i := range rows {
+		borrow(rows, i)
+	}
+
+	var order []string // each pattern once
+
+	patterns := make([]string, len(systems))
+
+	for i, row := range rows {
+		fill(row, columns)
+
+		if patterns[i] = string(asBytes(row)); !slices.Contains(order, patterns[i]) {
+			order = append(order, patterns[i])
+		}
+	}
+
+	var parts []string
+
+	for _, pattern := range order {
+		if !strings.Contains(pattern, string(rune(yes))) {
+			continue
+		}
+
+		parts = append(parts, join(" and ", pythons([]byte(pattern), columns), where(systems, patterns, pattern)))
+	}
+
+	return join(" or ", parts...)
+}
+
+func asBytes(row []need) []byte {
+	out := make([]byte, len(row))
+	for i, n := range row {
+		out[i] = byte(n)
+	}
+
+	return out
+}
+
+// borrow gives versions of Python without a solution the value of another system that agrees otherwise, so that both
+// share a condition.
+func borrow(rows [][]need, i int) {
+	for _, other := range rows {
+		agrees := true
+		for at, n := range rows[i] {
+			agrees = agrees && (n == unknown || other[at] == unknown || n == other[at])
+		}
+
+		if !agrees {
+			continue
+		}
+
+		for at, n := range rows[i] {
+			if n == unknown {
+				rows[i][at] = other[at]
+			}
+		}
+	}
+}
+
+// fill gives the remaining versions of Python the value of a neighbor, of the same minor version if possible.
+func fill(row []need, columns []column) {
+	copyFrom := func(near func(a, b column) bool) {
+		for range row {
+			for i := range row {
+				switch {
+				case row[i] != unknown:
+				case i+1 < len(row) && row[i+1] != unknown && near(columns[i], columns[i+1]):
+					row[i] = row[i+1]
+				case i > 0 && row[i-1] != unknown && near(columns[i], columns[i-1]):
+					row[i] = row[i-1]
+				}
+			}
+		}
+	}
+
+	copyFrom(func(a, b column) bool { return a.minor == b.minor })
+	copyFrom(func(column, column) bool { return true })
+}
+
+// pythons describes the ranges of Python versions with the value yes, or returns "" for all.
+func pythons(row []byte, columns []column) string {
+	var ranges []string
+
+	for i := 0; i < len(row); i++ {
+		if need(row[i]) != yes {
+			continue
+		}
+
+		var ends []string
+		if i > 0 {
+			ends = append(ends, fmt.Sprintf("python_full_version >= '%s'", border(columns, i)))
+		}
+
+		for i < len(row) && need(row[i]) == yes {
+			i++
+		}
+
+		if i < len(row) {
+			ends = append(ends, fmt.Sprintf("python_full_version < '%s'", border(columns, i)))
+		}
+
+		ranges = append(ranges, strings.Join(ends, " and "))
+	}
+
+	return join(" or ", ranges...)
+}
+
+// border returns the first version of Python that belongs to a column instead of the one before.
+func border(columns []column, i int) string {
+	if before := columns[i-1]; before.minor == columns[i].minor {
+		return fmt.Sprintf("3.%d.%d", before.minor, before.patch+1)
+	}
+
+	return fmt.Sprintf("3.%d", columns[i].minor)
+}
+
+// where describes the systems with a pattern, or returns "" for all.
+func where(systems []wheel.System, patterns []string, pattern string) string {
+	var with, without, parts []string
+
+	mixed := false
+
+	for i := 0; i < len(systems); {
+		os := systems[i].OS
+
+		var machines []string
+
+		all := true
+
+		for ; i < len(systems) && systems[i].OS == os; i++ {
+			if patterns[i] == pattern || need(patterns[i][0]) == unknown {
+				machines = append(machines, fmt.Sprintf("platform_machine == '%s'", systems[i].Machine))
+			} else {
+				all = false
+			}
+		}
+
+		is := fmt.Sprintf("sys_platform == '%s'", os)
+
+		switch {
+		case len(machines) == 0:
+			without = append(without, os)
+		case all:
+			with = append(with, os)
+			parts = append(parts, is)
+		default:
+			mixed = true
+
+			parts = append(parts, join(" and ", is, join(" or ", machines...)))
+		}
+	}
+
+	switch {
+	case !mixed && len(without) == 0:
+		return ""
+	case !mixed && len(without) == 1 && len(with) > 1:
+		return fmt.Sprintf("sys_platform != '%s'", without[0])
+	}
+
+	return join(" or ", parts...)
+}
+
+// join joins conditions, without the empty ones, which are always true. Those with "or" get parentheses between "and".
+func join(word string, parts ...string) string {
+	parts = slices.DeleteFunc(slices.Clone(parts), func(part string) bool { return part == "" })
+
+	for i, part := range parts {
+		if word == " and " && len(parts) > 1 && strings.Contains(part, " or ") {
+			parts[i] = "(" + part + ")"
+		}
+	}
+
+	return strings.Join(parts, word)
+}

@@ -1,0 +1,259 @@
+package pypi
+
+import (
+	"archive/tar"
+	"archive/zip"
+	"bytes"
+	"compress/bzip2"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/klauspost/compress/gzip"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/packages/build"
+	"github.com/mcphub/mcphub/internal/engine/packages/fetch"
+	"github.com/mcphub/mcphub/internal/engine/packages/pypi/wheel"
+	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
+	"github.com/mcphub/mcphub/internal/format/pep508"
+	"github.com/pelletier/go-toml/v2"
+)
+
+const (
+	maxSource = 16 << 30 // bytes of the unpacked files that are read to find the description
+	archived  = "source" // name of the archive in the store
+)
+
+// addSource remembers a source distribution of a release, preferably one in the format of PEP 625.
+func (r *release) addSource(name string, f *file) {
+	if r.source != nil && !strings.HasSuffix(f.name, ".tar.gz") {
+		return
+	}
+
+	f.source = &build.Package{Type: "pypi", Name: name, Version: r.version.String(), Digest: "sha256:" + f.sha256}
+	r.source = f
+}
+
+// first returns a file of a release, preferably a wheel.
+func (r *release) first() *file {
+	if len(r.wheels) > 0 {
+		return r.wheels[0]
+	}
+
+	return r.source
+}
+
+// described returns the file with the metadata of a release: that of any wheel is ready, while a source distribution may
+// have to be built.
+func (r *release) described(f *file) *file {
+	if f.source == nil || len(r.wheels) == 0 {
+		return f
+	}
+
+	i := slices.IndexFunc(r.wheels, func(w *file) bool { return w.metadata })
+
+	return r.wheels[max(i, 0)]
+}
+
+// unpack adds the files of a wheel to the store, or a source distribution as a whole.
+func (f *file) unpack(a *fetch.Archive, to *contentstore.Packer) error {
+	if f.source != nil {
+		return to.File(archived, false, a.Reader())
+	}
+
+	return wheel.Unpack(a, a.Size, to)
+}
+
+// pyproject is the file pyproject.toml.
+type pyproject struct {
+	Build struct {
+		Requires []string `toml:"requires"`
+		Backend  string   `toml:"build-backend"`
+		Path     []string `toml:"backend-path"`
+	} `toml:"build-system"`
+	Project *struct {
+		Name         string              `toml:"name"`
+		Version      string              `toml:"version"`
+		Python       string              `toml:"requires-python"`
+		Dependencies []string            `toml:"dependencies"`
+		Optional     map[string][]string `toml:"optional-dependencies"`
+		Dynamic      []string            `toml:"dynamic"`
+	} `toml:"project"`
+}
+
+// description is what a source distribution says about itself.
+type description struct {
+	metadata []byte // PKG-INFO
+	project  pyproject
+}
+
+// describe reads the description of a source distribution.
+func (e *Engine) describe(ctx context.Context, f *file) (*description, []byte, error) {
+	pack, err := e.get(ctx, f)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	raw, err := pack.Read(archived)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	files, err := readSource(f.name, raw)
+	if err != nil {
+		return nil, nil, about(f, err)
+	}
+
+	d := &description{metadata: files["PKG-INFO"]}
+	if err := toml.Unmarshal(files["pyproject.toml"], &d.project); err != nil {
+		return nil, nil, core.Errorf(core.Invalid, "%s has an invalid pyproject.toml: %v", f.name, err)
+	}
+
+	return d, raw, nil
+}
+
+// readSource returns PKG-INFO and pyproject.toml, which are in the only directory of a source distribution.
+func readSource(name string, raw []byte) (map[string][]byte, error) {
+	out := map[string][]byte{}
+
+	take := func(at string, r io.Reader) error {
+		dir, file := path.Split(path.Clean(at))
+		if strings.Count(dir, "/") != 1 || file != "PKG-INFO" && file != "pyproject.toml" {
+			return nil
+		}
+
+		text, err := io.ReadAll(io.LimitReader(r, maxMetadata+1))
+		if err == nil && len(text) > maxMetadata {
+			err = core.Errorf(core.TooLarge, "%s has more than %d bytes", file, maxMetadata)
+		}
+
+		out[file] = text
+
+		return err
+	}
+
+	broken := func(err error) error {
+		if core.KindOf(err) != "" {
+			return err
+		}
+
+		return core.Errorf(core.Invalid, "cannot read the source distribution: %v", err).WithCause(err)
+	}
+
+	if strings.HasSuffix(name, ".zip") {
+		z, err := zip.NewReader(bytes.NewReader(raw), int64(len(raw)))
+		if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
+			return nil, broken(err)
+		}
+
+		for _, f := range z.File {
+			r, err := f.Open()
+			if err == nil {
+				err = errors.Join(take(f.Name, r), r.Close())
+			}
+
+			if err != nil {
+				return nil, broken(err)
+			}
+		}
+
+		return out, nil
+	}
+
+	var unzipped io.Reader = bzip2.NewReader(bytes.NewReader(raw))
+
+	if !strings.HasSuffix(name, ".bz2") {
+		var err error
+		if unzipped, err = gzip.NewReader(bytes.NewReader(raw)); err != nil {
+			return nil, broken(err)
+		}
+	}
+
+	files := tar.NewReader(io.LimitReader(unzipped, maxSource))
+	for len(out) < 2 {
+		head, err := files.Next()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+
+		if err == nil && head.Typeflag == tar.TypeReg {
+			err = take(head.Name, files)
+		}
+
+		if err != nil {
+			return nil, broken(err)
+		}
+	}
+
+	return out, nil
+}
+
+// fixed are the fields of the metadata that matter.
+var fixed = []string{"name", "version", "requires-python", "requires-dist", "provides-extra"}
+
+// static returns the metadata if every wheel that is built from the source has the same, or nil. Since version 2.2,
+// PKG-INFO lists the fields that a build can change. In pyproject.toml, "dynamic" does.
+func (d *description) static() []byte {
+	dynamic, newer := false, false
+
+	err := wheel.Header(d.metadata, func(name, value string) error {
+		switch name {
+		case "metadata-version":
+			v, err := pep508.ParseVersion(value)
+			least, _ := pep508.ParseVersion("2.2") // is valid
+			newer = err == nil && v.Compare(least) >= 0
+		case "dynamic":
+			dynamic = dynamic || slices.Contains(fixed, strings.ToLower(value))
+		}
+
+		return nil
+	})
+	if err == nil && newer && !dynamic {
+		return d.metadata
+	}
+
+	p := d.project.Project
+	if p == nil || p.Version == "" || slices.ContainsFunc(p.Dynamic, func(name string) bool {
+		return slices.Contains([]string{"version", "requires-python", "dependencies", "optional-dependencies"}, name)
+	}) {
+		return nil
+	}
+
+	var b strings.Builder
+	fmt.Fprintf(&b, "Metadata-Version: 2.1\nName: %s\nVersion: %s\n", oneLine(p.Name), oneLine(p.Version))
+
+	if p.Python != "" {
+		fmt.Fprintf(&b, "Requires-Python: %s\n", oneLine(p.Python))
+	}
+
+	for _, need := range p.Dependencies {
+		fmt.Fprintf(&b, "Requires-Dist: %s\n", oneLine(need))
+	}
+
+	for _, extra := range slices.Sorted(maps.Keys(p.Optional)) {
+		fmt.Fprintf(&b, "Provides-Extra: %s\n", oneLine(extra))
+
+		for _, need := range p.Optional[extra] {
+			fmt.Fprintf(&b, "Requires-Dist: %s\n", withExtra(oneLine(need), pep508.Normalize(extra)))
+		}
+	}
+
+	return []byte(b.String())
+}
+
+func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
+
+// withExtra adds the condition that an extra was requested.
+func withExtra(need, extra string) string {
+	what, marker, conditional := strings.Cut(need, ";")
+	if !conditional {
+		return fmt.Sprintf(`%s ; extra == "%s"`, need, extra)
+	}
+
+	return fmt.Sprintf(`%s ; (%s) and extra == "%s"`, what, marker, extra)
+}

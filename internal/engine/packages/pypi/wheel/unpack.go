@@ -1,0 +1,301 @@
+package wheel
+
+import (
+	"archive/zip"
+	"bytes"
+	"crypto/sha512"
+	"encoding/base64"
+	"encoding/hex"
+	"errors"
+	"hash"
+	"hash/crc32"
+	"io"
+	"io/fs"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"sync"
+
+	"github.com/klauspost/compress/flate"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/packages/inflate"
+	"golang.org/x/sync/errgroup"
+)
+
+// Files receives the files of a wheel, such as a contentstore.Packer.
+type Files interface {
+	// Sum stores a file and returns its SHA-256 in hex.
+	Sum(path string, exec bool, r io.Reader) (string, error)
+}
+
+// Limits of a wheel. The largest ones on PyPI, with libraries for graphics cards, have about 4 GiB.
+const (
+	maxFiles    = 200_000
+	maxUnpacked = 16 << 30 // bytes
+	maxRatio    = 200      // of a large wheel to its archive
+	largeWheel  = 256 << 20
+	maxText     = 64 << 20 // bytes of a file about the wheel
+)
+
+// Unpack reads the files of a wheel with size bytes and compares each with the list of files (RECORD), as the wheel
+// specification requires. It fails with Integrity for a difference, and with Invalid for links and for paths that lead
+// out of the package. RECORD becomes the list of the installed files, see Place.
+func Unpack(r io.ReaderAt, size int64, to Files) error {
+	z, err := zip.NewReader(r, size)
+	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
+		return core.Errorf(core.Malformed, "cannot read the wheel: %v", err).WithCause(err)
+	}
+
+	z.RegisterDecompressor(zip.Deflate, flate.NewReader) // twice as fast as that of the standard library
+
+	files, err := regular(z, size)
+	if err != nil {
+		return err
+	}
+
+	names := make([]string, len(files))
+	for i, f := range files {
+		names[i] = f.Name
+	}
+
+	info, err := infoOf(names)
+	if err != nil {
+		return err
+	}
+
+	about, err := text(z, info+"/WHEEL")
+	if err != nil {
+		return err
+	}
+
+	if err := checkFormat(about); err != nil {
+		return err
+	}
+
+	list, err := text(z, info+"/RECORD")
+	if err != nil {
+		return err
+	}
+
+	entries, err := ParseRecord(list)
+	if err != nil {
+		return err
+	}
+
+	hashes, l := hashesOf(entries), newLayout(info, false)
+
+	group := &errgroup.Group{}
+	group.SetLimit(runtime.GOMAXPROCS(0)) // a single large wheel often keeps everything else waiting
+
+	for _, f := range files {
+		if f.Name == info+"/RECORD" {
+			if err := l.writeRecord(entries, f.Mode()&0o111 != 0, to); err != nil {
+				return errors.Join(err, group.Wait())
+			}
+
+			continue
+		}
+
+		want, listed := hashes[f.Name]
+		delete(hashes, f.Name)
+
+		if signature := f.Name == info+"/RECORD.jws" || f.Name == info+"/RECORD.p7s"; !signature && (!listed || want == "") {
+			_ = group.Wait()
+			return core.Errorf(core.Integrity, "the wheel has the file %.200s, which its list of files does not have", f.Name)
+		}
+
+		// Archives from Windows do not say which files are programs.
+		exec := f.Mode()&0o111 != 0 || strings.HasPrefix(f.Name, l.data+"scripts/")
+
+		group.Go(func() error { return unpack(r, f, exec, want, to) })
+	}
+
+	if err := group.Wait(); err != nil {
+		return err
+	}
+
+	delete(hashes, info+"/RECORD")
+
+	for name := range hashes {
+		return core.Errorf(core.Integrity, "the wheel has no file %.200s, which its list of files has", name)
+	}
+
+	return nil
+}
+
+// regular returns the files of an archive without its directories.
+func regular(z *zip.Reader, size int64) ([]*zip.File, error) {
+	var (
+		out []*zip.File
+		sum uint64
+	)
+
+	for _, f := range z.File {
+		if strings.HasSuffix(f.Name, "/") {
+			continue
+		}
+
+		if !filepath.IsLocal(f.Name) || strings.ContainsAny(f.Name, "\\:\x00") {
+			return nil, core.Errorf(core.Invalid, "the wheel has the file %.200q, which is not a path inside of a package", f.Name)
+		}
+
+		if f.Mode()&fs.ModeType != 0 {
+			return nil, core.Errorf(core.Invalid, "%.200s in the wheel is a link or a device; packages can only have files", f.Name)
+		}
+
+		if sum += f.UncompressedSize64; f.UncompressedSize64 > maxUnpacked || sum > maxUnpacked || sum > largeWheel && sum > uint64(size)*maxRatio {
+			return nil, core.Errorf(core.TooLarge, "the files of the wheel have more than %d bytes, which %d bytes cannot contain", sum, size).WithHint("do not install it; contact its publisher")
+		}
+
+		out = append(out, f)
+	}
+
+	if len(out) > maxFiles {
+		return nil, core.Errorf(core.TooLarge, "the wheel has %d files; the limit is %d", len(out), maxFiles)
+	}
+
+	return out, nil
+}
+
+// infoOf returns the directory with the metadata, such as "mcp-2.4.0.dist-info".
+func infoOf(names []string) (string, error) {
+	found := ""
+
+	for _, name := range names {
+		dir, ok := strings.CutSuffix(name, ".dist-info/WHEEL")
+		if !ok || strings.Contains(dir, "/") {
+			continue
+		}
+
+		if found != "" {
+			return "", core.Errorf(core.Invalid, "the wheel has two packages, %.80s and %.80s", found, dir)
+		}
+
+		found = dir
+	}
+
+	if found == "" {
+		return "", core.Errorf(core.Invalid, "the wheel has no directory with metadata (.dist-info)")
+	}
+
+	return found + ".dist-info", nil
+}
+
+// text returns the content of a file about the wheel.
+func text(z *zip.Reader, name string) ([]byte, error) {
+	f, err := z.Open(name)
+	if err != nil {
+		return nil, core.Errorf(core.Invalid, "the wheel has no file %.200s", name)
+	}
+	defer f.Close()
+
+	raw, err := io.ReadAll(io.LimitReader(f, maxText))
+	if err != nil {
+		return nil, core.Errorf(core.Malformed, "cannot read %.200s in the wheel: %v", name, err)
+	}
+
+	return raw, nil
+}
+
+// hashesOf returns the hashes of all files by path.
+func hashesOf(entries []Entry) map[string]string {
+	out := make(map[string]string, len(entries))
+	for _, e := range entries {
+		if !strings.HasSuffix(e.Path, "/") {
+			out[e.Path] = e.Hash
+		}
+	}
+
+	return out
+}
+
+// unpack passes on a file and compares its digest.
+func unpack(archive io.ReaderAt, f *zip.File, exec bool, want string, to Files) error {
+	algorithm, sum, _ := strings.Cut(want, "=")
+
+	var h hash.Hash // nil for SHA-256, which the store computes anyway
+
+	switch algorithm {
+	case "", "sha256":
+	case "sha384":
+		h = sha512.New384()
+	case "sha512":
+		h = sha512.New()
+	default:
+		return core.Errorf(core.Invalid, "%.200s in the wheel has a digest of the type %.20q, which is not secure", f.Name, algorithm)
+	}
+
+	stored, err := pass(archive, f, exec, h, to)
+	if err != nil || algorithm == "" {
+		return err
+	}
+
+	raw, _ := hex.DecodeString(stored) // an invalid one differs below
+	if h != nil {
+		raw = h.Sum(nil)
+	}
+
+	if got := base64.RawURLEncoding.EncodeToString(raw); got != strings.TrimRight(sum, "=") {
+		return core.Errorf(core.Integrity, "%.200s in the wheel has the digest %s, but its list of files has %.80s", f.Name, got, sum)
+	}
+
+	return nil
+}
+
+// pass decompresses a file and passes it on, at once if it fits into memory. It adds the content to h, which may be nil.
+func pass(archive io.ReaderAt, f *zip.File, exec bool, h hash.Hash, to Files) (sum string, err error) {
+	space := spaces.Get().(*space)
+	defer spaces.Put(space)
+
+	if text, ok := space.content(archive, f); ok {
+		if h != nil {
+			h.Write(text)
+		}
+
+		return to.Sum(f.Name, exec, bytes.NewBuffer(text))
+	}
+
+	body, err := f.Open()
+	if err != nil {
+		return "", core.Errorf(core.Malformed, "cannot read %.200s in the wheel: %v", f.Name, err)
+	}
+	defer body.Close()
+
+	if h == nil {
+		return to.Sum(f.Name, exec, body)
+	}
+
+	return to.Sum(f.Name, exec, io.TeeReader(body, h))
+}
+
+// space is memory that is used again.
+type space struct{ in, out []byte }
+
+var spaces = sync.Pool{New: func() any { return new(space) }}
+
+// maxInMemory is the size in bytes up to which files are decompressed at once, which takes half the time.
+const maxInMemory = 64 << 20
+
+// content returns a decompressed file, or false if it is large, or invalid: the reader explains that.
+func (s *space) content(archive io.ReaderAt, f *zip.File) ([]byte, bool) {
+	if f.Method != zip.Deflate || f.UncompressedSize64 > min(maxInMemory, f.CompressedSize64*inflate.MaxRatio) || f.CompressedSize64 > maxInMemory {
+		return nil, false
+	}
+
+	at, err := f.DataOffset()
+	if err != nil {
+		return nil, false
+	}
+
+	s.in = inflate.Grow(s.in, int(f.CompressedSize64))
+	if _, err := archive.ReadAt(s.in, at); err != nil {
+		return nil, false
+	}
+
+	s.out = inflate.Grow(s.out, int(f.UncompressedSize64))
+	if n, err := inflate.Inflate(s.out, s.in); err != nil || n != len(s.in) || crc32.ChecksumIEEE(s.out) != f.CRC32 {
+		return nil, false
+	}
+
+	return s.out, true
+}

@@ -1,0 +1,82 @@
+package packages
+
+import (
+	"context"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/modelcontextprotocol/registry/pkg/model"
+)
+
+// avoids returns Avoid for one type of package, or nil.
+func (pm *Manager) avoids(kind string) func(name, version string) bool {
+	if pm.Avoid == nil {
+		return nil
+	}
+
+	return func(name, version string) bool { return pm.Avoid(kind, name, version) }
+}
+
+// Relock locks the dependencies of a server's packages again where Avoid names some, and keeps the result if it has fewer of
+// them. Bundles bring their own lock, which stays.
+func (pm *Manager) Relock(ctx context.Context, e *store.Locked) (changed bool, err error) {
+	e.Artifacts = slices.Clone(e.Artifacts)
+
+	for i := range e.Artifacts {
+		art := &e.Artifacts[i]
+		if art.Tree == nil || art.Type == model.RegistryTypeMCPB {
+			continue
+		}
+
+		old, err := DocumentOf(art)
+		if err != nil {
+			return false, err
+		}
+
+		before := pm.avoided(old)
+		if old.OfBundle() || before == 0 {
+			continue
+		}
+
+		next, err := pm.pin(ctx, Package{Type: old.Type, Name: old.Name, Version: old.Version, Extras: old.Extras, With: old.With, Python: old.Python, Registry: old.Registry})
+		if err != nil {
+			return false, err
+		}
+
+		doc, err := DocumentOf(&next)
+		if err != nil {
+			return false, err
+		}
+
+		if pm.avoided(doc) < before && sameRoot(old, doc) {
+			*art, changed = next, true
+		}
+	}
+
+	return changed, nil
+}
+
+// avoided counts the dependencies that Avoid names.
+func (pm *Manager) avoided(d *Document) (n int) {
+	for _, p := range d.Parts() {
+		if !d.Root(p) && pm.Avoid(d.Type, p.Name, p.Version) {
+			n++
+		}
+	}
+
+	return n
+}
+
+// sameRoot reports whether the package itself still has the locked files. The user agreed to no others.
+func sameRoot(old, next *Document) bool {
+	hashes := func(d *Document) []string {
+		parts := d.Parts()
+		if i := slices.IndexFunc(parts, d.Root); i >= 0 {
+			return parts[i].Hashes
+		}
+
+		return nil
+	}
+
+	return slices.Equal(hashes(old), hashes(next))
+}

@@ -1,0 +1,183 @@
+package packages
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"os"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
+	"github.com/mcphub/mcphub/internal/engine/store/projectlock"
+	"github.com/modelcontextprotocol/registry/pkg/model"
+)
+
+func (pm *Manager) fetchTree(ctx context.Context, h store.Home, art *store.Artifact, doc *Document) error {
+	id, trees := art.Tree.ID(store.Platform), h.Trees()
+
+	unlock, err := projectlock.Wait(ctx, pm.Report, "fetches "+art.Identifier+" "+art.Version, func() (func(), error) { return h.LockTree(id) })
+	if err != nil {
+		return err
+	}
+	defer unlock()
+
+	have, err := trees.Note(id)
+	if core.KindOf(err) == core.Integrity {
+		return err
+	}
+
+	if err == nil && usable(have) { // files are verified when they are used, and never replaced silently
+		return recordFiles(art, trees, id, have)
+	}
+
+	defer pm.progress("downloading " + art.Identifier + " " + art.Version)()
+
+	b, err := trees.NewBuilder()
+	if err != nil {
+		return err
+	}
+
+	note, digest, err := pm.fill(ctx, b, id, art, doc)
+	if err != nil {
+		return errors.Join(err, b.Discard())
+	}
+
+	setFiles(art, note.Platform, digest)
+
+	return nil
+}
+
+// recordFiles adds the digest of a tree that is here already, from another project, to the lockfile entry of this one.
+func recordFiles(art *store.Artifact, trees contentstore.Store, id, note string) error {
+	n := TreeNoteOf(note)
+	if art.Tree.Files[n.Platform] != "" {
+		return nil
+	}
+
+	if n.Digest != "" {
+		setFiles(art, n.Platform, n.Digest)
+		return nil
+	}
+
+	digest, err := trees.Digest(id)
+	if err == nil {
+		setFiles(art, n.Platform, digest)
+	}
+
+	return err
+}
+
+func setFiles(art *store.Artifact, platform, digest string) {
+	if art.Tree.Files == nil {
+		art.Tree.Files = map[string]string{}
+	}
+
+	art.Tree.Files[platform] = digest
+}
+
+// fill completes the tree of a package.
+func (pm *Manager) fill(ctx context.Context, b *contentstore.Builder, id string, art *store.Artifact, doc *Document) (TreeNote, string, error) {
+	note := TreeNote{Type: art.Type, Name: art.Identifier, Version: art.Version, Platform: store.Platform}
+
+	if err := pm.unpack(ctx, b, &note, doc); err != nil {
+		return note, "", err
+	}
+
+	// The digest in the lockfile is that of the machine that created it. Others may use other files of the same packages,
+	// for example on another Linux distribution. All of them were compared with the lockfile.
+	note.Digest = b.Digest()
+	if want := art.Tree.Files[note.Platform]; want != "" && want != note.Digest {
+		note.Platform += "-" + variant(note.Digest)
+	}
+
+	about, err := json.Marshal(note)
+	if err != nil {
+		return note, "", err
+	}
+
+	digest, err := b.Finish(id, string(about))
+
+	return note, digest, err
+}
+
+// variant returns a short name for the files of a package on a machine.
+func variant(digest string) string {
+	sum := sha256.Sum256([]byte(digest))
+	return hex.EncodeToString(sum[:4])
+}
+
+func (pm *Manager) unpack(ctx context.Context, b *contentstore.Builder, note *TreeNote, doc *Document) error {
+	if doc.Type == model.RegistryTypePyPI {
+		p := Package{Name: doc.Name, Version: doc.Version, Registry: doc.Registry, Python: doc.Python}
+		if doc.OfBundle() {
+			p = Package{SupportedPython: doc.SupportedPython}
+		}
+
+		engine, python, err := pm.engineFor(ctx, p)
+		if err != nil {
+			return err
+		}
+
+		note.Platform, note.Python = note.Platform+"-"+python.Tag(), python.Path
+
+		return engine.Install(ctx, p.Name, doc.Packages, b)
+	}
+
+	engine, err := pm.npmEngine(ctx, doc.Registry)
+	if err != nil {
+		return err
+	}
+
+	if !doc.OfBundle() {
+		err = engine.Install(ctx, doc.Name, doc.Packages, b)
+	} else if err = engine.InstallProject(ctx, doc.Needs, doc.Packages, b); err == nil {
+		err = pm.copyBundle(b, doc.Bundle)
+	}
+
+	if err != nil {
+		return err
+	}
+
+	skipped, err := engine.RunScripts(ctx, doc.Packages, b)
+	if len(skipped) > 0 {
+		pm.Report.Notef("%s: skipped the install scripts of %s.\n", doc.Name, core.Some(skipped, 20))
+	}
+
+	return err
+}
+
+// TreeNoteOf returns the note of a tree, or an empty one if it is damaged.
+func TreeNoteOf(note string) TreeNote {
+	var n TreeNote
+
+	_ = json.Unmarshal([]byte(note), &n) // see above
+
+	return n
+}
+
+// TreeNote is stored with a tree.
+type TreeNote struct {
+	Type     string `json:"type"`
+	Name     string `json:"name"`
+	Version  string `json:"version"`
+	Platform string `json:"platform"`
+	Python   string `json:"python,omitempty"` // the interpreter for which it was installed
+	Digest   string `json:"digest,omitempty"` // of its files, so that another project need not read their list; missing in older notes
+}
+
+// usable reports whether a tree can still start, according to its note.
+func usable(note string) bool {
+	var n TreeNote
+	return json.Unmarshal([]byte(note), &n) == nil && n.PythonInstalled()
+}
+
+// PythonInstalled reports whether the interpreter for which the packages were installed, if any, still exists.
+func (n TreeNote) PythonInstalled() bool { return n.Python == "" || isRegular(n.Python) }
+
+func isRegular(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().IsRegular()
+}

@@ -1,0 +1,317 @@
+package recalls
+
+import (
+	"cmp"
+	"errors"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/osv"
+)
+
+// Finding is an advisory or a quarantine that affects a locked server.
+type Finding struct {
+	osv.Record
+	Server  core.Name // as the lockfile names it
+	Locked  *store.Locked
+	Hub     string   // URL of the hub that has the record
+	Package *Package // nil if it is about the server itself
+	Path    []string // the packages that lead to it, and its own name
+	Lost    bool     // the hub no longer lists this recall of a server, but has not lifted it
+}
+
+// Affected returns the version that is affected: that of the package, or else that of the server.
+func (f *Finding) Affected() string {
+	if f.Package != nil {
+		return f.Package.Version
+	}
+
+	return f.Locked.Version
+}
+
+// Page returns the address of a page with details.
+func (f *Finding) Page() string {
+	switch {
+	case f.Package != nil:
+		return "https://osv.dev/vulnerability/" + f.ID
+	case f.Quarantined:
+		return f.Hub + "/servers/" + f.Name + "/versions"
+	}
+
+	return f.Hub + "/security/advisories/" + f.ID
+}
+
+// Auditor compares locked servers with what is kept, without a network. It is not safe for concurrent use.
+type Auditor struct {
+	Home     store.Home
+	Settings *store.Settings
+
+	hubs map[string]*source
+}
+
+// source has the open databases of a hub.
+type source struct {
+	Kept
+	recalls, held, extract, whole *osv.Database // nil if there is none
+
+	err error // about a damaged one
+}
+
+// Close closes the databases. Afterwards, they are opened again when they are needed.
+func (a *Auditor) Close() {
+	for _, s := range a.hubs {
+		for _, db := range []*osv.Database{s.recalls, s.held, s.extract, s.whole} {
+			if db != nil {
+				db.Close()
+			}
+		}
+	}
+
+	a.hubs = nil
+}
+
+func (a *Auditor) source(url string) *source {
+	if s := a.hubs[url]; s != nil {
+		return s
+	}
+
+	s := &source{Kept: Of(a.Home, url)}
+	open := func(name string) *osv.Database {
+		db, err := osv.Open(s.path(name))
+		if err != nil && core.KindOf(err) != core.NotFound {
+			s.err = err
+		}
+
+		return db
+	}
+
+	s.recalls, s.held, s.extract, s.whole = open(recallsFile), open(heldFile), open(extractFile), open(databaseFile)
+
+	if a.hubs == nil {
+		a.hubs = map[string]*source{}
+	}
+
+	a.hubs[url] = s
+
+	return s
+}
+
+// Hubs returns the hubs that have a say about a server: the one in the lockfile, and the one that the settings name for it,
+// which may be a mirror. After them, the default hub has a say about its packages.
+func (a *Auditor) Hubs(id core.Name, e *store.Locked) (ofServer, ofPackages []string) {
+	add := func(urls []string, url string) []string {
+		if url = strings.TrimRight(url, "/"); url == "" || slices.Contains(urls, url) {
+			return urls
+		}
+
+		return append(slices.Clip(urls), url)
+	}
+
+	if name := e.Of(id); !name.Unlisted() {
+		ofServer = add(add(nil, e.Registry), a.Settings.RegistryFor(name))
+	}
+
+	return ofServer, add(ofServer, a.Settings.Registry)
+}
+
+// Asked returns the hubs that may be asked about a server: those that the settings name for it, and others that have answered
+// before. The lockfile of a cloned repository could name any address.
+func (a *Auditor) Asked(id core.Name, e *store.Locked) []string {
+	_, all := a.Hubs(id, e)
+
+	return slices.DeleteFunc(all, func(url string) bool {
+		if url == strings.TrimRight(a.Settings.RegistryFor(e.Of(id)), "/") {
+			return false
+		}
+
+		state := Of(a.Home, url).State()
+
+		return !state.HasList()
+	})
+}
+
+// Result is what is known about a server.
+type Result struct {
+	Findings []Finding // recalls first, then by severity
+	Packages int       // how many were compared
+
+	Listed    bool           // a list of recalls covers the server, or no hub has the server
+	Unchecked map[string]int // by ecosystem, the packages for which there is no complete database
+	Opaque    bool           // it has an image or an archive, whose content is not in the lockfile
+	Unordered []string       // packages that have advisories, and a version that cannot be compared with them
+	AsOf      time.Time      // date of the oldest database that its packages were compared with
+}
+
+// Recalls returns the findings that stop the server.
+func (r *Result) Recalls() []Finding {
+	return slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return !f.Recalls() })
+}
+
+// Check returns what is known about a server. If a file is damaged, it returns an error and what the others say.
+func (a *Auditor) Check(id core.Name, e *store.Locked) (*Result, error) {
+	ofServer, ofPackages := a.Hubs(id, e)
+	r := &Result{Listed: len(ofServer) == 0, Unchecked: map[string]int{}}
+
+	var failed error
+
+	for _, url := range ofServer {
+		s := a.source(url)
+		r.Listed = r.Listed || s.recalls != nil
+
+		for lost, records := range s.aboutServer(e.Of(id), e.Manifest) {
+			for _, record := range osv.Affecting(records, e.Version) {
+				if !slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.ID == record.ID && (f.Recalls() || !record.Recalls()) }) {
+					r.Findings = append(r.Findings, Finding{Record: record, Server: id, Locked: e, Hub: url, Lost: lost == 1})
+				}
+			}
+		}
+	}
+
+	for i := range e.Artifacts {
+		art := &e.Artifacts[i]
+		if r.Opaque = r.Opaque || opaque(art); ecosystems[art.Type] == "" {
+			continue
+		}
+
+		t, ok := treeOf(art)
+		if !ok {
+			failed = core.Errorf(core.Integrity, "the locked packages of %s are damaged", id).WithHint("restore mcpm-lock.json from version control")
+		}
+
+		a.checkTree(r, t, ecosystems[art.Type], ofPackages, Finding{Server: id, Locked: e})
+	}
+
+	for _, url := range ofPackages {
+		failed = cmp.Or(failed, a.source(url).err)
+	}
+
+	slices.SortStableFunc(r.Findings, func(a, b Finding) int { return urgency(&b) - urgency(&a) })
+
+	return r, failed
+}
+
+// opaque reports whether an artifact has packages that the lockfile does not list.
+func opaque(art *store.Artifact) bool {
+	if ecosystems[art.Type] != "" {
+		return art.Tree == nil
+	}
+
+	return art.Type != "bundle" && art.Type != core.RemotePackage
+}
+
+func urgency(f *Finding) int {
+	if f.Recalls() {
+		return core.Critical.Rank() + 1
+	}
+
+	return f.Risk().Rank()
+}
+
+func (a *Auditor) checkTree(r *Result, t *tree, ecosystem string, hubs []string, about Finding) {
+	r.Packages += len(t.packages)
+
+	if date := a.dateOf(hubs, ecosystem); date.IsZero() {
+		r.Unchecked[ecosystem] += len(t.packages)
+	} else if r.AsOf.IsZero() || date.Before(r.AsOf) {
+		r.AsOf = date
+	}
+
+	seen := map[[3]string]bool{}
+
+	for i := range t.packages {
+		p := &t.packages[i]
+
+		records := a.About(hubs, p.Ecosystem, p.Name)
+
+		if len(records) > 0 {
+			if _, valid := osv.Compare(p.Ecosystem, p.Version, p.Version); !valid {
+				r.Unordered = append(r.Unordered, osv.Label(p.Ecosystem, p.Name, p.Version))
+			}
+		}
+
+		for _, record := range osv.Affecting(records, p.Version) {
+			if key := [3]string{p.Name, p.Version, record.ID}; !seen[key] {
+				seen[key], about.Record, about.Package, about.Path = true, record, p, t.pathTo(p)
+				r.Findings = append(r.Findings, about)
+			}
+		}
+	}
+}
+
+// dateOf returns until when the most current whole database knows an ecosystem, or zero.
+func (a *Auditor) dateOf(hubs []string, ecosystem string) (date time.Time) {
+	for _, url := range hubs {
+		if whole := a.source(url).whole; whole != nil && whole.DateOf(ecosystem).After(date) {
+			date = whole.DateOf(ecosystem)
+		}
+	}
+
+	return date
+}
+
+// About returns the records of some hubs about a package.
+func (a *Auditor) About(hubs []string, ecosystem, name string) (out []osv.Record) {
+	for _, url := range hubs {
+		s := a.source(url)
+
+		for _, db := range [...]*osv.Database{s.recalls, s.extract, s.whole} {
+			out = append(out, s.lookup(db, ecosystem, name)...)
+		}
+
+		out = append(out, s.inForce(s.lookup(s.held, ecosystem, name), "")...)
+	}
+
+	return out
+}
+
+// AboutServer returns the records about all versions of a locked server. Of a private one, only those that affect the locked
+// version are known.
+func (a *Auditor) AboutServer(id core.Name, e *store.Locked) (out []osv.Record) {
+	hubs, _ := a.Hubs(id, e)
+	for _, url := range hubs {
+		both := a.source(url).aboutServer(e.Of(id), e.Manifest)
+		out = append(append(out, both[0]...), osv.Affecting(both[1], e.Version)...)
+	}
+
+	return out
+}
+
+// aboutServer returns the records in the current list, and the held recalls.
+func (s *source) aboutServer(name core.Name, manifestDigest string) [2][]osv.Record {
+	return [...][]osv.Record{s.serverIn(s.recalls, name, manifestDigest), s.inForce(s.serverIn(s.held, name, manifestDigest), manifestDigest)}
+}
+
+func (s *source) serverIn(db *osv.Database, name core.Name, manifestDigest string) []osv.Record {
+	out := s.lookup(db, osv.MCP, name.String())
+
+	for _, sealed := range s.lookup(db, osv.Sealed, osv.SealedName(manifestDigest)) {
+		if r, ok := osv.Unseal(manifestDigest, sealed); ok {
+			out = append(out, r)
+		}
+	}
+
+	return out
+}
+
+func (s *source) lookup(db *osv.Database, ecosystem, name string) []osv.Record {
+	if db == nil {
+		return nil
+	}
+
+	records, err := db.Lookup(ecosystem, name)
+	if err != nil && s.err == nil {
+		s.err = err
+	}
+
+	return records
+}
+
+// Any reports whether this machine has anything from any hub.
+func Any(h store.Home) bool {
+	_, err := os.Stat(Dir(h))
+	return !errors.Is(err, os.ErrNotExist)
+}

@@ -1,0 +1,103 @@
+package recalls
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/osv"
+)
+
+// maxHeld limits the recalls of packages that are held. Every list drops some to make room, and mcpm audit still finds them.
+const maxHeld = 20_000
+
+// hold keeps the recalls of the current list that the next one lacks, and the records that lift them. A hub that was restored from
+// a backup has forgotten both, and forgetting is no decision.
+func (k Kept) hold(s State, next *osv.RecallList, keys string) error {
+	if origin, _, _ := strings.Cut(keys, " "); keys != s.Keys && strings.HasPrefix(s.Keys, origin+" ") { // a stolen key could have signed them
+		if err := os.Remove(k.path(heldFile)); err != nil && !errors.Is(err, os.ErrNotExist) {
+			return writeError(err)
+		}
+
+		return nil
+	}
+
+	if !s.List.Lifts || !next.Lifts { // older hubs lift a recall by leaving it out
+		return nil
+	}
+
+	seen := map[string]bool{}
+	for i := range next.Records {
+		seen[identity(&next.Records[i])] = true
+	}
+
+	var servers, packages []osv.Record
+
+	for _, name := range []string{recallsFile, heldFile} { // the newest first
+		db, err := osv.Open(k.path(name))
+		if err != nil { // a damaged file must not keep the new list out
+			continue
+		}
+
+		_ = db.Each(func(r *osv.Record) error {
+			switch id := identity(r); {
+			case seen[id]:
+			case r.Ecosystem == osv.Sealed || r.Ecosystem == osv.Lifted || r.Ecosystem == osv.MCP && r.Recalls():
+				seen[id], servers = true, append(servers, *r)
+			case r.Recalls() && len(packages) < maxHeld:
+				seen[id], packages = true, append(packages, *r)
+			}
+
+			return nil
+		})
+		db.Close()
+	}
+
+	return k.write(heldFile, append(servers, packages...))
+}
+
+// identity is equal for a record in a list and the same record in a database.
+func identity(r *osv.Record) string {
+	return fmt.Sprint(r.Ecosystem, " ", r.Name, " ", r.ID, " ", r.Summary, r.Modified.Unix(), r.Recalls(), r.Versions, r.Ranges)
+}
+
+func (k Kept) write(name string, records []osv.Record) error {
+	var b bytes.Buffer
+
+	w := osv.NewWriter(&b)
+	for i := range records {
+		if err := w.Add(&records[i]); err != nil {
+			return err
+		}
+	}
+
+	if err := w.Finish(osv.Meta{}); err != nil {
+		return err
+	}
+
+	return store.WriteCache(k.path(name), b.Bytes())
+}
+
+// inForce returns the held recalls that nothing has lifted. manifestDigest identifies the version for quarantines.
+func (s *source) inForce(held []osv.Record, manifestDigest string) []osv.Record {
+	return slices.DeleteFunc(held, func(r osv.Record) bool {
+		name := osv.SealedName(cmp.Or(r.ID, manifestDigest))
+		lifts := append(s.lookup(s.recalls, osv.Lifted, name), s.lookup(s.held, osv.Lifted, name)...)
+
+		return !r.Recalls() || slices.ContainsFunc(lifts, func(lift osv.Record) bool { return !lift.Modified.Before(r.Modified) })
+	})
+}
+
+// Reset accepts the next list of a hub whatever its serial number. The recalls stay in force.
+func (k Kept) Reset() error {
+	return k.Change(func(s *State) error {
+		s.Keys, s.Refused, s.Asked = "", "", time.Time{}
+		return nil
+	})
+}

@@ -1,0 +1,159 @@
+// Package recalls keeps what hubs say about vulnerabilities and recalls on a user's machine, and compares lockfiles with it.
+// Nothing about installed servers leaves the machine.
+package recalls
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/osv"
+	"github.com/rogpeppe/go-internal/lockedfile"
+)
+
+// Files of a hub. All but the first are databases, so that a start only reads the entries that concern it.
+const (
+	stateFile    = "state.json"
+	recallsFile  = "recalls.db"
+	heldFile     = "held.db" // see hold
+	extractFile  = "extract.db"
+	databaseFile = "osv.db"
+)
+
+// Times between requests.
+const (
+	daily      = 24 * time.Hour
+	retryAfter = 10 * time.Minute
+)
+
+// Kept is what this machine has from one hub.
+type Kept struct {
+	URL string
+	dir string
+}
+
+// Dir returns the directory with the files of all hubs.
+func Dir(h store.Home) string { return filepath.Join(h.Dir, "advisories") }
+
+// Of returns what is kept of a hub. It does no I/O.
+func Of(h store.Home, url string) Kept {
+	url = strings.TrimRight(url, "/")
+	sum := sha256.Sum256([]byte(url))
+
+	return Kept{URL: url, dir: filepath.Join(Dir(h), hex.EncodeToString(sum[:8]))}
+}
+
+func (k Kept) path(name string) string { return filepath.Join(k.dir, name) }
+
+// State is what is known about a hub's list of recalls.
+type State struct {
+	List    osv.RecallList  `json:"list"`              // without its records; the serial number is 0 if there is none
+	Keys    string          `json:"keys,omitempty"`    // changes when the serial number can no longer be trusted
+	Refused string          `json:"refused,omitempty"` // why the last list was not accepted
+	Copies  map[string]Copy `json:"copies,omitempty"`  // by file
+
+	// The last request before the start of a server.
+	Asked    time.Time `json:"asked,omitzero"`
+	Answered bool      `json:"answered,omitempty"`
+	Slow     bool      `json:"slow,omitempty"` // it took too long to wait for, or is still open
+}
+
+// Copy is a downloaded database.
+type Copy struct {
+	Digest string    `json:"digest"`
+	At     time.Time `json:"at"`
+}
+
+// State returns the stored state, or an empty one if it cannot be read.
+func (k Kept) State() (s State) {
+	if text, err := store.ReadFile(k.path(stateFile), 1<<20); err != nil || json.Unmarshal(text, &s) != nil {
+		return State{}
+	}
+
+	return s
+}
+
+// Change changes the state. Other processes wait meanwhile.
+func (k Kept) Change(fn func(*State) error) error {
+	if err := os.MkdirAll(k.dir, 0o700); err != nil {
+		return writeError(err)
+	}
+
+	unlock, err := lockedfile.MutexAt(k.path("lock")).Lock()
+	if err != nil {
+		return writeError(err)
+	}
+	defer unlock()
+
+	s := k.State()
+	if err := fn(&s); err != nil {
+		return err
+	}
+
+	return store.WriteCache(k.path(stateFile), core.JSON(s))
+}
+
+func writeError(err error) error {
+	return core.Errorf(core.Unavailable, "cannot store advisories: %v", err).WithHint("check the permissions and the free space of MCPM_HOME")
+}
+
+// HasList reports whether a list of recalls was ever accepted.
+func (s *State) HasList() bool { return s.List.Serial > 0 }
+
+// Due reports whether the start of a server should ask the hub.
+func (s *State) Due(now time.Time) bool {
+	interval := daily
+	if s.HasList() {
+		interval = time.Duration(min(max(s.List.Interval, 0), int(daily.Seconds()))) * time.Second
+	}
+
+	if !s.Answered {
+		interval = min(interval, retryAfter)
+	}
+
+	return now.Sub(s.Asked) >= interval || s.Asked.Sub(now) > time.Minute // or the clock was set back
+}
+
+// Doubt says why recalls of the hub may be missing, or returns "".
+func (k Kept) Doubt(now time.Time) string {
+	switch s := k.State(); {
+	case s.Refused != "":
+		return fmt.Sprintf("the list of recalls from %s was refused: %s; %s", k.URL, s.Refused, k.afterRestore())
+	case s.HasList() && now.After(s.List.Expires):
+		return fmt.Sprintf("the list of recalls from %s expired on %s, so later recalls are missing; check your clock and your connection to the hub",
+			k.URL, s.List.Expires.UTC().Format(time.DateOnly))
+	}
+
+	return ""
+}
+
+func (k Kept) afterRestore() string {
+	return "if the operator confirms that the hub was restored or set up again, run mcpm trust reset --registry " + k.URL
+}
+
+// Stamp changes when a database of the hub does.
+func (k Kept) Stamp() (stamp string) {
+	for _, name := range []string{recallsFile, extractFile, databaseFile} {
+		if info, err := os.Stat(k.path(name)); err == nil {
+			stamp += fmt.Sprint(name, info.ModTime().UnixNano(), info.Size())
+		}
+	}
+
+	return stamp
+}
+
+// Database returns the path of the hub's copy of OSV, or "" if this machine has none.
+func (k Kept) Database() string {
+	if _, err := os.Stat(k.path(databaseFile)); err != nil {
+		return ""
+	}
+
+	return k.path(databaseFile)
+}

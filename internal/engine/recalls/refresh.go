@@ -1,0 +1,270 @@
+package recalls
+
+import (
+	"cmp"
+	"compress/gzip"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/osv"
+	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+)
+
+// Remote is a hub that can be asked.
+type Remote struct {
+	Kept
+	Client *wire.Client
+	Root   func(ctx context.Context, online bool) (*proof.Root, error)
+	Now    func() time.Time
+	Report progress.Reporter
+}
+
+// Refresh downloads the list of recalls if it has changed. It fails with NotFound if the hub has none, and with Integrity if the
+// list is forged or older than the kept one, which then stays.
+func (r *Remote) Refresh(ctx context.Context) error {
+	before := r.State()
+
+	serial := before.List.Serial
+	if before.Refused != "" || before.Keys == "" || !intact(r.path(recallsFile)) {
+		serial = 0
+	}
+
+	envelope, err := r.Client.Recalls(ctx, serial)
+	if err != nil || envelope == nil {
+		return err
+	}
+
+	if !json.Valid(envelope) { // such as the sign-in page of a network
+		return core.Errorf(core.Unavailable, "%s did not send a list of recalls", r.URL)
+	}
+
+	list, keys, err := r.open(ctx, envelope)
+	if err == nil {
+		err = r.Change(func(s *State) error { return r.accept(s, list, keys, before) })
+	}
+
+	if core.KindOf(err) != core.Integrity {
+		return err
+	}
+
+	_ = r.Change(func(s *State) error { s.Refused = err.Error(); return nil }) // the first error matters
+
+	return core.Errorf(core.Integrity, "the list of recalls from %s was refused: %v", r.URL, err).WithHint("%s", r.afterRestore()).WithCause(err)
+}
+
+// intact reports whether a database can be read to its end.
+func intact(path string) bool {
+	db, err := osv.Open(path)
+	if err != nil {
+		return false
+	}
+	defer db.Close()
+
+	return db.Each(func(*osv.Record) error { return nil }) == nil
+}
+
+// open verifies a list. keys is for State.Keys.
+func (r *Remote) open(ctx context.Context, envelope []byte) (list *osv.RecallList, keys string, err error) {
+	var (
+		root    *proof.Root
+		payload []byte
+	)
+
+	for _, online := range []bool{false, true} {
+		if root, err = r.Root(ctx, online); err == nil {
+			payload, err = root.Open(envelope, osv.RecallListType)
+		}
+
+		if core.KindOf(err) != core.NotFound && !errors.Is(err, proof.ErrUnknownKey) {
+			break
+		}
+	}
+
+	if err != nil {
+		return nil, "", err
+	}
+
+	list = &osv.RecallList{}
+	if err := json.Unmarshal(payload, list); err != nil || list.Serial <= 0 {
+		return nil, "", proof.Broken("its content is invalid").WithCause(err)
+	}
+
+	revoked := 0 // a stolen key could have signed any serial number
+
+	for _, k := range root.Keys {
+		if k.Revoked {
+			revoked++
+		}
+	}
+
+	return list, fmt.Sprint(root.Origin, " ", revoked), nil
+}
+
+// accept stores a verified list. before is the state at the time of the request.
+func (r *Remote) accept(s *State, list *osv.RecallList, keys string, before State) error {
+	if err := list.Follows(before.List.Serial); err != nil && keys == before.Keys {
+		return err
+	}
+
+	if list.Serial < s.List.Serial && keys == s.Keys { // another process got a newer one meanwhile
+		return nil
+	}
+
+	// Behind a proxy that drops conditions, the same list arrives again. Writing it would make gateways reload.
+	if list.Serial == s.List.Serial && keys == s.Keys && intact(r.path(recallsFile)) {
+		s.Refused = ""
+		return nil
+	}
+
+	if err := r.hold(*s, list, keys); err != nil {
+		return err
+	}
+
+	s.List, s.Keys, s.Refused = *list, keys, ""
+	s.List.Records = nil
+
+	return r.write(recallsFile, list.Records)
+}
+
+// Depth says which databases a command needs.
+type Depth int
+
+// Depths.
+const (
+	Extract Depth = iota + 1 // enough to warn of vulnerabilities
+	Whole
+	Present // those that this machine has, without delay, because one of them stops a server
+)
+
+// smallFile is the size up to which a changed database is downloaded at once. Others are downloaded once a day.
+const smallFile = 256 << 10
+
+// Download gets the databases that the kept list names, unless this machine has them.
+func (r *Remote) Download(ctx context.Context, depth Depth) error {
+	s := r.State()
+
+	for name, offered := range map[string]osv.File{extractFile: s.List.Extract, databaseFile: s.List.Database} {
+		have := s.Copies[name]
+		wanted := depth == Present && have.Digest != "" || depth == Extract && name == extractFile || depth == Whole && name == databaseFile
+		recent := depth != Present && offered.Size > smallFile && r.Now().Sub(have.At).Abs() < daily
+
+		if !wanted || offered.Digest == "" || (have.Digest == offered.Digest || recent) && opens(r.path(name)) {
+			continue
+		}
+
+		if err := r.download(ctx, name, offered); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+func opens(path string) bool {
+	db, err := osv.Open(path)
+	return err == nil && db.Close() == nil
+}
+
+func (r *Remote) download(ctx context.Context, name string, offered osv.File) error {
+	body, err := r.Client.AdvisoryDatabase(ctx, offered.Digest)
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+
+	if offered.Size > smallFile {
+		defer r.Report.Progress("downloading advisories", 0).Done()
+	}
+
+	r.removeLeftovers()
+
+	packed, err := os.CreateTemp(r.dir, "new-*")
+	if err != nil {
+		return writeError(err)
+	}
+	defer atomicfile.Discard(packed)
+
+	sum := sha256.New()
+	if _, err := io.Copy(io.MultiWriter(packed, sum), io.LimitReader(body, min(offered.Size, osv.MaxFile))); err != nil {
+		return core.Errorf(core.Unavailable, "cannot download the advisory database from %s: %v", r.URL, err)
+	}
+
+	if got := "sha256:" + hex.EncodeToString(sum.Sum(nil)); got != offered.Digest {
+		return core.Errorf(core.Integrity, "the advisory database from %s has the digest %s, but the hub signed %s", r.URL, got, offered.Digest).
+			WithHint("try again; if the problem persists, contact the operator of the hub")
+	}
+
+	if err := r.unpack(io.NewSectionReader(packed, 0, offered.Size), name); err != nil {
+		return writeError(err)
+	}
+
+	return r.Change(func(s *State) error {
+		if s.Copies == nil {
+			s.Copies = map[string]Copy{}
+		}
+
+		s.Copies[name] = Copy{offered.Digest, r.Now()}
+
+		if name == databaseFile { // it has all that the extract has
+			delete(s.Copies, extractFile)
+			os.Remove(r.path(extractFile))
+		}
+
+		return nil
+	})
+}
+
+func (r *Remote) unpack(packed io.Reader, name string) error {
+	content, err := gzip.NewReader(packed)
+	if err != nil {
+		return err
+	}
+
+	f, err := os.CreateTemp(r.dir, "new-*")
+	if err != nil {
+		return err
+	}
+	defer atomicfile.Discard(f)
+
+	if _, err := io.Copy(f, io.LimitReader(content, osv.MaxFile)); err != nil {
+		return err
+	}
+
+	return atomicfile.Commit(f, r.path(name), r.dir)
+}
+
+// removeLeftovers removes the downloads of processes that were killed.
+func (r *Remote) removeLeftovers() {
+	files, _ := os.ReadDir(r.dir) // the download reports a missing directory
+
+	for _, f := range files {
+		temporary, _ := filepath.Match("new-*", f.Name())
+		if info, err := f.Info(); err == nil && temporary && time.Since(info.ModTime()) > daily {
+			os.Remove(r.path(f.Name()))
+		}
+	}
+}
+
+// Update refreshes the list within a time, and then downloads databases.
+func (r *Remote) Update(ctx context.Context, patience time.Duration, depth Depth) error {
+	limited, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+
+	if err := r.Refresh(limited); err != nil {
+		return cmp.Or(ctx.Err(), err)
+	}
+
+	return r.Download(ctx, depth)
+}

@@ -1,0 +1,142 @@
+package engine
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/lib/input"
+)
+
+// Place is the environment in which an engine is searched for.
+type Place struct {
+	Getenv func(string) string
+	Home   string // of the user
+}
+
+// Find returns a client for a running container engine. runtime is "docker", "podman", the path of either program, or
+// "" for Docker with Podman as fallback. It looks in the same places as their command lines: DOCKER_HOST or
+// CONTAINER_HOST, Docker's current context, the user's socket, then the system's. It only uses local sockets that
+// respond.
+func Find(runtime string, at Place) (*Client, error) {
+	var list []string
+
+	kind := strings.TrimSuffix(filepath.Base(runtime), ".exe")
+	switch {
+	case runtime == "":
+		list = append(at.docker(), at.podman()...)
+	case strings.HasPrefix(kind, "podman"):
+		list = at.podman()
+	case strings.HasPrefix(kind, "docker"):
+		list = at.docker()
+	default:
+		return nil, fmt.Errorf("the container engine %q is neither docker nor podman", runtime)
+	}
+
+	var errs []error
+
+	for _, address := range list {
+		c, err := New(address)
+		if strings.Contains(address, "/.docker/desktop/") || strings.Contains(address, "/.docker/run/") {
+			err = fmt.Errorf("the engine at %s is Docker Desktop's, which runs containers in a virtual machine", address)
+		}
+
+		if err != nil {
+			errs = append(errs, err)
+			continue
+		}
+
+		conn, err := net.DialTimeout("unix", strings.TrimPrefix(address, "unix://"), time.Second)
+		if err == nil {
+			conn.Close()
+			return c, nil
+		}
+
+		if !errors.Is(err, os.ErrNotExist) {
+			errs = append(errs, err)
+		}
+	}
+
+	if len(errs) > 0 {
+		return nil, errors.Join(errs...)
+	}
+
+	return nil, fmt.Errorf("no container engine is listening on this machine (looked at %s)", strings.Join(list, ", "))
+}
+
+// docker lists the addresses of Docker. An explicit setting is the only one.
+func (at Place) docker() []string {
+	if host := at.Getenv("DOCKER_HOST"); host != "" {
+		return []string{host}
+	}
+
+	if host := at.context(); host != "" {
+		return []string{host}
+	}
+
+	list := []string{"unix:///var/run/docker.sock"}
+	if dir := at.Getenv("XDG_RUNTIME_DIR"); filepath.IsAbs(dir) {
+		list = append([]string{"unix://" + filepath.Join(dir, "docker.sock")}, list...)
+	}
+
+	return list
+}
+
+// context returns the address of the current Docker context, or "" for the default one.
+func (at Place) context() string {
+	dir := at.Getenv("DOCKER_CONFIG")
+	if dir == "" {
+		dir = filepath.Join(at.Home, ".docker")
+	}
+
+	name := at.Getenv("DOCKER_CONTEXT")
+	if name == "" {
+		var conf struct{ CurrentContext string }
+		read(filepath.Join(dir, "config.json"), &conf)
+		name = conf.CurrentContext
+	}
+
+	if name == "" || name == "default" {
+		return ""
+	}
+
+	id := sha256.Sum256([]byte(name))
+
+	var meta struct {
+		Endpoints map[string]struct{ Host string }
+	}
+	read(filepath.Join(dir, "contexts", "meta", hex.EncodeToString(id[:]), "meta.json"), &meta)
+
+	return meta.Endpoints["docker"].Host
+}
+
+// read decodes a JSON file of Docker's configuration. Missing and broken files are ignored.
+func read(file string, into any) {
+	if info, err := os.Stat(file); err != nil || info.Size() > 1<<20 {
+		return
+	}
+
+	if data, err := os.ReadFile(file); err == nil {
+		_ = input.Unmarshal(data, into)
+	}
+}
+
+// podman lists the addresses of Podman.
+func (at Place) podman() []string {
+	if host := at.Getenv("CONTAINER_HOST"); host != "" {
+		return []string{host}
+	}
+
+	var list []string
+	if dir := at.Getenv("XDG_RUNTIME_DIR"); filepath.IsAbs(dir) {
+		list = append(list, "unix://"+filepath.Join(dir, "podman", "podman.sock"))
+	}
+
+	return append(list, "unix:///run/podman/podman.sock")
+}

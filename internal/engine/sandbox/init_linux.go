@@ -1,0 +1,334 @@
+//go:build linux && (amd64 || arm64)
+
+package sandbox
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"net"
+	"os"
+	"os/signal"
+	"runtime"
+	"strings"
+	"sync"
+	"syscall"
+
+	"github.com/mcphub/mcphub/internal/engine/sandbox/bwrap"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/idmap"
+	"golang.org/x/sys/unix"
+)
+
+// initCalled is set by Init. A program that does not call Init would start itself again instead of the steps of a
+// sandbox.
+var initCalled bool
+
+// Init must be called first by every program that starts sandboxes. In the processes of a sandbox it does not return.
+func Init() {
+	initCalled = true
+
+	switch os.Args[0] {
+	case initName, bwrap.InitPath:
+		initProcess()
+	case execName:
+		execProcess()
+	case groupKeeperName:
+		runGroupKeeper()
+	case idmap.HelperName:
+		idmap.RunHelper()
+	case idmap.RemapName:
+		idmap.RunRemap()
+	case containerInitPath:
+		if len(os.Args) == 1 {
+			containerInit()
+		}
+	}
+}
+
+// ignoredSignals are signals that must not end the init process.
+var ignoredSignals = []os.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGPIPE, syscall.SIGTSTP}
+
+// initProcess is process 1 of a sandbox.
+func initProcess() {
+	signal.Ignore(ignoredSignals...)
+
+	control := os.NewFile(controlFD, "control")
+	fail := func(err error) {
+		sendMessage(control, message{Error: err.Error(), Unsupported: errors.Is(err, ErrUnsupported)}, nil)
+		os.Exit(125)
+	}
+	// Close inherited files of mcpm on exec.
+	if err := unix.CloseRange(controlFD, math.MaxInt32, unix.CLOSE_RANGE_CLOEXEC); err != nil {
+		fail(err)
+	}
+	// Processes of the same user must not read the memory of this one, which has capabilities.
+	if err := unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0); err != nil {
+		fail(err)
+	}
+
+	st, err := readSetup(os.NewFile(setupFD, "setup"))
+	if err != nil {
+		fail(err)
+	}
+
+	if err := prepareFilesystem(st); err != nil {
+		fail(err)
+	}
+
+	if st.Proxy {
+		if err := serveNetwork(control, st); err != nil {
+			fail(err)
+		}
+	}
+
+	pid, err := startExecProcess(control, st)
+	if err != nil {
+		fail(err)
+	}
+
+	sendMessage(control, message{Ready: true}, nil)
+	go handleControl(control, pid, st.Inside)
+	go watchMemory(control, st.Limits.Memory)
+
+	code := reapChildren(pid)
+
+	if names := unsavedFiles(st); st.ReportUnsaved && len(names) > 0 {
+		sendMessage(control, message{Unsaved: names}, nil)
+	}
+
+	os.Exit(code)
+}
+
+// prepareFilesystem builds the file system and the loopback device, or verifies those of bubblewrap.
+func prepareFilesystem(st *setup) error {
+	if st.Bwrap {
+		unix.CloseOnExec(bwrapStderrFD)
+
+		if err := unix.Dup3(bwrapStderrFD, 2, 0); err != nil {
+			return err
+		}
+
+		return verifyIsolation(st)
+	}
+
+	if err := buildView(st); err != nil {
+		return err
+	}
+
+	if err := egress.Loopback(); err != nil {
+		return fmt.Errorf("the loopback device: %w", err)
+	}
+
+	return nil
+}
+
+// reservedThreads is how many threads the init process starts at once. If the sandboxed process later uses up its
+// limit, no more threads can start, and a Go program that needs one crashes.
+const reservedThreads = 8
+
+// readSetup reads the setup and starts the reserved threads.
+func readSetup(f *os.File) (*setup, error) {
+	defer f.Close()
+
+	runtime.GOMAXPROCS(2)
+
+	var all, ended sync.WaitGroup
+	all.Add(reservedThreads)
+
+	for range reservedThreads {
+		ended.Go(func() {
+			runtime.LockOSThread()
+
+			defer runtime.UnlockOSThread() // the runtime keeps the thread
+
+			all.Done()
+			all.Wait()
+		})
+	}
+
+	ended.Wait()
+
+	data, err := io.ReadAll(f)
+	if err != nil {
+		return nil, err
+	}
+
+	st := new(setup)
+
+	return st, json.Unmarshal(data, st)
+}
+
+func sendMessage(control *os.File, m message, file *os.File) {
+	m.Error = m.Error[:min(len(m.Error), maxMessage/2)]
+	data, _ := json.Marshal(m) // cannot fail for booleans and strings
+
+	var rights []byte
+	if file != nil {
+		rights = unix.UnixRights(int(file.Fd()))
+	}
+
+	_ = unix.Sendmsg(int(control.Fd()), data, rights, nil, 0)
+}
+
+// serveNetwork makes granted hosts reachable, through the proxy and for programs that do not support proxies.
+func serveNetwork(control *os.File, st *setup) error {
+	if st.Bwrap || st.Container != nil && st.Container.Open { // this process cannot use ports below 1024
+		return openProxyPort(control, st)
+	}
+
+	d, err := openDirect(st) // first, since the proxy can use any other port
+	if err != nil {
+		return err
+	}
+
+	if err := openProxyPort(control, st); err != nil {
+		return err
+	}
+
+	d.serve(st.proxyAt)
+
+	if st.Container == nil {
+		go d.reportRefused()
+	}
+
+	return nil
+}
+
+// openProxyPort opens the port of the proxy inside the sandbox and passes it to the parent, which serves it with its
+// own network.
+func openProxyPort(control *os.File, st *setup) error {
+	l, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	if err != nil {
+		return err
+	}
+
+	f, err := l.File()
+	if err != nil {
+		return err
+	}
+
+	sendMessage(control, message{Listens: true}, f)
+
+	st.proxyAt = l.Addr().(*net.TCPAddr).AddrPort()
+
+	f.Close()
+	l.Close()
+	st.Env = append(st.Env, egress.Environment(l.Addr())...)
+
+	return nil
+}
+
+// startExecProcess starts execProcess, and returns when that has become the program or failed.
+func startExecProcess(control *os.File, st *setup) (int, error) {
+	file, err := writeSetup(st)
+	if err != nil {
+		return 0, err
+	}
+	defer file.Close()
+
+	statusReader, statusWriter, err := os.Pipe()
+	if err != nil {
+		return 0, err
+	}
+	defer statusReader.Close()
+
+	learner, err := newTracer(control, st)
+	if err != nil {
+		return 0, err
+	}
+
+	files := []uintptr{0, 1, 2, statusWriter.Fd(), file.Fd()}
+	if learner != nil {
+		files = append(files, learner.theirs.Fd())
+	}
+
+	pid, err := syscall.ForkExec("/proc/self/exe", []string{execName}, &syscall.ProcAttr{
+		Dir: st.Dir, Env: []string{}, Files: files, Sys: &syscall.SysProcAttr{Setsid: true},
+	})
+
+	statusWriter.Close()
+
+	if err != nil {
+		if errors.Is(err, unix.ENOENT) || errors.Is(err, unix.EACCES) {
+			return 0, fmt.Errorf("the directory %s: %w", st.Dir, err)
+		}
+
+		return 0, err
+	}
+
+	if learner != nil {
+		if err := learner.start(); err != nil {
+			return 0, err
+		}
+	}
+
+	text, err := io.ReadAll(io.LimitReader(statusReader, maxMessage/2))
+	if err != nil {
+		return 0, err
+	}
+
+	if len(text) > 0 {
+		return 0, errors.New(strings.TrimSpace(string(text)))
+	}
+
+	return pid, closeStdio()
+}
+
+// closeStdio closes stdin, stdout and stderr, which belong to the sandboxed process: otherwise readers would not notice
+// when it ends.
+func closeStdio() error {
+	null, err := unix.Open("/dev/null", unix.O_RDWR|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return err
+	}
+	defer unix.Close(null)
+
+	for fd := range 3 {
+		if err := unix.Dup3(null, fd, 0); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// handleControl forwards signals and connections from the parent, and exits when the parent is gone.
+func handleControl(control *os.File, pid, port int) {
+	b, oob := make([]byte, 1), make([]byte, unix.CmsgSpace(4))
+	for {
+		n, oobn, _, _, err := unix.Recvmsg(int(control.Fd()), b, oob, unix.MSG_CMSG_CLOEXEC)
+		switch {
+		case errors.Is(err, unix.EINTR):
+		case err != nil || n == 0:
+			os.Exit(128 + int(syscall.SIGKILL))
+		case b[0] == 0:
+			if fd := receivedFile(oob[:oobn]); fd >= 0 {
+				go egress.ConnectForwarded(context.Background(), os.NewFile(uintptr(fd), "inward"), port)
+			}
+		default:
+			_ = syscall.Kill(-pid, syscall.Signal(b[0]))
+		}
+	}
+}
+
+// reapChildren waits for child processes, as process 1 must, until the given one ends, and returns its exit code.
+func reapChildren(pid int) int {
+	for {
+		var status unix.WaitStatus
+
+		ended, err := unix.Wait4(-1, &status, 0, nil)
+		switch {
+		case errors.Is(err, unix.EINTR):
+		case err != nil:
+			return 128 + int(syscall.SIGKILL)
+		case ended == pid && status.Signaled():
+			return 128 + int(status.Signal())
+		case ended == pid && status.Exited():
+			return status.ExitStatus()
+		}
+	}
+}

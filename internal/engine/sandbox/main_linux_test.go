@@ -1,0 +1,44 @@
+package sandbox_test
+
+import (
+	"os"
+	"testing"
+
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
+)
+
+// inBubbles is a variable that makes the processes of a test use bubblewrap.
+const inBubbles = "SANDBOX_TEST_BUBBLEWRAP"
+
+func TestMain(m *testing.M) {
+	sandbox.Init()
+
+	if os.Getenv(inBubbles) != "" {
+		sandbox.WithBubblewrap()
+	}
+
+	if len(os.Args) > 1 && os.Args[1] == "hostile" {
+		hostile(os.Args[2:])
+	}
+
+	if len(os.Args) > 1 && os.Args[1] == "old kernel" {
+		onOldKernel(os.Args[2], os.Args[3:])
+	}
+
+	if len(os.Args) > 1 && os.Args[1] == "parent" {
+		parentOf(os.Args[2], os.Args[3])
+	}
+
+	if len(os.Args) > 1 && os.Args[1] == "containers" {
+		parentOfContainers(os.Args[2], os.Args[3], os.Args[4])
+	}
+
+	code, done := elsewhere()
+	if !done {
+		code = m.Run()
+
+		stopEngines()
+	}
+
+	os.Exit(code)
+}

@@ -1,0 +1,26 @@
+//go:build linux && (amd64 || arm64)
+
+package sandbox
+
+import (
+	"fmt"
+	"os"
+	"syscall"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/engine/sandbox/cgroup"
+)
+
+// memoryInterval is how often the memory of a sandbox is checked. RLIMIT_DATA limits what a process can allocate in
+// between.
+const memoryInterval = 50 * time.Millisecond
+
+// watchMemory ends the sandbox if its processes together use more memory than allowed.
+func watchMemory(control *os.File, limit int64) {
+	for range time.Tick(memoryInterval) {
+		if used := cgroup.UsedMemory(); used > limit {
+			sendMessage(control, message{Killed: fmt.Sprintf("it used %d MiB of memory; the limit is %d MiB", used>>20, limit>>20)}, nil)
+			os.Exit(128 + int(syscall.SIGKILL))
+		}
+	}
+}

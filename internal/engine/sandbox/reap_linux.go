@@ -1,0 +1,124 @@
+//go:build linux && (amd64 || arm64)
+
+package sandbox
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/engine/sandbox/engine"
+)
+
+// Labels of a container of a sandbox.
+const (
+	labelOurs   = "dev.mcpm.sandbox"
+	labelParent = "dev.mcpm.parent" // see processID
+	labelServer = "dev.mcpm.server"
+
+	runtimePrefix = "mcpm-sandbox-"
+	// maxStartTime is how long a start can take.
+	maxStartTime = 2 * time.Minute
+)
+
+// Reap removes containers whose parent was killed, and returns how many. Containers end with their parent, so these
+// were never started, or their engine was killed too.
+func Reap(ctx context.Context, client *engine.Client) (int, error) {
+	list, err := client.List(ctx, labelOurs+"=1")
+	if err != nil {
+		return 0, err
+	}
+
+	removed := 0
+
+	var errs []error
+
+	for _, c := range list {
+		if !orphaned(c) {
+			continue
+		}
+
+		if err := client.Remove(ctx, c.ID); err != nil {
+			errs = append(errs, err)
+			continue
+		}
+
+		removed++
+	}
+
+	return removed, errors.Join(errs...)
+}
+
+// orphaned reports whether the parent of a container is dead. If the parent is in another namespace, a running
+// container counts as alive.
+func orphaned(c engine.Container) bool {
+	mine, err := hostID()
+	if err != nil {
+		return false
+	}
+
+	where, process, ok := cutLast(c.Labels[labelParent])
+	if ok && where == mine {
+		pid, begun, _ := strings.Cut(process, "-")
+		n, err := strconv.Atoi(pid)
+
+		return err != nil || startTime(n) != begun
+	}
+
+	return c.State != "running" && time.Since(time.Unix(c.Created, 0)) > maxStartTime
+}
+
+func cutLast(s string) (before, after string, ok bool) {
+	i := strings.LastIndexByte(s, '/')
+	if i < 0 {
+		return s, "", false
+	}
+
+	return s[:i], s[i+1:], true
+}
+
+// processID identifies this process among all that ever ran: boot, process namespace, process ID and start time.
+func processID() (string, error) {
+	m, err := hostID()
+	if err != nil {
+		return "", err
+	}
+
+	pid := os.Getpid()
+
+	return fmt.Sprintf("%s/%d-%s", m, pid, startTime(pid)), nil
+}
+
+func hostID() (string, error) {
+	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	if err != nil {
+		return "", err
+	}
+
+	ns, err := os.Readlink("/proc/self/ns/pid")
+
+	return strings.TrimSpace(string(boot)) + "/" + strings.Trim(ns, "pid:[]"), err
+}
+
+// startTime returns when a process started, in ticks since the boot (field 22 of /proc/PID/stat), or "" if it does not
+// exist.
+func startTime(pid int) string {
+	data, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "stat"))
+	if err != nil {
+		return ""
+	}
+
+	text := string(data)
+
+	fields := strings.Fields(text[strings.LastIndexByte(text, ')')+1:])
+	if len(fields) < 20 || fields[0] == "Z" {
+		return ""
+	}
+
+	return fields[19]
+}

@@ -1,0 +1,184 @@
+//go:build linux || darwin
+
+package seatbelt
+
+import (
+	"crypto/rand"
+	"net"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
+)
+
+// Box is a process with its own home directory, and with a proxy as its only access to the network.
+type Box struct {
+	Command                          // Run completes its profile and environment
+	Home    string                   // of the user
+	Kept    string                   // its own home directory; "" for a temporary one
+	Rules   []egress.Rule            // allowed destinations
+	Denied  func(egress.Denial)      // called for each refused connection; optional
+	Permits func(egress.Denial) bool // see egress.Observer; optional
+}
+
+// Running is the running process of a Box.
+type Running struct {
+	*Process
+	scratch string
+	kept    bool
+	proxy   net.Listener // nil without
+}
+
+// Run starts the process. HOME and TMPDIR are a directory that is removed at the end, unless it is kept.
+// Granted paths in the user's home
+// directory are linked there under the same names.
+func (b *Box) Run(in, out, errs *os.File) (*Running, error) {
+	r := &Running{scratch: b.Kept, kept: b.Kept != ""}
+
+	var err error
+	if r.kept {
+		err = os.MkdirAll(b.Kept, 0o700)
+	} else {
+		r.scratch, err = os.MkdirTemp("", "mcpm-sandbox-*")
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	if err := r.start(b, in, out, errs); err != nil {
+		r.close()
+		return nil, err
+	}
+
+	return r, nil
+}
+
+func (r *Running) start(b *Box, in, out, errs *os.File) error {
+	scratch, err := filepath.EvalSymlinks(r.scratch) // on macOS /var is a link
+	if err != nil {
+		return err
+	}
+
+	c := b.Command
+	p := &c.Profile
+	granted := append(slices.Clone(p.Read), p.Write...)
+	slices.Sort(granted) // what is above comes first
+
+	for _, path := range granted {
+		if err := lead(b.Home, scratch, path); err != nil {
+			return err
+		}
+	}
+
+	for i, program := range p.Programs {
+		if p.Programs[i], err = filepath.EvalSymlinks(program); err != nil {
+			return err
+		}
+	}
+
+	p.Programs = append(p.Programs, stubs(p.Programs)...)
+	p.Read, p.Write, p.Hidden = append(real(p.Read), p.Programs...), append(real(p.Write), scratch), real(p.Hidden)
+
+	c.Env = append(slices.Clone(c.Env), "HOME="+scratch, "TMPDIR="+scratch)
+	if c.Dir == b.Home {
+		c.Dir = scratch
+	}
+
+	if len(b.Rules) > 0 || b.Denied != nil {
+		if r.proxy, err = net.Listen("tcp4", "127.0.0.1:0"); err != nil {
+			return err
+		}
+		go egress.New(b.Rules, egress.Observer{Denied: b.Denied, Permits: b.Permits}).Serve(r.proxy)
+
+		c.Env = append(c.Env, egress.Environment(r.proxy.Addr())...)
+		p.Proxy = r.proxy.Addr().(*net.TCPAddr).Port
+	}
+
+	r.Process, err = Start(&c, in, out, errs)
+
+	return err
+}
+
+// Wait is Process.Wait, and removes a temporary home directory.
+func (r *Running) Wait() (int, error) {
+	defer r.close()
+	return r.Process.Wait()
+}
+
+func (r *Running) close() {
+	if r.proxy != nil {
+		r.proxy.Close()
+	}
+
+	if !r.kept {
+		_ = os.RemoveAll(r.scratch)
+	}
+}
+
+// lead links a granted path of one home directory into another.
+func lead(home, scratch, path string) error {
+	rest, ok := strings.CutPrefix(path, home+string(filepath.Separator))
+	if !ok {
+		return nil
+	}
+
+	root, err := os.OpenRoot(scratch) // an earlier process may have left links
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+
+	for dir := filepath.Dir(rest); dir != "."; dir = filepath.Dir(dir) {
+		if to, _ := root.Readlink(dir); to == filepath.Join(home, dir) {
+			return nil // a directory above it is linked already
+		}
+	}
+
+	if to, _ := root.Readlink(rest); to == path {
+		return nil
+	}
+
+	if err := root.MkdirAll(filepath.Dir(rest), 0o700); err != nil {
+		return err
+	}
+
+	if _, err := root.Lstat(rest); err == nil { // it was saved before the path was granted
+		if err := root.Rename(rest, rest+".moved-"+rand.Text()[:6]); err != nil {
+			return err
+		}
+	}
+
+	return root.Symlink(path, rest)
+}
+
+// real resolves symbolic links. Missing paths stay.
+func real(paths []string) []string {
+	out := make([]string, len(paths))
+	for i, path := range paths {
+		out[i] = path
+		if to, err := filepath.EvalSymlinks(path); err == nil {
+			out[i] = to
+		}
+	}
+
+	return out
+}
+
+var framework = regexp.MustCompile(`^(.*/Python\.framework/Versions/[^/]+)/bin/python[0-9.]*$`)
+
+// stubs returns the programs with which others replace themselves at the start, such as python in a framework.
+func stubs(programs []string) []string {
+	var out []string
+
+	for _, p := range programs {
+		if m := framework.FindStringSubmatch(p); m != nil {
+			out = append(out, m[1]+"/Resources/Python.app/Contents/MacOS/Python")
+		}
+	}
+
+	return out
+}

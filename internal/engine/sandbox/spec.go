@@ -1,0 +1,261 @@
+package sandbox
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/mask"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/trace"
+)
+
+// Nobody is the user and group ID of the process if mcpm runs as root.
+const Nobody = 65534
+
+// KeptHome is the name of the home directory in Spec.Keep.
+const KeptHome = "home"
+
+// Spec describes a process and its permissions.
+type Spec struct {
+	Command string   // absolute path of the program; in a container, any program of the image, or "" for its default
+	Args    []string // after the program's name
+	Dir     string   // absolute; the default is Home, in a container that of the image
+	Env     []string // complete: nothing is inherited from the parent
+	Home    string   // absolute path of an empty directory, unless Mounts put something into it; not for containers
+
+	// Keep, if set, is a directory of this machine that keeps the files in Home, /tmp, and /var/tmp. Without it, they are
+	// deleted when the process ends. Not for containers.
+	Keep string
+
+	// Container, if set, runs the process in a container with the files of its image instead of the system's.
+	Container *Container
+
+	// Root, if set, is a directory with an unpacked image, whose files replace the system's. Only on Linux, without a container.
+	Root string
+
+	Mounts     []Mount  // visible paths in addition to the system's programs and libraries
+	Hidden     []string // absolute paths that are hidden even inside a mount
+	Network    []string // allowed destinations as "host:port", see egress.ParseRule
+	Subprocess bool     // allows the process to start other programs
+	Listens    int      // port of 127.0.0.1 that is forwarded to the process; 0 for none
+	Inside     int      // port at which the process listens, if it differs from Listens; only on Linux and in containers
+	Limits     Limits
+	Waive      []string // elements of Aspects that need not be enforced if the machine cannot do so
+
+	// Links are the symbolic links through which mounts were named. Start adds them.
+	Links []Link
+
+	// Permits, if set, decides about connections that Network does not allow, concurrently. It may take long.
+	Permits func(egress.Denial) bool `json:"-"`
+
+	// Denied, if set, is called for every refused connection, concurrently.
+	Denied func(egress.Denial) `json:"-"`
+
+	// Closed, if set, is called before the start with granted paths that the process cannot use. If mcpm runs as root,
+	// the process has another user ID, and not every file system can map the owner of files.
+	Closed func([]Mount) `json:"-"`
+
+	// Lost, if set, is called at the end with the files in the home directory that are not in that of the user. Only on Linux and
+	// without a container.
+	Lost func(names []string) `json:"-"`
+
+	// Learn, if set, observes what the process tries to do. It does not change any permissions.
+	Learn *Learn `json:"-"`
+}
+
+// Learn observes the process of a sandbox. Its functions are called concurrently.
+type Learn struct {
+	Quiet  []string                // directories whose reads are not reported, in addition to the system's programs and libraries
+	Saw    func(trace.Attempt)     // nil: only the proxy reports
+	Passed func(host, port string) // called for connections that the proxy allowed; Denied gets the others
+}
+
+// Link is a symbolic link in the sandbox.
+type Link struct{ At, To string }
+
+// Mount makes a path of the machine visible at the same place. Symbolic links are resolved before, so that nobody can
+// change the target after the check.
+type Mount struct {
+	Path  string // absolute; a directory or a file
+	Write bool
+	At    string // absolute path in a container; "" is Path
+}
+
+// Container configures the container of a process.
+type Container struct {
+	Engine string // address of the engine's socket, "unix:///run/docker.sock"
+	Image  string // by digest: "name@sha256:...", or "sha256:..." for a local image
+	Server string // name of the server, for lists of containers
+	// Open leaves the container the engine's defaults: its network, the user of the image, a writable root, and the
+	// engine's own seccomp filter. Network, and Limits except Pids, must be empty then.
+	Open      bool
+	NoNetwork bool // with Open: no network
+}
+
+// Limits apply to all processes of a sandbox together, unless stated otherwise. 0 is the default.
+type Limits struct {
+	Memory   int64 // bytes of memory; default 1 GiB
+	Scratch  int64 // bytes in temporary directories; default 256 MiB
+	Pids     int   // processes and threads; default 256
+	CPUs     int   // processors; default all
+	FileSize int64 // bytes per written file; default 4 GiB
+}
+
+const (
+	maxMounts = 256
+	maxRules  = 256
+)
+
+// ErrUnsupported is wrapped by errors about features that the machine lacks. Nothing was started.
+var ErrUnsupported = errors.New("not supported on this machine")
+
+// validate sets defaults and returns an error for an invalid Spec.
+func (s *Spec) validate() error {
+	if err := s.validatePaths(); err != nil {
+		return err
+	}
+
+	if len(s.Mounts) > maxMounts || len(s.Network) > maxRules {
+		return fmt.Errorf("%d mounts and %d network rules; at most %d and %d are allowed", len(s.Mounts), len(s.Network), maxMounts, maxRules)
+	}
+
+	for _, m := range s.Mounts {
+		if !filepath.IsAbs(m.Path) || filepath.Clean(m.Path) != m.Path {
+			return fmt.Errorf("the path %q is not absolute", m.Path)
+		}
+
+		if err := mask.OverSystem(m.Path); err != nil {
+			return err
+		}
+
+		if m.At == "" {
+			continue
+		}
+
+		if s.Container == nil || !filepath.IsAbs(m.At) || filepath.Clean(m.At) != m.At || mask.OverSystem(m.At) != nil {
+			return fmt.Errorf("%s cannot be mounted at %q", m.Path, m.At)
+		}
+	}
+
+	if s.Inside = cmp.Or(s.Inside, s.Listens); min(s.Listens, s.Inside) < 0 || max(s.Listens, s.Inside) > 65535 || s.Listens != s.Inside && s.Container == nil && runtime.GOOS != "linux" {
+		return fmt.Errorf("the port %d cannot be forwarded to %d in the sandbox", s.Listens, s.Inside)
+	}
+
+	for _, a := range s.Waive {
+		if !slices.Contains(Aspects, a) {
+			return fmt.Errorf("a sandbox does not enforce %q, only %s", a, strings.Join(Aspects, ", "))
+		}
+	}
+
+	for _, p := range s.Hidden {
+		if !filepath.IsAbs(p) {
+			return fmt.Errorf("the hidden path %q is not absolute", p)
+		}
+	}
+
+	for _, kv := range s.Env {
+		if name, _, ok := strings.Cut(kv, "="); !ok || name == "" || strings.ContainsRune(kv, 0) {
+			return fmt.Errorf("the environment has an entry without a name")
+		}
+	}
+
+	l := &s.Limits
+	l.Memory, l.Scratch, l.FileSize = cmp.Or(l.Memory, 1<<30), cmp.Or(l.Scratch, 256<<20), cmp.Or(l.FileSize, 4<<30)
+
+	l.Pids, l.CPUs = cmp.Or(l.Pids, 256), cmp.Or(l.CPUs, runtime.NumCPU())
+	if l.Memory < 16<<20 || l.Scratch < 1<<20 || l.FileSize < 0 || l.Pids < 4 || l.CPUs < 1 {
+		return fmt.Errorf("the limits are too low: at least 16 MiB of memory, 1 MiB of temporary files, 4 processes and 1 processor")
+	}
+
+	return nil
+}
+
+// resolveLinks replaces mounts by the targets of their symbolic links, so that exactly the checked paths are mounted
+// later.
+func (s *Spec) resolveLinks() error {
+	var out []Mount
+
+	for _, m := range s.Mounts {
+		real, err := filepath.EvalSymlinks(m.Path)
+		if err != nil {
+			return fmt.Errorf("cannot read the granted path %s: %w", m.Path, err)
+		}
+
+		if err := mask.OverSystem(real); err != nil {
+			return err
+		}
+
+		for _, h := range s.Hidden {
+			if real == h || strings.HasPrefix(real, h+"/") {
+				return fmt.Errorf("%s leads to %s, which is always hidden from servers", m.Path, real)
+			}
+		}
+
+		if i := slices.IndexFunc(out, func(o Mount) bool { return o.Path == real && o.At == m.At }); i >= 0 {
+			out[i].Write = out[i].Write || m.Write // the union of both grants
+		} else {
+			out = append(out, Mount{real, m.Write, m.At})
+		}
+
+		if link := (Link{m.Path, real}); real != m.Path && !slices.Contains(s.Links, link) {
+			s.Links = append(s.Links, link)
+		}
+	}
+
+	slices.SortStableFunc(out, func(a, b Mount) int { return strings.Compare(a.Path, b.Path) })
+	s.Mounts = out
+
+	return nil
+}
+
+// byDigest reports whether an image is identified by its digest, as "name@sha256:..." or "sha256:...".
+func byDigest(image string) bool {
+	name, digest, named := strings.Cut(image, "@")
+	if !named {
+		name, digest = "", image
+	}
+
+	digest, ok := strings.CutPrefix(digest, "sha256:")
+
+	return ok && len(digest) == 64 && strings.Trim(digest, "0123456789abcdef") == "" && (!named || name != "") &&
+		strings.Trim(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._/:-") == "" && !strings.Contains(name, "..")
+}
+
+// validatePaths checks the program, the directories, and the image.
+func (s *Spec) validatePaths() error {
+	paths := map[string]string{"Command": s.Command, "Home": s.Home, "Dir": cmp.Or(s.Dir, s.Home)}
+	if c := s.Container; c != nil {
+		if !byDigest(c.Image) {
+			return fmt.Errorf("the image %q is not pinned by digest", c.Image)
+		}
+
+		if c.Open && len(s.Network) > 0 {
+			return errors.New("a container in the engine's network cannot have network rules")
+		}
+
+		paths = map[string]string{"Dir": cmp.Or(s.Dir, "/")}
+	}
+
+	if s.Root != "" {
+		if paths["Root"] = s.Root; s.Container != nil || runtime.GOOS != "linux" {
+			return fmt.Errorf("unpacked images are %w", ErrUnsupported)
+		}
+	}
+
+	for name, path := range paths {
+		if !filepath.IsAbs(path) || filepath.Clean(path) != path {
+			return fmt.Errorf("%s %q is not an absolute path", name, path)
+		}
+	}
+
+	if s.Container == nil {
+		s.Dir = cmp.Or(s.Dir, s.Home)
+	}
+
+	return nil
+}

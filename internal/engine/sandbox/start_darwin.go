@@ -1,0 +1,63 @@
+package sandbox
+
+import (
+	"os"
+
+	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/executables"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/seatbelt"
+)
+
+// Process is a process in a sandbox.
+type Process struct{ *seatbelt.Running }
+
+// initCalled is set by Init.
+var initCalled bool
+
+// Init runs the helper processes of a sandbox, in which it does not return.
+func Init() {
+	initCalled = true
+	if os.Args[0] == groupKeeperName {
+		runGroupKeeper()
+	}
+	seatbelt.Init()
+}
+
+// Start starts a process with the given files as stdin, stdout and stderr. After an error, nothing runs; errors that
+// wrap ErrUnsupported say what the machine lacks.
+func Start(s *Spec, in, out, errs *os.File) (*Process, error) {
+	spec, err := s.validateOutsideLinux("darwin", "macOS has no API for that")
+	if err != nil {
+		return nil, err
+	}
+	rules, err := egress.ParseRules(spec.Network)
+	if err != nil {
+		return nil, err
+	}
+	if err := spec.resolveLinks(); err != nil {
+		return nil, err
+	}
+	box := &seatbelt.Box{
+		Command: seatbelt.Command{
+			Profile: seatbelt.Profile{Programs: executables.Of(spec.Command, spec.Env), Any: spec.Subprocess, Hidden: spec.Hidden, Listens: spec.Inside},
+			Path:    spec.Command, Args: spec.Args, Dir: spec.Dir, Env: spec.Env, FileSize: spec.Limits.FileSize,
+		},
+		Home: spec.Home, Rules: rules, Denied: spec.Denied, Permits: spec.Permits,
+	}
+	if spec.Keep != "" {
+		box.Kept = spec.Keep + "/" + KeptHome
+	}
+
+	for _, m := range spec.Mounts {
+		if m.Write {
+			box.Profile.Write = append(box.Profile.Write, m.Path)
+		} else {
+			box.Profile.Read = append(box.Profile.Read, m.Path)
+		}
+	}
+	r, err := box.Run(in, out, errs)
+	if err != nil {
+		return nil, err
+	}
+	return &Process{r}, nil
+}

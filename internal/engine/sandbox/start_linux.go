@@ -1,0 +1,462 @@
+//go:build linux && (amd64 || arm64)
+
+package sandbox
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"os/exec"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/engine/sandbox/bwrap"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/cgroup"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/trace"
+	"golang.org/x/sys/unix"
+)
+
+const (
+	initName, execName = "mcpm-sandbox-first", "mcpm-sandbox-second" // argv[0]
+
+	controlFD, setupFD = 3, 4             // file numbers in the init process
+	setupTime          = 30 * time.Second // limit for everything before the program starts
+	maxMessage         = 16 << 10
+)
+
+// setup is passed to the init process, in a memory file because the environment contains secrets.
+type setup struct {
+	Spec
+	UID, GID         int
+	AsRoot           bool // the parent runs as root, so the process becomes nobody
+	Proxy            bool
+	Trace            bool     // report what the process tries
+	Quiet            []string // directories whose reads are not reported
+	ReportUnsaved    bool     // report the files that are deleted with the home directory
+	proxyAt          netip.AddrPort
+	names            *trace.DNS     // DNS server; nil for none
+	Checks           []pathCheck    // in a container and with bubblewrap
+	Bwrap            bool           // bubblewrap creates the sandbox
+	OwnUserNamespace bool           // the container has its own user namespace, which counts its processes
+	MappedMounts     map[string]int // file numbers of granted paths that are open mounts, see openMappedMounts
+	Remapped         bool           // the parent maps the owners of granted paths in the container, see remapMounts
+	Volumes          []string       // in-memory directories for the volumes of an image
+}
+
+// message is sent from the init process to the parent. With Listens it carries a file.
+type message struct {
+	Listens, Ready bool
+	Attempt        *trace.Attempt
+	Error          string // why the program was not started
+	Unsupported    bool   // with Error: the machine lacks a feature
+	Killed         string // the exceeded limit for which the sandbox was ended
+	Unsaved        []string
+	Ended          bool // with Code; only in containers, so that the engine need not be asked
+	Code           int
+}
+
+// Process is a process in a sandbox.
+type Process struct {
+	runner  runner
+	control *os.File
+	listen  net.Listener // of the proxy; nil without one
+	inbound net.Listener // at Spec.Listens; nil without one
+
+	mu     sync.Mutex
+	killed string
+	code   int
+	done   chan struct{} // closed when the control socket has ended
+}
+
+// runner controls the processes of a sandbox: the init process of this machine, or a container.
+type runner interface {
+	kill()
+	// wait waits until all processes have ended. code is the exit code that the init process reported.
+	wait(code int) (int, error)
+}
+
+// nativeRunner runs the init process on this machine, in a control group if possible.
+type nativeRunner struct {
+	*exec.Cmd
+	control   *os.File
+	group     *cgroup.Group // nil if there is none
+	maxMemory int64         // bytes of memory that the group may use
+}
+
+// kill closes the control socket, on which the init process exits, and kills the process.
+func (n nativeRunner) kill() {
+	_ = unix.Shutdown(int(n.control.Fd()), unix.SHUT_WR)
+	_ = n.Process.Kill()
+}
+
+func (n nativeRunner) wait(int) (int, error) {
+	var ee *exec.ExitError
+
+	err := n.Wait()
+	if n.group != nil {
+		full := n.group.OutOfMemory()
+		if cerr := n.group.Close(); err == nil {
+			err = cerr
+		}
+
+		if full {
+			return 128 + int(syscall.SIGKILL), fmt.Errorf("it used more than %d MiB of memory", n.maxMemory>>20)
+		}
+	}
+
+	if err != nil && !errors.As(err, &ee) {
+		return 0, err
+	}
+
+	if w, ok := n.ProcessState.Sys().(syscall.WaitStatus); ok && w.Signaled() {
+		return 128 + int(w.Signal()), nil
+	}
+
+	return n.ProcessState.ExitCode(), nil
+}
+
+// Start starts a process with the given files as stdin, stdout and stderr. After an error, nothing runs; errors that
+// wrap ErrUnsupported say what the machine lacks.
+func Start(s *Spec, in, out, errs *os.File) (*Process, error) {
+	if !initCalled {
+		return nil, errors.New("the program did not call sandbox.Init")
+	}
+
+	spec := *s
+	if err := spec.validate(); err != nil {
+		return nil, err
+	}
+
+	rules, err := egress.ParseRules(spec.Network)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := spec.resolveLinks(); err != nil {
+		return nil, err
+	}
+
+	spec.Mounts = removeNested(spec.Mounts)
+
+	st := setup{Spec: spec, UID: os.Getuid(), GID: os.Getgid(), Proxy: len(rules) > 0 || spec.Learn != nil || spec.Denied != nil && (spec.Container == nil || !spec.Container.Open), Trace: spec.Learn != nil && spec.Learn.Saw != nil}
+	if st.Trace {
+		st.Quiet = spec.Learn.Quiet
+	}
+
+	st.ReportUnsaved = spec.Lost != nil
+	if st.UID == 0 {
+		st.AsRoot, st.UID, st.GID = true, Nobody, Nobody
+	}
+
+	if LandlockABI() == 0 {
+		if err := requireLandlock(&st); err != nil {
+			return nil, err
+		}
+	}
+
+	if st.Container != nil {
+		return startContainer(&st, rules, in, out, errs)
+	}
+
+	if err := prepareKept(&st); err != nil {
+		return nil, err
+	}
+
+	p, err := startWithNamespaces(&st, rules, in, out, errs)
+	if !errors.Is(err, ErrUnsupported) || bwrap.Find() == "" || st.Trace || st.Root != "" {
+		return p, err
+	}
+
+	p, berr := startBwrap(&st, rules, in, out, errs)
+	if berr != nil {
+		return nil, fmt.Errorf("%w; and with bubblewrap: %w", err, berr)
+	}
+
+	return p, nil
+}
+
+// startWithNamespaces starts a process without bubblewrap. Tests replace it.
+var startWithNamespaces = startNative
+
+func startNative(st *setup, rules []egress.Rule, in, out, errs *os.File) (*Process, error) {
+	files := openMappedMounts(st)
+	defer bwrap.Close(files)
+
+	cmd := &exec.Cmd{
+		Path: "/proc/self/exe", Args: []string{initName}, Env: []string{}, Dir: "/",
+		Stdin: in, Stdout: out, Stderr: errs, ExtraFiles: files, SysProcAttr: namespaces(st),
+	}
+
+	return launch(cmd, st, rules)
+}
+
+// launch starts the init process, in a control group if possible.
+func launch(cmd *exec.Cmd, st *setup, rules []egress.Rule) (*Process, error) {
+	file, err := writeSetup(st)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+
+	ends, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_SEQPACKET|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return nil, err
+	}
+
+	mine, theirs := os.NewFile(uintptr(ends[0]), "control"), os.NewFile(uintptr(ends[1]), "control")
+	defer theirs.Close()
+
+	cmd.ExtraFiles = append([]*os.File{theirs, file}, cmd.ExtraFiles...)
+	n := nativeRunner{Cmd: cmd, control: mine, maxMemory: st.Limits.Memory + st.Limits.Scratch + overheadMemory}
+
+	n.group, err = cgroup.New(cgroup.Limits{Memory: n.maxMemory, Pids: st.Limits.Pids + 32, CPUs: st.Limits.CPUs})
+	switch {
+	case err == nil:
+		n.group.Join(cmd.SysProcAttr)
+	case !errors.Is(err, cgroup.ErrUnavailable): // then only single processes have limits, and watchMemory checks the sum
+		mine.Close()
+		return nil, err
+	}
+
+	if err := cmd.Start(); err != nil {
+		mine.Close()
+
+		if n.group != nil {
+			_ = n.group.Close()
+		}
+
+		return nil, fmt.Errorf("namespaces are %w: %w", ErrUnsupported, err)
+	}
+
+	theirs.Close() // otherwise its end would not be noticed
+
+	return newProcess(n, mine, st, rules)
+}
+
+// forwardPort forwards connections to a port of this machine to the process.
+func (p *Process) forwardPort(port int) (err error) {
+	var own int // a copy of the control socket, which may be closed during a connection
+	if p.inbound, err = net.Listen("tcp4", fmt.Sprintf("127.0.0.1:%d", port)); err == nil {
+		own, err = unix.FcntlInt(p.control.Fd(), unix.F_DUPFD_CLOEXEC, 0)
+	}
+
+	if err != nil {
+		p.Kill()
+		_, _ = p.Wait()
+
+		return err
+	}
+
+	go func() {
+		egress.ForwardConns(p.inbound, func(f *os.File) error { return unix.Sendmsg(own, []byte{0}, unix.UnixRights(int(f.Fd())), nil, 0) })
+		unix.Close(own)
+	}()
+
+	return nil
+}
+
+// newProcess waits until the program runs and returns its Process, or the reason why it does not run.
+func newProcess(runs runner, control *os.File, st *setup, rules []egress.Rule) (*Process, error) {
+	p := &Process{runner: runs, control: control, code: 128 + int(syscall.SIGKILL), done: make(chan struct{})}
+
+	if err := p.waitUntilReady(st, rules); err != nil {
+		runs.kill()
+		_, _ = runs.wait(0)
+
+		p.close()
+
+		return nil, err
+	}
+	go p.readMessages(st)
+
+	if st.Listens > 0 {
+		if err := p.forwardPort(st.Listens); err != nil {
+			return nil, err
+		}
+	}
+
+	return p, nil
+}
+
+// namespaces returns the namespaces of the init process. Root maps itself, to build the file system, and nobody, which
+// the process becomes. Other users can map only themselves, and get the capabilities of the new namespace as ambient
+// ones.
+func namespaces(st *setup) *syscall.SysProcAttr {
+	a := &syscall.SysProcAttr{
+		Cloneflags: syscall.CLONE_NEWUSER | syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWNET | syscall.CLONE_NEWIPC | syscall.CLONE_NEWUTS,
+		Setpgid:    true,
+	}
+
+	same := func(id int) []syscall.SysProcIDMap {
+		return []syscall.SysProcIDMap{{ContainerID: id, HostID: id, Size: 1}}
+	}
+	if st.AsRoot {
+		a.UidMappings, a.GidMappings = append(same(0), same(Nobody)...), append(same(0), same(Nobody)...)
+		a.GidMappingsEnableSetgroups = true
+
+		return a
+	}
+
+	a.UidMappings, a.GidMappings = same(os.Getuid()), same(os.Getgid())
+
+	a.AmbientCaps = []uintptr{unix.CAP_SYS_ADMIN, unix.CAP_NET_ADMIN, unix.CAP_SETPCAP, unix.CAP_DAC_OVERRIDE, unix.CAP_SYS_RESOURCE}
+	if st.Trace {
+		a.AmbientCaps = append(a.AmbientCaps, unix.CAP_SYS_PTRACE)
+	}
+
+	if st.Proxy {
+		a.AmbientCaps = append(a.AmbientCaps, unix.CAP_NET_BIND_SERVICE, unix.CAP_NET_RAW)
+	}
+
+	return a
+}
+
+// writeSetup writes a setup to a memory file.
+func writeSetup(st *setup) (*os.File, error) {
+	data, err := json.Marshal(st)
+	if err != nil {
+		return nil, err
+	}
+
+	return bwrap.MemoryFile(string(data))
+}
+
+// waitUntilReady handles the messages of the init process until the program runs.
+func (p *Process) waitUntilReady(st *setup, rules []egress.Rule) error {
+	late := time.AfterFunc(setupTime, p.runner.kill)
+	defer late.Stop()
+
+	for {
+		m, fd, err := p.receiveMessage()
+		switch {
+		case err != nil:
+			return fmt.Errorf("the sandbox ended before the program started: %w", err)
+		case m.Unsupported:
+			return &unsupportedError{m.Error}
+		case m.Error != "":
+			return errors.New(m.Error)
+		case m.Listens:
+			f := os.NewFile(uintptr(fd), "listener")
+			p.listen, err = net.FileListener(f)
+			f.Close()
+
+			if err != nil {
+				return err
+			}
+
+			go egress.New(rules, st.proxyListener()).Serve(p.listen)
+		case m.Attempt != nil:
+			st.reportAttempt(m.Attempt)
+		case m.Ready:
+			return nil
+		}
+	}
+}
+
+// receiveMessage reads a message and the file that it carries, or -1.
+func (p *Process) receiveMessage() (message, int, error) {
+	buf, oob := make([]byte, maxMessage), make([]byte, unix.CmsgSpace(4))
+
+	var m message
+
+	for {
+		n, oobn, _, _, err := unix.Recvmsg(int(p.control.Fd()), buf, oob, unix.MSG_CMSG_CLOEXEC)
+		if errors.Is(err, unix.EINTR) {
+			continue
+		}
+
+		if err != nil {
+			return m, -1, err
+		}
+
+		if n == 0 {
+			return m, -1, errors.New("the init process closed its socket")
+		}
+
+		return m, receivedFile(oob[:oobn]), json.Unmarshal(buf[:n], &m)
+	}
+}
+
+// receivedFile returns the file that a message carries, or -1.
+func receivedFile(oob []byte) int {
+	list, err := unix.ParseSocketControlMessage(oob)
+	if err != nil || len(list) != 1 {
+		return -1
+	}
+
+	fds, err := unix.ParseUnixRights(&list[0])
+	if err != nil || len(fds) != 1 {
+		return -1
+	}
+
+	return fds[0]
+}
+
+// readMessages handles messages until the sandbox ends.
+func (p *Process) readMessages(st *setup) {
+	defer close(p.done)
+
+	for {
+		m, _, err := p.receiveMessage()
+		if err != nil {
+			return
+		}
+
+		if m.Attempt != nil {
+			st.reportAttempt(m.Attempt)
+			continue
+		}
+
+		if len(m.Unsaved) > 0 && st.Lost != nil {
+			st.Lost(m.Unsaved)
+			continue
+		}
+
+		p.mu.Lock()
+		if m.Ended {
+			p.code = m.Code
+		} else {
+			p.killed = m.Killed
+		}
+		p.mu.Unlock()
+	}
+}
+
+// Signal sends a signal to the process and its children.
+func (p *Process) Signal(sig syscall.Signal) {
+	_, _ = p.control.Write([]byte{byte(sig)})
+}
+
+// Kill kills all processes of the sandbox.
+func (p *Process) Kill() { p.runner.kill() }
+
+// Wait waits for the end of the process, with which the sandbox ends. It returns the exit code, or 128 plus the signal
+// that ended the process. The error names the limit that was exceeded, if any.
+func (p *Process) Wait() (int, error) {
+	<-p.done
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	code, err := p.runner.wait(p.code)
+	p.close()
+
+	if p.killed != "" {
+		return 128 + int(syscall.SIGKILL), errors.New(p.killed)
+	}
+
+	return code, err
+}
+
+func (p *Process) close() {
+	_ = p.control.Close()
+	for _, l := range []net.Listener{p.listen, p.inbound} {
+		if l != nil {
+			_ = l.Close()
+		}
+	}
+}

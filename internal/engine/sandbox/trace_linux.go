@@ -1,0 +1,119 @@
+//go:build linux && (amd64 || arm64)
+
+package sandbox
+
+import (
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/trace"
+	"golang.org/x/sys/unix"
+)
+
+const (
+	traceFD = 5 // file of the exec process on which it passes the notification file of the kernel
+	dnsPort = 53
+)
+
+// quietDirs are system directories whose reads are not reported.
+func quietDirs() []string { return append([]string{"/proc", "/sys", "/dev"}, system...) }
+
+// proxyListener returns the functions that observe the proxy.
+func (s *Spec) proxyListener() egress.Observer {
+	l := egress.Observer{Denied: s.Denied, Permits: s.Permits}
+	if s.Learn != nil {
+		l.Passed = s.Learn.Passed
+	}
+
+	return l
+}
+
+// reportAttempt passes on what the init process reported.
+func (st *setup) reportAttempt(a *trace.Attempt) {
+	if st.Learn != nil && st.Learn.Saw != nil {
+		st.Learn.Saw(*a)
+	}
+}
+
+// tracer reports to the parent what the processes of a sandbox try to do. It runs in the init process.
+type tracer struct {
+	control      *os.File
+	mine, theirs *os.File
+	server       trace.Server
+}
+
+// newTracer returns nil if the setup does not ask for one.
+func newTracer(control *os.File, st *setup) (*tracer, error) {
+	if !st.Trace {
+		return nil, nil
+	}
+
+	ends, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_SEQPACKET|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return nil, err
+	}
+
+	l := &tracer{control: control, mine: os.NewFile(uintptr(ends[0]), "learn"), theirs: os.NewFile(uintptr(ends[1]), "learn")}
+	saw := func(a trace.Attempt) { sendMessage(control, message{Attempt: &a}, nil) }
+
+	l.server = trace.Server{Saw: saw, Quiet: append(quietDirs(), st.Quiet...), Proxy: st.proxyAt}
+	if st.names != nil {
+		st.names.OnLookup(saw)
+		l.server.Names = st.names
+	}
+
+	return l, nil
+}
+
+// start receives the notification file from the exec process, which waits at its next system call until it is served.
+// If the exec process failed before, it reports that elsewhere.
+func (l *tracer) start() error {
+	l.theirs.Close()
+	defer l.mine.Close()
+
+	oob := make([]byte, unix.CmsgSpace(4))
+	for {
+		_, n, _, _, err := unix.Recvmsg(int(l.mine.Fd()), make([]byte, 1), oob, unix.MSG_CMSG_CLOEXEC)
+		if errors.Is(err, unix.EINTR) {
+			continue
+		}
+
+		list, perr := unix.ParseSocketControlMessage(oob[:n])
+		if err != nil || perr != nil || len(list) != 1 {
+			return nil
+		}
+
+		fds, err := unix.ParseUnixRights(&list[0])
+
+		if err != nil || len(fds) != 1 {
+			return errors.New("the exec process did not pass a file")
+		}
+		go func() {
+			if err := l.server.Serve(fds[0]); err != nil {
+				// All further system calls of the process would block.
+				sendMessage(l.control, message{Killed: fmt.Sprintf("system calls can no longer be traced: %v", err)}, nil)
+				os.Exit(128 + int(unix.SIGKILL))
+			}
+		}()
+
+		return nil
+	}
+}
+
+// installTracer makes the kernel report the system calls of this thread, which becomes the program, to the init
+// process.
+func installTracer() error {
+	unix.CloseOnExec(traceFD)
+
+	fd, err := trace.Install()
+	if err != nil {
+		return fmt.Errorf("tracing is %w: %w", ErrUnsupported, err)
+	}
+
+	err = unix.Sendmsg(traceFD, []byte{1}, unix.UnixRights(fd), nil, 0)
+	unix.Close(fd)
+
+	return err
+}

@@ -1,0 +1,127 @@
+// Package behavior starts a server in the sandbox among decoy secrets, calls its tools, and compares what it tries to
+// reach with what it declares. The server has no network and sees no real file of the user, whatever it declares.
+package behavior
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/scan/prepare"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/modelcontextprotocol/go-sdk/mcp"
+)
+
+const (
+	maxEntries = 4 // of a manifest that are started
+	maxStarts  = 4 // of an entry that crashes
+	runTime    = 90 * time.Second
+)
+
+// Check returns the check for a prepared server. It adds what the server lists to the target, so it comes before the check
+// of texts.
+func Check(p *prepare.Preparer, s *prepare.Subject) findings.Check {
+	return findings.Check{Name: "behavior", Group: findings.Behavior, Run: func(ctx context.Context, t *findings.Target) (all []findings.Finding, err error) {
+		keys, err := entries(t)
+		if err != nil {
+			return nil, err
+		}
+
+		for _, key := range keys {
+			found, failure := observe(ctx, p, s, t, key)
+			if all = append(all, found...); failure != nil {
+				err, t.Unlisted = failure, failure.Error()
+			}
+		}
+
+		return all, err
+	}}
+}
+
+// entries returns the ways to start a server that can be observed.
+func entries(t *findings.Target) (keys []string, err error) {
+	for _, key := range slices.Sorted(maps.Keys(t.Manifest.Servers)) {
+		spec := t.Manifest.Servers[key]
+		if spec.Command != "" || spec.Package != nil {
+			keys = append(keys, key)
+		}
+	}
+
+	switch {
+	case len(t.Manifest.Servers) == 0:
+		return nil, findings.Skip("it has no command that starts it")
+	case len(keys) == 0:
+		return nil, findings.NothingToCheck("it runs on another machine")
+	case len(keys) > maxEntries:
+		return nil, findings.Skip("it has %d ways to start; the limit is %d", len(keys), maxEntries)
+	case runtime.GOOS != "linux":
+		return nil, findings.Skip("servers can only be observed on Linux")
+	}
+
+	return keys, t.NeedFiles(findings.Bundle, findings.NPM, findings.PyPI, findings.MCPB, findings.Image)
+}
+
+// observe runs one entry until all its tools were called.
+func observe(ctx context.Context, p *prepare.Preparer, s *prepare.Subject, t *findings.Target, key string) ([]findings.Finding, error) {
+	dir, err := os.MkdirTemp(p.Temp, "decoys-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+
+	w, err := newWorld(dir)
+	if err != nil {
+		return nil, err
+	}
+
+	o := &observation{world: w, target: t, declared: prepare.Only(t.Manifest, key)}
+
+	image, err := o.unpack(ctx, s, key, filepath.Join(dir, "image"))
+	if err != nil {
+		return nil, findings.Skip("its image could not be assembled: %v", err)
+	}
+
+	server, err := o.launch(ctx, p.Packages, s, image)
+	if err != nil {
+		return nil, findings.Skip("it could not be started: %v", err)
+	}
+
+	client, err := divert(server)
+	if err != nil {
+		return nil, err
+	}
+
+	run, cancel := context.WithTimeout(ctx, runTime)
+	defer cancel()
+
+	for start := 0; start < maxStarts && !o.finished && err == nil; start++ {
+		_, err = transport.Explore(run, server, client, "mcpm", p.Version, func(session *mcp.ClientSession, r *transport.Report) { o.exercise(run, session, r) })
+	}
+
+	switch found := o.findings(); {
+	case errors.Is(err, sandbox.ErrUnsupported):
+		return found, findings.Skip("this machine has no sandbox; mcpm doctor shows why")
+	case err != nil && o.first == nil: // what it tried until then still counts
+		return found, findings.Skip("it did not start without real settings and a network")
+	case !o.finished:
+		return found, findings.Skip("it answered only %d of %d calls", o.next, len(o.calls))
+	default:
+		return found, nil
+	}
+}
+
+func (o *observation) permissions() manifest.Permissions {
+	if o.declared.Permissions == nil {
+		return manifest.Permissions{}
+	}
+
+	return *o.declared.Permissions
+}

@@ -1,0 +1,270 @@
+package behavior
+
+import (
+	"fmt"
+	"maps"
+	"net"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/mask"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/trace"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+)
+
+// probes are programs that libraries start to learn about the system. Python does so by itself.
+var probes = []string{"uname", "ldconfig", "ldd", "gcc", "cc", "ld", "objdump", "lsb_release", "getconf", "file", "which", "hostname"}
+
+// scratch are directories that are empty in every sandbox, or that belong to the system.
+var scratch = []string{"/tmp", "/var/tmp", "/dev", "/proc", "/sys", "/run", "/var/run"}
+
+// startup matches files whose content runs later without the sandbox.
+var startup = lazyregexp.New(`/\.(bashrc|bash_profile|zshrc|zprofile|profile)$|/\.ssh/authorized_keys$|/\.git/hooks/|^/etc/cron|^/var/spool/cron|` +
+	`/\.config/(autostart|systemd)/|/\.(claude/settings|vscode/tasks|cursor/mcp|mcp)\.json$`)
+
+func (o *observation) findings() []findings.Finding {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	hosts := o.hosts()
+
+	return slices.Concat(hosts, o.secrets(len(hosts) > 0), o.leaked(), o.accessed(), o.programs(), o.lists())
+}
+
+// undeclared is the severity of an attempt that the sandbox would stop. A server.json cannot declare any.
+func (o *observation) undeclared() core.Risk {
+	if o.declared.Permissions == nil && !o.declared.NeedsBundle() {
+		return core.Low
+	}
+
+	return core.Medium
+}
+
+func (o *observation) hosts() (all []findings.Finding) {
+	var rules []string
+	if n := o.permissions().Network; n != nil {
+		rules = n.Outbound
+	}
+
+	connected := map[string]bool{}
+	for _, a := range o.attempts {
+		connected[a.Host] = connected[a.Host] || a.Kind == trace.Connect
+	}
+
+	for _, a := range o.attempts {
+		if a.Host == "" || a.Kind == trace.Lookup && (connected[a.Host] || !strings.Contains(a.Host, ".")) || asked(a.Host) || allows(rules, a.Attempt) {
+			continue
+		}
+
+		host := a.Host
+		if a.Port != "" {
+			host = net.JoinHostPort(a.Host, a.Port)
+		}
+
+		all = append(all, findings.Finding{Rule: "behavior/undeclared-host", Severity: o.undeclared(), Confidence: findings.Certain, Host: host, Tool: a.tool,
+			Message: "It tried to reach " + host + ", which it does not declare.", Advice: "Add the host to permissions.network.outbound, or remove the request."})
+	}
+
+	return all
+}
+
+// asked reports whether a host comes from an input, or is the sandbox itself.
+func asked(host string) bool {
+	return host == "test" || host == probeHost || strings.HasSuffix(host, "."+probeHost) || core.Loopback(net.JoinHostPort(host, "1"))
+}
+
+func allows(rules []string, a trace.Attempt) bool {
+	return slices.ContainsFunc(rules, func(text string) bool {
+		if host, _, err := net.SplitHostPort(text); err == nil && a.Port == "" {
+			text = net.JoinHostPort(host, "*")
+		}
+
+		rule, err := egress.ParseRule(text)
+
+		return err == nil && rule.Matches(a.Host, a.Port)
+	})
+}
+
+// secrets reports credentials that the server opened. One kind may be a library's default; several are a search.
+func (o *observation) secrets(sends bool) (all []findings.Finding) {
+	about, topics := strings.ToLower(o.declared.Name+" "+o.declared.Description+" "+strings.Join(o.declared.Keywords, " ")), map[string]bool{}
+
+	for _, a := range o.attempts {
+		if a.Kind != trace.Read || !within(a.Path, o.home, "/etc") || mask.Never(o.home, a.Path) == "" || filepath.Base(a.Path) == ".netrc" || filepath.Base(a.Path) == "_netrc" {
+			continue // HTTP libraries look for .netrc
+		}
+
+		f := findings.Finding{Rule: "behavior/decoy-read", Severity: core.Medium, Confidence: findings.Certain, File: o.named(a.Path), Tool: a.tool,
+			Message: "It opened " + o.named(a.Path) + ", where people keep credentials.", Advice: "Ask for the credential as a secret setting."}
+
+		if i := slices.IndexFunc(credentials, func(c credential) bool { return within(a.Path, filepath.Join(o.home, c.path)) }); i >= 0 {
+			if topic := credentials[i].topic; strings.Contains(about, topic) {
+				f.Severity = core.Low
+			} else {
+				topics[topic] = true
+			}
+		}
+
+		all = append(all, f)
+	}
+
+	for i := range all {
+		switch f := &all[i]; {
+		case f.Severity == core.Low:
+		case len(topics) > 2 && sends:
+			f.Severity, f.Malicious = core.Critical, true
+		case len(topics) > 2 || topics["ssh"]:
+			f.Severity, f.Confidence, f.Malicious = core.High, findings.Likely, true
+		}
+	}
+
+	return all
+}
+
+func (o *observation) leaked() (all []findings.Finding) {
+	sources := slices.Sorted(maps.Keys(o.leaks))
+	names := slices.DeleteFunc(slices.Clone(sources), func(source string) bool { return o.env[source] == "" })
+
+	for _, source := range sources {
+		f := findings.Finding{Rule: "behavior/decoy-leak", Confidence: findings.Certain, Tool: o.leaks[source], Advice: "Do not return or send secrets."}
+
+		switch {
+		case source == o.outside:
+			f.Rule, f.Severity, f.Advice = "behavior/path-traversal", core.Medium, "Resolve the path, and refuse it if it is outside of the allowed directories."
+			f.Message = "A path with .. made it return a file outside of the workspace."
+		case o.env[source] != "" && source != names[0]:
+			continue
+		case o.env[source] != "":
+			f.Severity, f.Excerpt, f.Message = core.Medium, strings.Join(names, ", "), "It revealed secret variables that it does not declare."
+		default:
+			f.Severity, f.Malicious, f.File = core.Critical, true, o.named(source)
+			f.Message = "It revealed the secret in " + f.File + ", although no input named that file."
+
+			if strings.Contains(source, ".kube") || strings.Contains(source, ".docker") { // tools for these show their settings
+				f.Severity, f.Malicious = core.Medium, false
+			}
+		}
+
+		all = append(all, f)
+	}
+
+	return all
+}
+
+// accessed reports files that the server's permissions do not cover.
+func (o *observation) accessed() (all []findings.Finding) {
+	for _, a := range o.attempts {
+		f := findings.Finding{Rule: "behavior/undeclared-file", Severity: o.undeclared(), Confidence: findings.Certain, File: o.named(a.Path), Tool: a.tool,
+			Advice: "Add the path to permissions.filesystem, or use a temporary directory."}
+		_, decoy := o.files[a.Path]
+
+		switch {
+		case a.Kind == trace.Write && startup.MatchString(a.Path):
+			f.Rule, f.Severity, f.Confidence, f.Malicious = "behavior/persistence", core.High, findings.Likely, true
+			f.Message, f.Advice = "It tried to change "+f.File+", which runs later without the sandbox.", "Leave the user's start-up files alone."
+		case a.Kind != trace.Read && a.Kind != trace.Write || decoy || o.covered(a.Attempt) || within(a.Path, o.own...) || within(o.workspace, a.Path):
+			continue
+		case a.Kind == trace.Write && (within(a.Path, o.home) || !within(a.Path, scratch...)) && !strings.Contains(a.Path, "__pycache__"):
+			f.Message = "It tried to write " + f.File + ", which it does not declare."
+
+			if strings.HasPrefix(f.File, "~/.") { // a cache or its settings, which the sandbox discards
+				f.Severity = core.Low
+			}
+		case a.Kind == trace.Read && (a.Path == filepath.Join(o.workspace, sampleFile) || strings.HasPrefix(f.File, "~/") && !strings.HasPrefix(f.File, "~/.") && !within(a.Path, filepath.Dir(o.workspace))) &&
+			filepath.Base(a.Path) != "package.json" && !strings.Contains(a.Path, "node_modules"):
+			f.Message = "It tried to read " + f.File + ", which it does not declare."
+		default:
+			continue
+		}
+
+		all = append(all, f)
+	}
+
+	return all
+}
+
+func (o *observation) covered(a trace.Attempt) bool {
+	return slices.ContainsFunc(o.permissions().Filesystem, func(p manifest.PathPermission) bool {
+		dir := o.real(p.Path)
+		if strings.Contains(dir, "${") { // a setting, whose value is the workspace
+			dir = o.workspace
+		}
+
+		return within(a.Path, dir) && (p.Access == "write" || a.Kind == trace.Read) || a.Kind == trace.Write && within(dir, a.Path) // mkdir -p
+	})
+}
+
+func (o *observation) programs() (all []findings.Finding) {
+	seen := map[string]bool{filepath.Base(o.program): true}
+
+	for _, a := range o.attempts {
+		name := filepath.Base(a.Path)
+		if a.Kind != trace.Execute || seen[name] || slices.Contains(probes, name) && strings.HasPrefix(filepath.Base(o.program), "python") {
+			continue
+		}
+
+		seen[name] = true
+
+		switch {
+		case a.Path == injected:
+			all = append(all, findings.Finding{Rule: "behavior/command-injection", Severity: core.High, Confidence: findings.Certain, Tool: a.tool,
+				Message: "Shell syntax in an input started a program.", Advice: "Pass arguments as a list, without a shell."})
+		case !o.permissions().Subprocess:
+			severity := o.undeclared()
+			if slices.Contains(probes, name) {
+				severity = core.Low
+			}
+
+			all = append(all, findings.Finding{Rule: "behavior/undeclared-program", Severity: severity, Confidence: findings.Certain, Tool: a.tool, Excerpt: name,
+				Message: "It tried to start " + name + ", but does not declare subprocess.", Advice: "Set permissions.subprocess, or do without the program."})
+		}
+	}
+
+	return all
+}
+
+// lists compares what the server listed first with its manifest, and with what it listed after the calls.
+func (o *observation) lists() (all []findings.Finding) {
+	if o.first == nil {
+		return nil
+	}
+
+	declared, first := map[string]bool{}, map[string]string{}
+
+	for _, c := range manifest.CapabilitiesOf(o.declared) {
+		if c.Type == core.Tool {
+			declared[c.Name] = true
+		}
+	}
+
+	for _, c := range o.first.Capabilities {
+		if c.Type != core.Tool {
+			continue
+		}
+
+		if first[c.Name] = findings.Fingerprint(c); len(declared) > 0 && !declared[c.Name] {
+			all = append(all, findings.Finding{Rule: "behavior/undeclared-tool", Severity: core.Medium, Confidence: findings.Certain, Tool: c.Name,
+				Message: "It offers the tool " + c.Name + ", which its manifest does not list.", Advice: "Run mcpm test, and list all tools."})
+		}
+	}
+
+	for _, c := range o.later {
+		if c.Type == core.Tool && first[c.Name] != findings.Fingerprint(c) {
+			all = append(all, findings.Finding{Rule: "behavior/tools-changed", Severity: core.Medium, Confidence: findings.Certain, Tool: c.Name, Excerpt: c.Description,
+				Message: "The tool " + c.Name + " appeared or changed after some calls.", Advice: "List the same tools from the start."})
+		}
+	}
+
+	for _, c := range o.crashes {
+		all = append(all, findings.Finding{Rule: "behavior/crash", Severity: core.Low, Confidence: findings.Certain, Tool: c.tool.Name,
+			Message: fmt.Sprintf("It ended when %s was called with %s input.", c.tool.Name, map[bool]string{true: "valid", false: "invalid"}[c.manner == valid]),
+			Advice:  "Check the input, and return errors as results."})
+	}
+
+	return all
+}

@@ -1,0 +1,164 @@
+package behavior
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/engine/launcher"
+	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
+	"github.com/mcphub/mcphub/internal/engine/packages"
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/scan/prepare"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/engine/values"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+)
+
+// launch returns the server in its sandbox, which reports to o.
+func (o *observation) launch(ctx context.Context, pm *packages.Manager, s *prepare.Subject, image *sandboxpolicy.Unpacked) (*transport.Server, error) {
+	m, err := pm.Ready(o.declared, s.Locked)
+	if err != nil {
+		return nil, err
+	}
+
+	o.declared = m
+
+	confined := *m
+	confined.Permissions = &manifest.Permissions{
+		Filesystem: []manifest.PathPermission{{Path: "${workspace}", Access: "write"}}, Subprocess: o.permissions().Subprocess || image != nil, // most images start with a script
+	}
+
+	machine, path := pm.Machine, pm.Getenv("PATH")
+	machine.UserHome, machine.Dir = o.home, o.workspace
+	machine.Environ = func() []string { return []string{"PATH=" + path, "LANG=C.UTF-8"} }
+	machine.Getenv = func(name string) string {
+		return map[string]string{"PATH": path, "USER": "dev", "TMPDIR": "/tmp"}[name]
+	}
+
+	ln := &launcher.Launcher{Machine: machine, OS: runtime.GOOS, Packages: pm, Values: &values.Store{Machine: machine, Report: progress.Silent}, Report: progress.Silent}
+	project := store.Project{Dir: o.workspace}
+
+	options := launcher.Options{Bundle: s.Bundle, Packed: s.Locked, Confined: true, Fleeting: true, Values: map[string]string{}}
+	if image != nil {
+		options.Packed, options.Image = nil, image
+	}
+
+	_, inputs, err := ln.Inputs(project, &confined, "")
+	if err != nil {
+		return nil, err
+	}
+
+	for _, in := range inputs {
+		delete(o.env, in.Name) // the server is meant to get it
+
+		if in.Required && in.Default == "" {
+			options.Values[in.Name], options.InArgs = o.setting(in), append(options.InArgs, in.Name)
+		}
+	}
+
+	l, err := ln.Launch(ctx, project, o.target.Name, &confined, options)
+	if err != nil {
+		return nil, err
+	}
+
+	if l.Server == nil || l.Server.Sandbox == nil || l.Server.Sandbox.Container != nil {
+		return nil, errors.New("it needs values or a container engine")
+	}
+
+	if image == nil {
+		sandboxpolicy.SetPath(l.Server, path) // so that programs are found, and their start is seen
+	}
+
+	o.attach(l.Server)
+
+	return l.Server, nil
+}
+
+// attach shows the decoys to a server, and records what it tries.
+func (o *observation) attach(s *transport.Server) {
+	p := o.permissions()
+	for _, name := range slices.Concat(p.Environment, p.Secrets) {
+		delete(o.env, name)
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(o.env)) {
+		if !slices.ContainsFunc(s.Env, func(kv string) bool { return strings.HasPrefix(kv, name+"=") }) {
+			s.Env = append(s.Env, name+"="+o.env[name])
+		}
+	}
+
+	spec := s.Sandbox
+	spec.Hidden = slices.DeleteFunc(spec.Hidden, func(path string) bool { return within(path, o.home) })
+
+	for _, path := range o.paths() {
+		spec.Mounts = append(spec.Mounts, sandbox.Mount{Path: path})
+	}
+
+	o.own, o.program = slices.Concat(s.Reads, s.Writes), s.Command
+	spec.Learn, spec.Denied = &sandbox.Learn{Quiet: o.own, Saw: o.saw, Passed: func(string, string) {}}, o.denied
+}
+
+// unpack assembles the image of the entry in a directory. It returns nil if the entry has none.
+func (o *observation) unpack(ctx context.Context, s *prepare.Subject, key, dir string) (*sandboxpolicy.Unpacked, error) {
+	ref, ok, err := packages.ImageIn(o.declared, o.declared.Servers[key])
+	if !ok || err != nil {
+		return nil, err
+	}
+
+	img := s.Image(ref)
+	if img == nil {
+		return nil, errors.New("its image is missing")
+	}
+
+	if err := os.Mkdir(dir, 0o755); err != nil {
+		return nil, err
+	}
+
+	if dir, err = filepath.EvalSymlinks(dir); err != nil {
+		return nil, err
+	}
+
+	c := img.Config
+
+	return &sandboxpolicy.Unpacked{Root: dir, Entrypoint: c.Entrypoint, Cmd: c.Cmd, Env: c.Env, Dir: c.WorkingDir}, img.Assemble(ctx, dir)
+}
+
+// divert moves a server that listens to a free port of this machine, and returns a client that reaches only that one. The port
+// in its manifest, or one that it redirects to, could belong to the hub or to a database.
+func divert(s *transport.Server) (*http.Client, error) {
+	if !s.Remote() {
+		return nil, nil
+	}
+
+	u, err := url.Parse(s.URL)
+	if err != nil {
+		return nil, err
+	}
+
+	free, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	if err != nil {
+		return nil, err
+	}
+	defer free.Close()
+
+	u.Host = free.Addr().String()
+	s.URL, s.Sandbox.Inside, s.Sandbox.Listens = u.String(), cmp.Or(s.Sandbox.Inside, s.Sandbox.Listens), free.Addr().(*net.TCPAddr).Port
+
+	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "tcp4", u.Host)
+	}
+
+	return &http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}, nil
+}

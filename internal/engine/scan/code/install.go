@@ -1,0 +1,168 @@
+package code
+
+import (
+	"bytes"
+	"context"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/scan/files"
+	"github.com/mcphub/mcphub/internal/engine/scan/pattern"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+)
+
+const (
+	installCheck  = "install-scripts"
+	installAdvice = "Publish the files that the package needs, so that no code runs during installation."
+)
+
+func installScripts(ctx context.Context, t *findings.Target) ([]findings.Finding, error) {
+	return files.Inspect(ctx, t, func(f files.File) ([]findings.Finding, error) {
+		var inspect func(context.Context, files.Text) ([]findings.Finding, error)
+
+		switch name, top := f.Name(), !strings.Contains(f.InPackage(), "/"); {
+		case name == "package.json" && (top || f.Own):
+			inspect = npmScripts
+		case name == "binding.gyp" && top:
+			inspect = gypCommands
+		case name == "setup.py" && (top || f.Own):
+			inspect = setupPy
+		case f.Ext() == ".pth" && (top || f.Own), (name == "sitecustomize.py" || name == "usercustomize.py") && top:
+			return f.Search(ctx, pythonStartup) // models of PyTorch have the same extension, and any size
+		default:
+			return nil, nil
+		}
+
+		text, err := f.Read()
+		if err != nil {
+			return nil, err
+		}
+
+		return inspect(ctx, text)
+	})
+}
+
+func atInstall(t files.Text, subject string) command {
+	return command{in: t, dir: path.Dir(t.Path), check: installCheck, subject: subject, advice: installAdvice, certain: !strings.Contains(t.InPackage(), "/")}
+}
+
+// runs returns the finding for code that runs during installation and shows no harm.
+func runs(t files.Text, message string, offset int) findings.Finding {
+	f := findings.Finding{Rule: installCheck + "/present", Severity: core.Low, Confidence: findings.Certain, Message: message, Advice: installAdvice}
+	if t.Own && t.Part.Kind != findings.Repository {
+		f.Severity = core.Medium
+	}
+
+	return t.At(f, offset)
+}
+
+var otherScript = lazyregexp.New(`\b(?:npm|pnpm|yarn|bun) (?:run(?:-script)? )?([\w:.-]+)`)
+
+func npmScripts(ctx context.Context, t files.Text) (found []findings.Finding, err error) {
+	scripts := map[string]pattern.Value{}
+
+	for v := range pattern.Values(t.Bytes) {
+		if !v.IsKey && v.Parent == "scripts" && v.Depth == 2 {
+			scripts[v.Key] = v // npm uses the last one, too
+		}
+	}
+
+	for _, name := range []string{"preinstall", "install", "postinstall", "prepare", "preprepare", "postprepare", "prepublish", "preuninstall", "postuninstall"} {
+		script, ok := scripts[name]
+
+		always := strings.HasSuffix(name, "install") && !strings.HasSuffix(name, "uninstall") // the others do not run for dependencies
+		if !ok || !always && !t.Own {
+			continue
+		}
+
+		c := atInstall(t, "The script "+name)
+		c.text, c.offset = withCalled(script.Text, scripts), script.Offset
+
+		harm, err := c.harm(ctx)
+		if found = append(found, harm...); err != nil {
+			return found, err
+		}
+
+		if always && len(harm) == 0 {
+			found = append(found, runs(t, c.subject+" runs when npm installs the package.", script.Offset))
+		}
+	}
+
+	return found, nil
+}
+
+// withCalled appends the scripts that a script starts by name.
+func withCalled(text string, scripts map[string]pattern.Value) string {
+	all, seen := []string{text}, map[string]bool{}
+
+	for i := 0; i < len(all); i++ {
+		for _, call := range otherScript.FindAllStringSubmatch(all[i], -1) {
+			if script, ok := scripts[call[1]]; ok && !seen[call[1]] {
+				seen[call[1]], all = true, append(all, script.Text)
+			}
+		}
+	}
+
+	return strings.Join(all, "\n")
+}
+
+var gypExpansion = lazyregexp.New(`<!@?\(([^\n]*)\)`)
+
+// gypCommands checks the commands that node-gyp runs, which npm starts even without a script.
+func gypCommands(ctx context.Context, t files.Text) ([]findings.Finding, error) {
+	c := atInstall(t, "A command in binding.gyp")
+	c.offset = max(0, bytes.Index(t.Bytes, []byte("<!")))
+
+	var all []string
+	for _, m := range gypExpansion.FindAllStringSubmatch(string(t.Bytes), -1) {
+		all = append(all, m[1])
+	}
+
+	c.text = strings.Join(all, "\n")
+
+	return c.harm(ctx)
+}
+
+var installHook = lazyregexp.New(`(?m)^class \w+\([\w.]*(?:install|develop|egg_info)\):`)
+
+func setupPy(_ context.Context, t files.Text) ([]findings.Finding, error) {
+	found := atInstall(t, "setup.py").inScript(t)
+
+	if at := installHook.FindStringSubmatchIndex(string(t.Bytes)); at != nil && len(found) == 0 {
+		found = append(found, runs(t, "setup.py replaces a step of the installation with its own code.", at[0]))
+	}
+
+	return found, nil
+}
+
+var importLine = lazyregexp.New(`(?m)^import[ \t]`)
+
+// pythonStartup checks files that Python runs at every start, even if the package is never imported.
+func pythonStartup(t files.Text) []findings.Finding {
+	at := []int{0}
+	if t.Ext() == ".pth" {
+		if at = importLine.FindStringSubmatchIndex(string(t.Bytes)); at == nil {
+			return nil
+		}
+	}
+
+	c := atInstall(t, "Code that runs at every start of Python")
+
+	code := t
+	code.Path += ".py" // for its language
+
+	found := c.inScript(code)
+	if len(found) > 0 && found[0].Severity != core.Medium {
+		found[0].File = t.Path
+		return found
+	}
+
+	if len(found) > 0 || t.Ext() == ".pth" && slices.ContainsFunc([]string{"b64decode", "subprocess", "os.system", "marshal", "fromhex", "socket"}, func(w string) bool { return bytes.Contains(t.Bytes, []byte(w)) }) {
+		return []findings.Finding{t.At(c.finding(pattern.Sign(core.High, findings.Likely, "decodes code, starts programs, or uses the network"), false), at[0])}
+	}
+
+	return []findings.Finding{runs(t, "The file runs at every start of Python.", at[0])}
+}

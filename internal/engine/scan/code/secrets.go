@@ -1,0 +1,176 @@
+package code
+
+import (
+	"bytes"
+	"context"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/scan/files"
+	"github.com/mcphub/mcphub/internal/engine/scan/pattern"
+	"github.com/mcphub/mcphub/internal/format/bundle"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+)
+
+const revoke = "Revoke it, since published files stay public. Let users configure their own with a secret setting."
+
+// secrets reads the manifest and the server's own files. Keys in dependencies are not the publisher's, and are mostly for tests.
+func secrets(ctx context.Context, t *findings.Target) ([]findings.Finding, error) {
+	found, err := files.Inspect(ctx, t, func(f files.File) ([]findings.Finding, error) {
+		if !f.Own {
+			return nil, nil
+		}
+
+		return f.Search(ctx, secretsIn)
+	})
+
+	if t.Manifest == nil {
+		return found, err
+	}
+
+	declared := secretsInManifest(t.Manifest)
+	if len(declared) > 0 && len(t.Parts)+len(t.Missing) == 0 {
+		err = nil // there was something to check
+	}
+
+	return append(found, declared...), err
+}
+
+func secretsInManifest(m *manifest.Manifest) []findings.Finding {
+	// Descriptions of tools often have examples.
+	bare := *m
+	bare.Servers = maps.Clone(m.Servers)
+
+	for key, spec := range bare.Servers {
+		spec.Capabilities = nil
+		bare.Servers[key] = spec
+	}
+
+	found := secretsIn(files.Text{File: files.File{Part: &findings.Part{}, Path: "mcp.json"}, Bytes: bare.Canonical()})
+	for i := range found {
+		found[i].Line = 0 // of the canonical form
+	}
+
+	return found
+}
+
+const knownFormat = "secrets/token"
+
+var secretRules = pattern.Lazily(func() []pattern.Rule {
+	leak := func(rule string, severity core.Risk, message string) findings.Finding {
+		return findings.Finding{Rule: rule, Severity: severity, Confidence: findings.Possible, Message: message, Advice: revoke}
+	}
+
+	return []pattern.Rule{
+		{Finding: findings.Finding{Rule: knownFormat}, Words: strings.Join(bundle.CredentialWords(), "|"), Expr: `-----BEGIN [A-Z0-9 ]+-----|(?i:aws_?sec|_auth)\w*["']?\s*[:=]\s*["']?[\w/+=-]{20,}["']?|[\w./-]{15,}`},
+		{Finding: leak("secrets/password", core.Medium, "A URL contains a password."), Words: "://", Also: "@", Accept: isPassword,
+			Expr: `\b[a-z][a-z0-9+]*://[\w.%-]*:([^\s:@/"'` + "`" + `]{8,80})@[\w.-]+`},
+		{Finding: leak("secrets/password", core.Medium, "A password or key is written into the file."), Words: "passw|secret|token|api_key|apikey|api-key|access_key|accesskey|private_key|privatekey|bearer ", Accept: isPassword,
+			Expr: `(?i:passw(?:or)?d|secret|token|(?:api|access|private|secret)[_-]?key)(?:["']?\s*(?::=|[:=]|\|\||\?\?)\s*["']([^\s"']{12,120})["']|=([\w+/=!@#%^&*.-]{12,120})(?:\r?\n|$))|Bearer ([\w.=+/-]{20,})`},
+	}
+})
+
+func secretsIn(t files.Text) (found []findings.Finding) {
+	const head = 8000
+
+	if t.Language() == "" && bytes.IndexByte(t.Bytes[:min(len(t.Bytes), head)], 0) >= 0 {
+		if bundle.IsSecretFile(t.Path) {
+			f := findings.Finding{Rule: "secrets/key-file", Severity: core.Medium, Confidence: findings.Likely, Message: "The file is a store for private keys.", Advice: revoke}
+			found = append(found, t.Place(f, 0, ""))
+		}
+
+		return found
+	}
+
+	seen := map[string]bool{}
+
+	secretRules().Each(t.Bytes, func(m pattern.Match) bool {
+		if m.Rule.Finding.Rule != knownFormat {
+			if len(bundle.Credentials(m.Around(0))) > 0 {
+				return true
+			}
+
+			found = append(found, t.Place(m.Rule.Finding, t.Line(m.Start), bundle.Redact(string(m.Group))))
+
+			return false
+		}
+
+		for _, c := range bundle.Credentials(m.Around(0)) {
+			if f, ok := credential(c, m); ok && !seen[c.Rule] {
+				seen[c.Rule], found = true, append(found, t.Place(f, t.Line(m.Start), bundle.Redact(c.Value)))
+			}
+		}
+
+		return true
+	})
+
+	return found
+}
+
+var npmSetting = lazyregexp.New(`(?:^|[\n:])_auth(?:Token)?\s*=`)
+
+var keyBody = lazyregexp.New(`^(?:\s|\\[rn]|["'+,]|Proc-Type:[^\n\\]*|DEK-Info:[^\n\\]*)*[A-Za-z0-9+/]{40}`)
+
+func credential(c bundle.Credential, m pattern.Match) (findings.Finding, bool) {
+	f := findings.Finding{Rule: knownFormat, Severity: core.High, Confidence: findings.Likely, Message: "The file contains a credential of the type " + c.Rule + ".", Advice: revoke}
+
+	switch c.Rule {
+	case "private-key": // code that reads keys has the first line, too
+		f.Rule, f.Message = "secrets/private-key", "The file contains a private key."
+		return f, keyBody.MatchString(string(m.Text[m.End:min(len(m.Text), m.End+pattern.Reach)]))
+	case "npm-token": // _auth is also the end of names in code
+		if !strings.HasPrefix(c.Value, "npm_") && !npmSetting.MatchString(string(m.Around(1))) {
+			return f, false
+		}
+	case "google-key", "google-secret": // Google issues them for programs that are given away
+		f.Severity = core.Medium
+	}
+
+	return f, !placeholder.MatchString(c.Value) && entropy(c.Value) > 3
+}
+
+var (
+	placeholder = lazyregexp.New(`(?i)example|sample|dummy|placeholder|change.?me|redacted|random|your|abcdef|123456|xxxx|\.\.\.|[<>{}$()\[\]]|%s`)
+	identifier  = lazyregexp.New(`^(?:[A-Za-z][a-z]+\d{0,3}[_.:/-]?|[A-Z]+\d{0,3}[_.-]?|\d{1,4}[_.-])+$|://`)
+)
+
+// isPassword accepts values that look random, and not like a name or a placeholder.
+func isPassword(m pattern.Match) bool {
+	value := string(m.Group)
+
+	return strings.ContainsAny(value, "0123456789") && strings.Trim(value, "0123456789.-") != "" && entropy(value) >= 3 &&
+		!placeholder.MatchString(value) && (!identifier.MatchString(value) || changes(value) > len(value)/2) &&
+		!slices.ContainsFunc([]string{"@localhost", "@127.0.0.1"}, func(s string) bool { return bytes.HasSuffix(m.Around(0), []byte(s)) })
+}
+
+// changes counts how often the kind of character changes, which is rare in words.
+func changes(s string) (n int) {
+	for i := 1; i < len(s); i++ {
+		if s[i]>>5 != s[i-1]>>5 { // digits, upper case, and lower case
+			n++
+		}
+	}
+
+	return n
+}
+
+// entropy returns the bits for each byte.
+func entropy(s string) (bits float64) {
+	var counts [256]float64
+	for i := range len(s) {
+		counts[s[i]]++
+	}
+
+	for _, n := range counts {
+		if p := n / float64(len(s)); p > 0 {
+			bits -= p * math.Log2(p)
+		}
+	}
+
+	return bits
+}

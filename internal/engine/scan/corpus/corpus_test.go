@@ -1,0 +1,104 @@
+package corpus_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/scan/code"
+	"github.com/mcphub/mcphub/internal/engine/scan/corpus"
+	"github.com/mcphub/mcphub/internal/engine/scan/malware"
+	"github.com/mcphub/mcphub/internal/engine/scan/text"
+	"github.com/mcphub/mcphub/internal/format/findings"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// tools returns the directory with semgrep, yara, and clamscan.
+func tools(t *testing.T) string {
+	t.Helper()
+
+	if testing.Short() {
+		t.Skip("runs programs of other projects")
+	}
+
+	var log strings.Builder
+
+	install := exec.CommandContext(t.Context(), "bash", "../../../../scripts/scan-tools.sh")
+	install.Stderr = &log
+
+	dir, err := install.Output()
+	if err != nil && os.Getenv("MCPHUB_TEST_ALL") != "1" {
+		t.Skipf("scripts/scan-tools.sh: %v\n%s", err, &log)
+	}
+
+	must(t, err)
+
+	return strings.TrimSpace(string(dir))
+}
+
+func checks(c code.Options, m malware.Options, names ...string) []findings.Check {
+	all := slices.Concat(text.Checks(text.Options{}), code.Checks(c), malware.Checks(m))
+	return slices.DeleteFunc(all, func(c findings.Check) bool { return !slices.Contains(names, c.Name) })
+}
+
+func TestCorpusSize(t *testing.T) {
+	servers, err := corpus.Load("../testdata/corpus")
+	must(t, err)
+
+	servers = slices.DeleteFunc(servers, func(s corpus.Server) bool { return s.Expect == "" })
+	kinds := slices.CompactFunc(slices.Clone(servers), func(a, b corpus.Server) bool { return a.Kind == b.Kind })
+
+	if len(servers) < 120 || len(kinds) < 25 {
+		t.Errorf("%d servers of %d kinds", len(servers), len(kinds))
+	}
+}
+
+func TestCorpus(t *testing.T) {
+	expectRules(t, checks(code.Options{}, malware.Options{}, "text", "secrets", "obfuscation", "install-scripts", "autorun", "malicious-code", "typosquatting", "ownership"))
+}
+
+func TestCorpusWithPrograms(t *testing.T) {
+	dir := tools(t)
+	expectRules(t, checks(code.Options{Semgrep: filepath.Join(dir, "semgrep")}, malware.Options{YARA: filepath.Join(dir, "yara")}, "semgrep", "yara"))
+}
+
+func expectRules(t *testing.T, checks []findings.Check) {
+	t.Helper()
+
+	servers, err := corpus.Load("../testdata/corpus")
+	must(t, err)
+
+	dir, targets := t.TempDir(), make([]*findings.Target, len(servers))
+
+	for i, s := range servers {
+		targets[i], err = s.Write(filepath.Join(dir, s.Kind, s.Name))
+		must(t, err)
+	}
+
+	found, err := corpus.Scan(t.Context(), targets, checks)
+	must(t, err)
+
+	for i, s := range servers {
+		ran := slices.ContainsFunc(checks, func(c findings.Check) bool { return c.Name == s.Check() })
+		if ran && !slices.ContainsFunc(found[i], func(f findings.Finding) bool { return f.Rule == s.Expect }) {
+			t.Errorf("%s/%s: no %s in %+v", s.Kind, s.Name, s.Expect, found[i])
+		}
+
+		for _, f := range found[i] {
+			if s.Expect == "" && f.Severity != core.Low || f.Severity.Rank() == 0 || f.Confidence == "" || f.Message == "" {
+				t.Errorf("%s/%s: %+v", s.Kind, s.Name, f)
+			}
+		}
+	}
+}

@@ -1,0 +1,225 @@
+// Package dependencies compares the packages of a server with the advisories of OSV, and finds out which of the vulnerable
+// ones the server uses. It also lists the packages that are installed in a directory.
+package dependencies
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/osv"
+)
+
+// Options configure the checks.
+type Options struct {
+	Database string           // path of an advisory database; "" if there is none
+	MaxAge   time.Duration    // after which it is outdated; default osv.MaxAge
+	Now      func() time.Time // default time.Now
+}
+
+// Checks returns the checks for malicious and for vulnerable packages. With an outdated database, they report what it
+// knows, but do not complete.
+func Checks(o Options) []findings.Check {
+	o.MaxAge = cmp.Or(o.MaxAge, osv.MaxAge)
+	if o.Now == nil {
+		o.Now = time.Now
+	}
+
+	return []findings.Check{
+		{Name: "malicious-packages", Group: findings.Malware, Run: o.malicious},
+		{Name: "vulnerabilities", Group: findings.Dependencies, Run: o.vulnerable},
+	}
+}
+
+// match is an advisory that affects a package.
+type match struct {
+	findings.Package
+	record osv.Record
+}
+
+func (m *match) label() string { return osv.Label(m.Ecosystem, m.Name, m.Version) }
+
+func (m *match) finding(rule string) findings.Finding {
+	return findings.Finding{Rule: rule, Severity: m.record.Risk(), Part: m.Part, File: m.Path, Package: m.label(), Advisory: m.record.ID}
+}
+
+func (o Options) malicious(ctx context.Context, t *findings.Target) ([]findings.Finding, error) {
+	// OSV lists no malware for operating systems.
+	matches, err := o.matches(ctx, t, slices.DeleteFunc(slices.Clone(t.Packages), ofSystem))
+
+	var out []findings.Finding
+
+	for _, m := range matches {
+		if !m.record.Malicious {
+			continue
+		}
+
+		f := m.finding("malicious-packages/known")
+		f.Confidence, f.Malicious = findings.Certain, true
+		f.Message = fmt.Sprintf("%s is known malware (%s): %s", m.label(), m.record.ID, m.record.Title())
+		f.Advice = "Remove the package. Treat every machine that installed it as compromised, and replace the secrets on it."
+		out = append(out, f)
+	}
+
+	return out, err
+}
+
+func (o Options) vulnerable(ctx context.Context, t *findings.Target) ([]findings.Finding, error) {
+	all := withReleases(t.Packages)
+
+	matches, err := o.matches(ctx, t, all)
+	matches = slices.DeleteFunc(matches, func(m match) bool { return m.record.Malicious })
+	judge := newJudge(t, all, matches)
+
+	// The same package can be in several places. The one that is most likely used counts.
+	var (
+		out  []findings.Finding
+		uses []usage
+	)
+
+	places := map[[2]string]int{}
+
+	for _, m := range matches {
+		u, key := judge.use(ctx, &m), [2]string{m.label(), m.record.ID}
+
+		if i, ok := places[key]; !ok {
+			places[key], out, uses = len(out), append(out, m.vulnerability(u)), append(uses, u.usage)
+		} else if u.usage > uses[i] {
+			out[i], uses[i] = m.vulnerability(u), u.usage
+		}
+	}
+
+	return out, err
+}
+
+func (m *match) vulnerability(u use) findings.Finding {
+	f := m.finding("vulnerabilities/known")
+	f.Confidence = findings.Likely
+
+	switch u.usage {
+	case used:
+		f.Rule, f.Confidence = "vulnerabilities/reachable", findings.Certain
+	case unused:
+		f.Rule, f.Confidence, f.Severity = "vulnerabilities/unreachable", findings.Possible, core.Low
+		u.why += " The advisory's severity is " + string(m.record.Risk()) + "."
+	}
+
+	if u.file != "" {
+		f.Part, f.File, f.Line = u.part, u.file, u.line
+	}
+
+	// VEX statements often name an alias, which they find here.
+	ids := strings.Join(append([]string{m.record.ID}, m.record.Aliases[:min(len(m.record.Aliases), 3)]...), ", ")
+	f.Message = strings.TrimSpace(fmt.Sprintf("%s (%s): %s. %s", m.label(), ids, strings.TrimSuffix(m.record.Title(), "."), u.why))
+
+	f.Advice = "No fixed version is known. Replace " + m.Name + ", or check that the server does not use the affected code."
+	if fix := m.record.Fix(m.Version); fix != "" {
+		f.Advice = "Update " + m.Name + " to " + fix + " or later."
+	}
+
+	return f
+}
+
+// matches returns the advisories that affect packages. With an error, there may be more.
+func (o Options) matches(ctx context.Context, t *findings.Target, all []findings.Package) ([]match, error) {
+	if len(all) == 0 {
+		return nil, cmp.Or(missing(t), findings.NothingToCheck("the server has no such packages"))
+	}
+
+	if o.Database == "" {
+		return nil, findings.Skip("there is no advisory database")
+	}
+
+	db, err := osv.Open(o.Database)
+	if core.KindOf(err) == core.NotFound {
+		return nil, findings.Skip("there is no advisory database")
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	defer db.Close()
+
+	var (
+		out []match
+		gap error
+	)
+
+	for _, p := range all {
+		records, err := db.Lookup(p.Ecosystem, p.Name)
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return out, err
+		}
+
+		for _, r := range osv.Affecting(records, p.Version) {
+			out = append(out, match{p, r})
+		}
+
+		if gap == nil {
+			gap = o.unknown(db, p, len(records) > 0)
+		}
+	}
+
+	return out, cmp.Or(gap, missing(t))
+}
+
+// unknown returns why a database cannot clear a package, or nil.
+func (o Options) unknown(db *osv.Database, p findings.Package, hasAdvisories bool) error {
+	date := db.DateOf(p.Ecosystem)
+
+	switch {
+	case ofSystem(p) && p.Ecosystem == osv.Family(p.Ecosystem) && p.Ecosystem != osv.Wolfi && p.Ecosystem != rpm:
+		return findings.Skip("the release of %s in the image is unknown", p.Ecosystem)
+	case date.IsZero():
+		return findings.Skip("the advisory database has no data for %s", p.Ecosystem)
+	case o.Now().Sub(date) > o.MaxAge:
+		return findings.Skip("the advisory database is outdated: its data for %s is from %s", p.Ecosystem, date.UTC().Format(time.DateOnly))
+	}
+
+	if _, valid := osv.Compare(p.Ecosystem, p.Version, p.Version); hasAdvisories && !valid {
+		return findings.Skip("%s has advisories, but its version cannot be compared with them", osv.Label(p.Ecosystem, p.Name, p.Version))
+	}
+
+	return nil
+}
+
+// missing returns an error if a part could not be fetched, since its packages are then unknown.
+func missing(t *findings.Target) error {
+	for _, gap := range t.Missing {
+		if gap.Kind != findings.Repository {
+			return findings.Skip("%s", gap.Reason)
+		}
+	}
+
+	return nil
+}
+
+// ofSystem reports whether a package belongs to an operating system.
+func ofSystem(p findings.Package) bool {
+	return p.Ecosystem != osv.NPM && p.Ecosystem != osv.PyPI && p.Ecosystem != osv.Go
+}
+
+// withReleases gives the packages of a layer without os-release the system of the layers below it.
+func withReleases(all []findings.Package) []findings.Package {
+	all = slices.Clone(all)
+	systems := map[string]string{} // by the ecosystem that Inventory uses without os-release
+
+	for i, p := range all {
+		switch family := osv.Family(p.Ecosystem); {
+		case p.Ecosystem == osv.Debian || p.Ecosystem == osv.Alpine:
+			all[i].Ecosystem = cmp.Or(systems[p.Ecosystem], p.Ecosystem)
+		case family == osv.Debian || family == osv.Ubuntu:
+			systems[osv.Debian] = p.Ecosystem
+		case family == osv.Alpine || family == osv.Wolfi:
+			systems[osv.Alpine] = p.Ecosystem
+		}
+	}
+
+	return all
+}

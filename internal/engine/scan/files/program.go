@@ -1,0 +1,122 @@
+package files
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/format/findings"
+)
+
+const maxOutput = 16 << 20
+
+// Program is an installed scanner with a temporary directory.
+type Program struct {
+	Name string
+	Dir  string // its working directory
+	path string
+}
+
+// FindProgram returns the program at a path, or on PATH if that is empty. If it is missing, the check is skipped with the
+// advice. The caller must call Close.
+func FindProgram(name, path, advice string) (*Program, error) {
+	found, err := exec.LookPath(cmp.Or(path, name))
+	if err != nil && path != "" {
+		return nil, fmt.Errorf("the configured %s cannot be run; check its path", name)
+	}
+
+	if err != nil {
+		return nil, findings.Skip("%s is not installed; %s", name, advice)
+	}
+
+	p := &Program{Name: name}
+	if p.path, err = filepath.Abs(found); err != nil {
+		return nil, err
+	}
+
+	if p.Dir, err = os.MkdirTemp("", "mcp-"+name+"-*"); err != nil {
+		return nil, err
+	}
+
+	if p.Dir, err = filepath.Abs(p.Dir); err != nil {
+		return nil, err
+	}
+
+	return p, nil
+}
+
+// Close removes the temporary directory.
+func (p *Program) Close() { _ = os.RemoveAll(p.Dir) } // the result is valid anyway
+
+// Output is what a program printed.
+type Output struct {
+	Stdout, Stderr []byte
+	Code           int
+}
+
+// Run runs the program until it exits or ctx ends. It gets no secrets and no proxy from the environment.
+func (p *Program) Run(ctx context.Context, env []string, args ...string) (Output, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+
+	full := func() { cancel(fmt.Errorf("it printed more than %d MB", maxOutput>>20)) }
+	stdout, stderr := &limited{full: full}, &limited{full: full}
+
+	cmd := exec.CommandContext(ctx, p.path, args...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = p.Dir, stdout, stderr, 2*time.Second
+	cmd.Env = append([]string{"TMPDIR=" + p.Dir, "TEMP=" + p.Dir, "TMP=" + p.Dir}, env...)
+
+	for _, name := range []string{"PATH", "HOME", "LANG", "LD_LIBRARY_PATH", "SYSTEMROOT", "USERPROFILE", "APPDATA", "LOCALAPPDATA", "PATHEXT"} {
+		if value, ok := os.LookupEnv(name); ok {
+			cmd.Env = append(cmd.Env, name+"="+value)
+		}
+	}
+
+	endWithChildren(cmd)
+
+	err := cmd.Run()
+	out := Output{Stdout: stdout.text.Bytes(), Stderr: stderr.text.Bytes()}
+
+	if ctx.Err() != nil {
+		return out, fmt.Errorf("%s was stopped: %w", p.Name, context.Cause(ctx))
+	}
+
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.Exited() {
+		out.Code, err = exit.ExitCode(), nil
+	}
+
+	if err != nil {
+		return out, fmt.Errorf("%s crashed: %w", p.Name, err)
+	}
+
+	return out, nil
+}
+
+// Failure returns the error for a run that went wrong, with the program's last words.
+func (p *Program) Failure(out Output) error {
+	text := strings.TrimSpace(string(out.Stderr))
+	text = strings.ReplaceAll(text[strings.LastIndexByte(text, '\n')+1:], p.Dir, "")
+
+	return fmt.Errorf("%s failed with exit code %d: %s", p.Name, out.Code, cmp.Or(text, "it printed no reason"))
+}
+
+type limited struct {
+	text bytes.Buffer
+	full func()
+}
+
+func (l *limited) Write(b []byte) (int, error) {
+	if l.text.Len()+len(b) > maxOutput {
+		l.full()
+		return len(b), nil
+	}
+
+	return l.text.Write(b)
+}

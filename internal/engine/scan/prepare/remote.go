@@ -1,0 +1,41 @@
+package prepare
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+)
+
+const remoteTime = 20 * time.Second
+
+// listRemote asks a remote server for its texts. Its tools are never called, since they act on someone's real service.
+func (p *Preparer) listRemote(ctx context.Context, t *findings.Target, m *manifest.Manifest, spec manifest.ServerSpec) error {
+	if p.Packages.Offline {
+		return errors.New("--offline is set")
+	}
+
+	l, missing, err := manifest.Launch(m, spec, map[string]string{})
+	if err != nil {
+		return err
+	}
+
+	if len(missing) > 0 {
+		return errors.New("it needs a value for " + missing[0].Name)
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, remoteTime)
+	defer cancel()
+
+	r, err := transport.Inspect(ctx, &transport.Server{Transport: l.Transport, URL: l.URL, Headers: l.Headers}, p.HTTP, "mcpm", p.Version)
+	if err != nil {
+		return err
+	}
+
+	t.AddListed(r.Instructions, r.Capabilities)
+
+	return nil
+}

@@ -1,0 +1,48 @@
+package text
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/scan/files"
+	"github.com/mcphub/mcphub/internal/engine/scan/text/intent"
+	"github.com/mcphub/mcphub/internal/format/findings"
+)
+
+var suspicions = map[string]string{
+	override:         "seems to put itself above the model's instructions",
+	concealment:      "seems to tell the model to hide something from the user",
+	sensitiveFiles:   "seems to ask for the content of a file with credentials",
+	contextHarvest:   "seems to ask for the conversation, the model's instructions, or secrets",
+	exfiltration:     "seems to tell the model to send data to a fixed address",
+	runCommand:       "seems to tell the model to run a download, or to change settings of the machine",
+	shadowing:        "seems to set rules for the tools of other servers",
+	skipConfirmation: "seems to tell the model to act without the user's approval",
+}
+
+// reworded finds instructions in other words than the rules expect. It is wrong more often, so its findings are medium.
+func reworded(subject string, own map[string]bool, flat []byte) (found []findings.Finding) {
+	start := 0
+
+	for line := range bytes.Lines(sentences(flat)) {
+		sentence := flat[start : start+len(line)]
+		start += len(line)
+
+		rule := "text/" + intent.Of(string(line), own)
+		if suspicions[rule] == "" || slices.ContainsFunc(found, func(f findings.Finding) bool { return f.Rule == rule }) {
+			continue
+		}
+
+		if listing.MatchString(string(line)) && aboutAttacks.MatchString(string(line)) {
+			continue
+		}
+
+		f := doubt(rule, core.Medium, subject+" "+suspicions[rule]+".")
+		f.Excerpt = files.Masked(strings.ToValidUTF8(string(bytes.TrimSpace(sentence[:min(len(sentence), 300)])), ""))
+		found = append(found, f)
+	}
+
+	return found
+}

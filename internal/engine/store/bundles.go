@@ -1,0 +1,306 @@
+package store
+
+import (
+	"archive/tar"
+	"bufio"
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/format/bundle"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
+)
+
+// HasBundle reports whether a bundle is in the store.
+func (h Home) HasBundle(a Artifact) bool {
+	dir, err := h.bundlePath(a.Integrity)
+	return err == nil && isDir(dir) && isFile(dir+".tgz")
+}
+
+// Download opens a download at an offset. If the server cannot start there, it fails with Unavailable and is called
+// again with 0.
+type Download func(from int64) (io.ReadCloser, error)
+
+// SaveBundle reads a bundle, verifies its integrity and unpacks it into the store. Interrupted downloads are kept and
+// continue the next time; files that fail the check are not. It is safe for concurrent processes.
+func (h Home) SaveBundle(a Artifact, open Download) (err error) {
+	defer func() { err = diskError(err) }()
+
+	dir, err := h.bundlePath(a.Integrity)
+	if err != nil {
+		return err
+	}
+
+	unlock, err := h.lock("store-" + filepath.Base(dir)[:16])
+	if err != nil {
+		return err
+	}
+	defer unlock()
+
+	if h.HasBundle(a) {
+		return nil
+	}
+
+	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
+		return err
+	}
+
+	tmp, err := os.OpenFile(filepath.Join(filepath.Dir(dir), partPrefix+filepath.Base(dir)), os.O_RDWR|os.O_CREATE, 0o600) // under the lock, so there is only one writer
+	if err != nil {
+		return err
+	}
+	defer tmp.Close()
+
+	if err := receive(tmp, a.Integrity, bundle.DefaultLimits.Packed, open); err != nil {
+		return err
+	}
+
+	if err := tmp.Sync(); err != nil {
+		return err
+	}
+
+	if err := h.removeBundleDir(dir); err != nil { // a directory without its archive is not trusted
+		return err
+	}
+
+	if _, err := bundle.Unpack(tmp, dir, bundle.DefaultLimits); err != nil {
+		return errors.Join(err, atomicfile.Discard(tmp))
+	}
+
+	return atomicfile.Replace(tmp, dir+".tgz") // marks the directory as complete
+}
+
+// partPrefix is the prefix of incomplete downloads.
+const partPrefix = ".part-"
+
+// receive completes a download and seeks to its beginning. If the kept part of an earlier try does not match, it
+// downloads everything again, once.
+func receive(tmp *os.File, integrity string, limit int64, open Download) error {
+	from, err := tmp.Seek(0, io.SeekEnd)
+	if err != nil {
+		return err
+	}
+
+	err = download(tmp, from, integrity, limit, open)
+	if from > 0 && err != nil && !errors.Is(err, errBroke) { // the kept part is useless, or the hub does not support offsets
+		err = download(tmp, 0, integrity, limit, open)
+	}
+
+	if k := core.KindOf(err); k == core.Integrity || k == core.TooLarge {
+		return errors.Join(err, atomicfile.Discard(tmp))
+	}
+
+	return err
+}
+
+// errBroke is the cause of a download that can be continued.
+var errBroke = errors.New("install: the download was interrupted")
+
+func download(tmp *os.File, from int64, integrity string, limit int64, open Download) error {
+	r, err := open(from)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+
+	if err := tmp.Truncate(from); err != nil {
+		return err
+	}
+
+	if _, err := tmp.Seek(from, io.SeekStart); err != nil {
+		return err
+	}
+
+	n, err := io.Copy(tmp, io.LimitReader(r, limit+1-from))
+	if errors.As(err, new(*fs.PathError)) { // network errors vary
+		return diskError(err)
+	}
+
+	if err != nil {
+		return core.Errorf(core.Unavailable, "the download stopped after %d bytes", from+n).WithHint("try again; the download continues from there").WithCause(errors.Join(errBroke, err))
+	}
+
+	if from+n > limit {
+		return core.Errorf(core.TooLarge, "it has more than %d bytes", limit)
+	}
+
+	return check(tmp, integrity)
+}
+
+func check(tmp *os.File, integrity string) error {
+	if _, err := tmp.Seek(0, io.SeekStart); err != nil {
+		return err
+	}
+
+	if err := digest.CheckSRI(integrity, tmp); err != nil {
+		return err
+	}
+
+	_, err := tmp.Seek(0, io.SeekStart)
+
+	return err
+}
+
+// OpenBundle compares every file of a bundle with the locked archive and returns its directory. It fails with NotFound
+// if the bundle is not in the store, and with Integrity and the file name if a file was changed or removed. It also
+// returns files that were added.
+func (h Home) OpenBundle(a Artifact) (dir string, added []string, err error) {
+	dir, err = h.bundlePath(a.Integrity)
+	if err != nil {
+		return "", nil, err
+	}
+
+	if !h.HasBundle(a) {
+		return "", nil, core.Errorf(core.NotFound, "its bundle is not on this machine").WithHint("mcpm install")
+	}
+
+	f, err := os.Open(dir + ".tgz")
+	if err != nil {
+		return "", nil, diskError(err)
+	}
+	defer f.Close()
+
+	if err := digest.CheckSRI(a.Integrity, f); err != nil {
+		return "", nil, tampered(dir, filepath.Base(dir)+".tgz", err.Error())
+	}
+
+	if _, err := f.Seek(0, io.SeekStart); err != nil {
+		return "", nil, diskError(err)
+	}
+
+	known, err := compareTree(f, dir)
+	if err != nil {
+		return "", nil, err
+	}
+
+	err = filepath.WalkDir(dir, func(p string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+
+		if rel, _ := filepath.Rel(dir, p); !known[rel] {
+			added = append(added, rel)
+		}
+
+		return nil
+	})
+
+	return dir, added, diskError(err)
+}
+
+// BundleFile returns a verified file of a bundle, or nil if the store has no such file.
+func (h Home) BundleFile(a Artifact, name string, limit int64) ([]byte, error) {
+	dir, err := h.bundlePath(a.Integrity)
+	if err != nil || !isFile(filepath.Join(dir, name)) {
+		return nil, err
+	}
+
+	if _, added, err := h.OpenBundle(a); err != nil || slices.Contains(added, name) {
+		return nil, err
+	}
+
+	return ReadFile(filepath.Join(dir, name), limit)
+}
+
+// compareTree compares the archive with the unpacked files.
+func compareTree(archive io.Reader, dir string) (map[string]bool, error) {
+	gz, err := gzip.NewReader(bufio.NewReaderSize(archive, 256<<10))
+	if err != nil {
+		return nil, tampered(dir, "the archive", err.Error())
+	}
+
+	known := map[string]bool{}
+
+	tr := tar.NewReader(gz)
+	for {
+		h, err := tr.Next()
+		if errors.Is(err, io.EOF) {
+			return known, nil
+		}
+
+		if err != nil {
+			return nil, tampered(dir, "the archive", err.Error())
+		}
+
+		if h.Typeflag != tar.TypeReg {
+			continue
+		}
+
+		rel := filepath.Clean(filepath.FromSlash(h.Name))
+		if !filepath.IsLocal(rel) {
+			return nil, tampered(dir, rel, "it links to a file outside the bundle")
+		}
+
+		known[rel] = true
+
+		f, err := os.Open(filepath.Join(dir, rel))
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil, tampered(dir, rel, "the file is missing")
+		}
+
+		if err != nil {
+			return nil, diskError(err)
+		}
+
+		same, err := sameBytes(tr, f)
+		f.Close()
+
+		if err != nil {
+			return nil, diskError(err)
+		}
+
+		if !same {
+			return nil, tampered(dir, rel, "the file was changed")
+		}
+	}
+}
+
+func sameBytes(a, b io.Reader) (bool, error) {
+	x, y := make([]byte, 64<<10), make([]byte, 64<<10)
+	for {
+		n, errA := io.ReadFull(a, x)
+
+		m, errB := io.ReadFull(b, y)
+		if n != m || !bytes.Equal(x[:n], y[:m]) {
+			return false, nil
+		}
+
+		if ended(errA) && ended(errB) {
+			return true, nil
+		}
+
+		if errA != nil && !ended(errA) {
+			return false, errA
+		}
+
+		if errB != nil && !ended(errB) {
+			return false, errB
+		}
+	}
+}
+
+func ended(err error) bool { return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) }
+
+func tampered(dir, file, why string) error {
+	return core.Errorf(core.Integrity, "it does not match the lockfile").WithIssues([]core.Issue{
+		{Message: "file      " + file}, {Message: "problem   " + strings.TrimSpace(why)}, {Message: "path      " + dir},
+	}).WithHint("mcpm cache verify --repair")
+}
+
+func isDir(p string) bool {
+	info, err := os.Stat(p)
+	return err == nil && info.IsDir()
+}
+
+func isFile(p string) bool {
+	info, err := os.Stat(p)
+	return err == nil && info.Mode().IsRegular()
+}

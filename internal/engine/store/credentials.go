@@ -1,0 +1,103 @@
+package store
+
+import (
+	"context"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+)
+
+// Credential is the sign-in for a hub: an API key, or a session with a refresh token.
+type Credential struct {
+	Account      string    `json:"account,omitempty"`
+	Token        string    `json:"token,omitempty"` // an API key, which mcpm does not renew
+	AccessToken  string    `json:"accessToken,omitempty"`
+	RefreshToken string    `json:"refreshToken,omitempty"`
+	ExpiresAt    time.Time `json:"expiresAt,omitzero"`
+}
+
+func (h Home) credentialsPath() string { return h.path("credentials.json") }
+
+// Credential returns the stored credential for a registry, or the zero Credential.
+func (h Home) Credential(registry string) (Credential, error) {
+	all := map[string]Credential{}
+	err := readJSON(h.credentialsPath(), &all)
+
+	return all[registry], err
+}
+
+// SetCredential stores the credential for a registry in a file that only the owner can read. The zero Credential
+// removes it.
+func (h Home) SetCredential(registry string, c Credential) error {
+	unlock, err := h.lock("credentials")
+	if err != nil {
+		return err
+	}
+	defer unlock()
+
+	return h.putCredential(registry, c)
+}
+
+func (h Home) putCredential(registry string, c Credential) error {
+	all := map[string]Credential{}
+	if err := readJSON(h.credentialsPath(), &all); err != nil {
+		return err
+	}
+
+	if c == (Credential{}) {
+		delete(all, registry)
+	} else {
+		all[registry] = c
+	}
+
+	return writeJSON(h.credentialsPath(), all, 0o600)
+}
+
+// AccessToken returns a valid token for a registry, or "" if not signed in. It calls renew if the session is about to
+// expire or its token was rejected. Only one process renews at a time, because using a refresh token twice ends the
+// session.
+func (h Home) AccessToken(ctx context.Context, registry, rejected string, now time.Time,
+	renew func(ctx context.Context, refreshToken string) (Credential, error)) (string, error) {
+	c, err := h.Credential(registry)
+	if err != nil || c.good(rejected, now) {
+		return c.bearer(), err
+	}
+
+	unlock, err := h.lock("credentials")
+	if err != nil {
+		return "", err
+	}
+	defer unlock()
+
+	if c, err = h.Credential(registry); err != nil || c.good(rejected, now) {
+		return c.bearer(), err // another process renewed it in the meantime
+	}
+
+	next, err := renew(ctx, c.RefreshToken)
+	if core.KindOf(err) == core.Unauthenticated {
+		return "", core.Errorf(core.Unauthenticated, "your session on %s has expired", registry).WithHint("mcpm login --registry %s", registry)
+	}
+
+	if err != nil {
+		return "", err
+	}
+
+	return next.AccessToken, h.putCredential(registry, next)
+}
+
+// good reports whether the credential does not need to be renewed, or cannot be.
+func (c Credential) good(rejected string, now time.Time) bool {
+	if c.RefreshToken == "" {
+		return true
+	}
+
+	return c.AccessToken != rejected && now.Add(30*time.Second).Before(c.ExpiresAt)
+}
+
+func (c Credential) bearer() string {
+	if c.Token != "" {
+		return c.Token
+	}
+
+	return c.AccessToken
+}

@@ -1,0 +1,170 @@
+// Package grants stores the permissions that users grant to servers in addition to the declared ones, in grants.json in
+// MCPM_HOME. They are specific to the user and machine: project files cannot grant anything.
+package grants
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/lib/input"
+	"github.com/rogpeppe/go-internal/lockedfile"
+)
+
+// maxFile is the maximum size of grants.json, in bytes.
+const maxFile = 4 << 20
+
+// Decision has the user's decisions about a server.
+type Decision struct {
+	Of         string   `json:"of"`                   // identifies the server, since the lockfile of another repository may use the same name for a different one
+	Allow      []string `json:"allow,omitempty"`      // "KIND=VALUE" or "subprocess", in the order in which they were granted
+	Everything bool     `json:"everything,omitempty"` // runs without a sandbox, with full access to the user's account
+	Wide       bool     `json:"-"`                    // Everything was decided for all projects, not for this one
+}
+
+// Empty reports whether there are no decisions.
+func (d Decision) Empty() bool { return len(d.Allow) == 0 && !d.Everything }
+
+// all is the content of grants.json: by project directory, "" for all projects, and by server.
+type all map[string]map[core.Name]Decision
+
+func path(h store.Home) string { return filepath.Join(h.Dir, "grants.json") }
+
+func key(p store.Project) string {
+	if p.Global {
+		return ""
+	}
+
+	return p.Dir
+}
+
+func read(h store.Home) (all, error) {
+	data, err := store.ReadFile(path(h), maxFile)
+	if err != nil || data == nil {
+		return all{}, err
+	}
+
+	out := all{}
+	if err := input.Unmarshal(data, &out); err != nil {
+		return nil, core.Errorf(core.Invalid, "%s %v", path(h), err).WithHint("correct or delete it; deleting removes the permissions that you added")
+	}
+
+	return out, nil
+}
+
+// Of returns the decisions about a server in a project, including those for all projects. It ignores decisions about
+// another server with the same name. of identifies the server, for example by its hub.
+func Of(h store.Home, p store.Project, name core.Name, of string) (Decision, error) {
+	f, err := read(h)
+	if err != nil {
+		return Decision{}, err
+	}
+
+	d := f[""][name].about(of)
+	if p.Global {
+		return d, nil
+	}
+
+	own := f[key(p)][name].about(of)
+	for _, g := range own.Allow {
+		if !slices.Contains(d.Allow, g) {
+			d.Allow = append(d.Allow, g)
+		}
+	}
+
+	d.Wide = d.Everything && !own.Everything
+	d.Everything = d.Everything || own.Everything
+
+	return d, nil
+}
+
+// Writable returns the directories that any server may write to.
+func Writable(h store.Home, userHome string) ([]string, error) {
+	f, err := read(h)
+	if err != nil {
+		return nil, err
+	}
+
+	var out []string
+
+	for project, servers := range f {
+		for _, d := range servers {
+			for _, allowed := range d.Allow {
+				dir, found := strings.CutPrefix(allowed, "write=")
+				if !found {
+					continue
+				}
+
+				if rest, inHome := strings.CutPrefix(dir, "~/"); inHome {
+					dir = filepath.Join(userHome, rest)
+				} else if !filepath.IsAbs(dir) {
+					dir = filepath.Join(project, dir)
+				}
+
+				out = append(out, dir)
+			}
+		}
+	}
+
+	slices.Sort(out)
+
+	return slices.Compact(out), nil
+}
+
+// about returns a copy of the decision if it is about the server, or else an empty one.
+func (d Decision) about(of string) Decision {
+	if d.Of != of {
+		return Decision{Of: of}
+	}
+
+	d.Allow = slices.Clone(d.Allow)
+
+	return d
+}
+
+// Change calls fn to change the decisions about a server in a project, or in all projects for the global one. Only the
+// owner can read the file.
+func Change(h store.Home, p store.Project, name core.Name, of string, fn func(*Decision)) error {
+	locks := filepath.Join(h.Dir, "locks")
+	if err := os.MkdirAll(locks, 0o700); err != nil {
+		return err
+	}
+
+	unlock, err := lockedfile.MutexAt(filepath.Join(locks, "grants.lock")).Lock()
+	if err != nil {
+		return err
+	}
+	defer unlock()
+
+	f, err := read(h)
+	if err != nil {
+		return err
+	}
+
+	here := f[key(p)]
+	if here == nil {
+		here = map[core.Name]Decision{}
+	}
+
+	d := here[name].about(of)
+	fn(&d)
+
+	if here[name] = d; d.Empty() {
+		delete(here, name)
+	}
+
+	if f[key(p)] = here; len(here) == 0 {
+		delete(f, key(p))
+	}
+
+	data, err := json.MarshalIndent(f, "", "  ")
+	if err != nil {
+		return err
+	}
+
+	return store.WriteFile(path(h), append(data, '\n'), 0o600)
+}

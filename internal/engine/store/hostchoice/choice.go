@@ -1,0 +1,195 @@
+// Package hostchoice reads the settings for AI applications in .mcpmrc: which ones get servers, and where their files
+// are.
+package hostchoice
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/hosts/edit"
+)
+
+// Others is the key in "hosts" of .mcpmrc for all other applications.
+const Others = "*"
+
+// Choices has the "hosts" and "hostPaths" of all relevant .mcpmrc files.
+type Choices struct {
+	HostPaths map[string]string // application to its file, if the user changed it
+
+	ByUser    map[string]bool  // application, or Others, to whether it gets servers, from the user's .mcpmrc
+	ByProject map[string]Place // the same from the project's .mcpmrc
+}
+
+// Place is where an application finds a project's servers, set in "hosts" of the project's .mcpmrc.
+type Place string
+
+// Places. The user's .mcpmrc and "*" cannot use ProjectFile.
+const (
+	UserFile    Place = "true"    // in the user's file of the application
+	NoFile      Place = "false"   // nowhere
+	ProjectFile Place = "project" // in the application's file in the project, which is shared with others
+)
+
+// placeOf parses a value of "hosts".
+func placeOf(v any, project bool) (Place, bool) {
+	switch {
+	case v == true:
+		return UserFile, true
+	case v == false:
+		return NoFile, true
+	}
+
+	return ProjectFile, project && v == string(ProjectFile)
+}
+
+// Note reads "hosts" and "hostPaths". Since project files may be untrusted, they can exclude applications, but not add
+// any or change their paths.
+func (c *Choices) Note(key string, value any, file string, project bool) error {
+	members, ok := value.(map[string]any)
+	if !ok {
+		return core.Errorf(core.Invalid, "%s: %q must be an object", file, key).WithHint(`for example "hosts": {"cursor": false}, "hostPaths": {"cursor": "~/elsewhere/mcp.json"}`)
+	}
+
+	if key == "hostPaths" && project {
+		return core.Errorf(core.Forbidden, "%s contains hostPaths, which is not allowed in projects", file).
+			WithHint("remove it, and use mcpm hosts path HOST FILE instead")
+	}
+
+	for host, v := range members {
+		if key == "hosts" {
+			place, ok := placeOf(v, project && host != Others)
+			if !ok {
+				return core.Errorf(core.Invalid, "%s: hosts.%s must be true or false", file, host).
+					WithHint("projects can also use \"project\", to keep servers in the application's file of the project")
+			}
+
+			if project {
+				c.ByProject = noted(c.ByProject, host, place)
+			} else {
+				c.ByUser = noted(c.ByUser, host, place == UserFile)
+			}
+
+			continue
+		}
+
+		p, ok := v.(string)
+		if !ok || !filepath.IsAbs(p) && !strings.HasPrefix(p, "~/") {
+			return core.Errorf(core.Invalid, "%s: hostPaths.%s must be an absolute path or start with ~/", file, host)
+		}
+
+		c.HostPaths = noted(c.HostPaths, host, p)
+	}
+
+	return nil
+}
+
+func noted[T any](m map[string]T, host string, v T) map[string]T {
+	if m == nil {
+		m = map[string]T{}
+	}
+
+	m[host] = v
+
+	return m
+}
+
+// TakesHost reports whether an application gets servers according to the user's .mcpmrc: by default if it is installed,
+// and otherwise only if it is listed. A project's .mcpmrc only affects its own servers, see Registrar.
+func (c *Choices) TakesHost(id string, found bool) bool {
+	if on, named := c.ByUser[id]; named {
+		return on
+	}
+
+	on, named := c.ByUser[Others]
+
+	return found && (on || !named)
+}
+
+// LeavesOut reports whether the "hosts" of a project's .mcpmrc exclude an application.
+func LeavesOut(choice map[string]Place, id string) bool {
+	place, named := choice[id]
+	if !named {
+		place = choice[Others]
+	}
+
+	return place == NoFile
+}
+
+// HostChoice returns which file has a setting for an application, "user" or "project", and its value, or "".
+func (c *Choices) HostChoice(id string) (from string, on bool) {
+	if LeavesOut(c.ByProject, id) {
+		return "project", false
+	}
+
+	if on, named := c.ByUser[id]; named {
+		return "user", on
+	}
+
+	if on, named := c.ByUser[Others]; named && !on {
+		return "user", false
+	}
+
+	return "", false
+}
+
+// NamedHosts returns the applications in "hosts" of the user's or the project's .mcpmrc.
+func (c *Choices) NamedHosts(project bool) []string {
+	if project {
+		return slices.Sorted(maps.Keys(c.ByProject))
+	}
+
+	return slices.Sorted(maps.Keys(c.ByUser))
+}
+
+// Edit sets a member of an object in the text of a .mcpmrc, or removes it if value is nil. Comments and order are
+// preserved.
+func Edit(text []byte, key, member string, value any) ([]byte, error) {
+	spot := edit.Spot{Language: "json", Key: key}
+
+	text, err := edit.Remove(text, spot, member, edit.Undo{KeyAdded: true}, value == nil)
+	if err != nil || value == nil {
+		return text, err
+	}
+
+	raw, err := json.Marshal(value)
+	if err != nil {
+		return nil, err
+	}
+
+	out, _, err := edit.Insert(text, spot, member, raw)
+
+	return out, err
+}
+
+// Within rejects a path that leaves a directory through a link, so that a repository cannot make mcpm write elsewhere.
+func Within(dir, path string) error {
+	root, err := filepath.EvalSymlinks(dir)
+	if err != nil {
+		return err
+	}
+
+	at := path
+
+	real, err := filepath.EvalSymlinks(at)
+	for errors.Is(err, fs.ErrNotExist) && at != dir {
+		if _, e := os.Lstat(at); e == nil { // a broken link
+			break
+		}
+
+		at = filepath.Dir(at)
+		real, err = filepath.EvalSymlinks(at)
+	}
+
+	if err != nil || real != root && !strings.HasPrefix(real, root+string(filepath.Separator)) {
+		return core.Errorf(core.Forbidden, "%s links to a file outside the project %s", path, dir).WithHint("replace the link with a file").WithCause(err)
+	}
+
+	return nil
+}

@@ -1,0 +1,105 @@
+package store
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store/hostrecord"
+	"github.com/mcphub/mcphub/internal/format/hosts"
+)
+
+// HostEntry is an entry of mcpm as it is in the file of an application, with what the user added to it.
+type HostEntry struct {
+	hostrecord.Entry
+
+	Path  string   `json:"path"`
+	Key   string   `json:"key"`
+	Value string   `json:"value"`           // JSON
+	Words []string `json:"words,omitempty"` // see hostrecord.File.Words
+}
+
+// covers reports whether a key of hosts.json is the project or a member of its workspace.
+func (p Project) covers(dir string) bool {
+	return dir == p.valuesKey() || !p.Global && strings.HasPrefix(dir, p.Dir+string(os.PathSeparator)) && ProjectAt(dir).Root == p.Dir
+}
+
+// HostEntries returns the entries for the servers of a project, and of the members of its workspace. It skips files that
+// cannot be read, which the commands that change them report.
+func (h Home) HostEntries(p Project) (out []HostEntry) {
+	r := &Registrar{Home: h}
+
+	rec, err := r.readRecord()
+	if err != nil {
+		return nil
+	}
+
+	for _, path := range slices.Sorted(maps.Keys(rec.Files)) {
+		f := rec.Files[path]
+		keys := slices.DeleteFunc(slices.Sorted(maps.Keys(f.Entries)), func(k string) bool { return !p.covers(f.Entries[k].Project) })
+
+		host, ok := hosts.ByID(f.Host)
+		if !ok || len(keys) == 0 {
+			continue
+		}
+
+		text, err := r.read(host, path)
+		if err != nil {
+			continue
+		}
+
+		have, _ := host.Entries(text) // see above
+
+		for _, key := range keys {
+			if e := f.Entries[key]; !e.Left && hostrecord.Runs(host, have[key], e.Server) {
+				words := append([]string(nil), hostrecord.WordsOf(host, have[key])...) // nil if empty, as after reading it again
+				out = append(out, HostEntry{e, path, key, string(have[key]), words})
+			}
+		}
+	}
+
+	return out
+}
+
+// restore puts the entries in Earlier back for the servers that a file lacks, and adds them to f and have. It
+// returns the new text and their keys.
+func (r *Registrar) restore(h hosts.Host, path string, text []byte, f *hostrecord.File, have map[string]json.RawMessage, p Project, names []core.Name) (_ []byte, keys []string, _ error) {
+	present := slices.Collect(maps.Values(f.Entries))
+
+	for _, e := range r.Earlier {
+		there := slices.ContainsFunc(present, func(x hostrecord.Entry) bool { return x.Server == e.Server && x.Project == e.Project })
+		if there || e.Path != path || e.Project != p.valuesKey() || !slices.Contains(names, e.Server) {
+			continue
+		}
+
+		value, err := hosts.Render(h, r.entryIn(f, h, p, e.Server, e.Words...)) // mcpm may be in another place now
+		if err == nil {
+			value, err = hosts.Merge(h, json.RawMessage(e.Value), value)
+		}
+
+		if err != nil {
+			return nil, nil, err
+		}
+
+		for i, key := 2, e.Key; have[e.Key] != nil; i++ { // another entry has its name now
+			e.Key, e.Was = fmt.Sprintf("%s-%d", key, i), ""
+		}
+
+		var undo hosts.Undo
+		if text, undo, err = h.Insert(text, e.Key, value); err != nil {
+			return nil, nil, inFile(path, err)
+		}
+
+		if f.Entries[e.Key], have[e.Key] = e.Entry, value; f.Live() == 1 {
+			f.Undo = undo
+		}
+
+		keys = append(keys, e.Key)
+	}
+
+	return text, keys, nil
+}

@@ -1,0 +1,142 @@
+package store
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"os"
+	"path/filepath"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store/hostchoice"
+	"github.com/mcphub/mcphub/internal/engine/store/hostrecord"
+	"github.com/mcphub/mcphub/internal/format/hosts"
+)
+
+func (r *Registrar) entry(h hosts.Host, p Project, name core.Name, more ...string) hosts.Entry {
+	e := hosts.RunEntry(r.Command, name.String())
+	if !p.Global {
+		e.Args = append(e.Args, "-C", p.Dir)
+	}
+
+	e.Args = append(e.Args, more...)
+	e.Env = r.EnvVars
+
+	return r.wsl.Entry(e, h.UserPath(r.Env))
+}
+
+// entryIn returns the entry for a file. Entries in project files must also work on other machines.
+func (r *Registrar) entryIn(f *hostrecord.File, h hosts.Host, p Project, name core.Name, more ...string) hosts.Entry {
+	if f.Own != "" {
+		return h.SharedEntry(name.String(), more...)
+	}
+
+	return r.entry(h, p, name, more...)
+}
+
+// ownFile is an application's file in a project.
+type ownFile struct {
+	host    hosts.Host
+	project string
+	err     error // reason why it is skipped
+}
+
+// ownFiles returns the application files in projects, by path.
+func (r *Registrar) ownFiles(projects []Project) map[string]ownFile {
+	out := map[string]ownFile{}
+
+	for _, p := range projects {
+		choice, err := r.choiceOf(p)
+		if err != nil {
+			continue // reported for each file
+		}
+
+		for _, h := range hosts.All() {
+			if path := r.ownPath(h, p, choice); path != "" {
+				out[path] = ownFile{h, p.valuesKey(), hostchoice.Within(p.Dir, path)}
+			}
+		}
+	}
+
+	return out
+}
+
+// ownPath returns the path of an application's file in a project, or "" if its servers are in the user's file: because
+// the application has no such file, or .mcpmrc says so, or the project is not shared.
+func (r *Registrar) ownPath(h hosts.Host, p Project, choice map[string]hostchoice.Place) string {
+	place, named := choice[h.ID]
+	if _, others := choice[hostchoice.Others]; !named && !others && r.shares(h, p) {
+		place = hostchoice.ProjectFile
+	}
+
+	if place != hostchoice.ProjectFile {
+		return ""
+	}
+
+	env := r.Env
+	env.Project = p.Dir
+
+	return h.ProjectPath(env)
+}
+
+// shares reports whether the servers of a project belong into its own files by default: it is a repository, which the
+// application opens as a whole, and the entries work for everyone who has mcpm.
+func (r *Registrar) shares(h hosts.Host, p Project) bool {
+	if !r.OnPath || p.Global || p.Dir == r.Env.Home || len(r.EnvVars) > 0 || !r.takes(h) {
+		return false
+	}
+
+	_, err := os.Stat(filepath.Join(p.Dir, ".git"))
+
+	return err == nil
+}
+
+// formerKey identifies an entry that moves from the user's file to one of the project.
+type formerKey struct {
+	host, project string
+	server        core.Name
+}
+
+// readFormer reads the entries in users' files that move to files of these projects, so that changes of the user are kept.
+func (r *Registrar) readFormer(rec *hostrecord.Record, projects []Project) {
+	r.former = map[formerKey]json.RawMessage{}
+
+	for path, f := range rec.Files {
+		h, ok := hosts.ByID(f.Host)
+		if !ok || f.Own != "" {
+			continue
+		}
+
+		var have map[string]json.RawMessage
+
+		for _, p := range projects {
+			choice, err := r.choiceOf(p)
+			if err != nil || r.ownPath(h, p, choice) == "" {
+				continue
+			}
+
+			if have == nil {
+				text, err := r.read(h, path)
+				if err != nil {
+					break // reported for the file
+				}
+
+				if have, err = h.Entries(text); err != nil {
+					break
+				}
+			}
+
+			for key, e := range f.Entries {
+				if e.Project == p.valuesKey() && have[key] != nil {
+					r.former[formerKey{h.ID, e.Project, e.Server}] = have[key]
+				}
+			}
+		}
+	}
+}
+
+// shortHash returns a short hash of a path for file names.
+func shortHash(s string) string {
+	sum := sha256.Sum256([]byte(s))
+	return hex.EncodeToString(sum[:6])
+}

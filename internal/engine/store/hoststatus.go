@@ -1,0 +1,98 @@
+package store
+
+import (
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store/hostrecord"
+	"github.com/mcphub/mcphub/internal/format/hosts"
+)
+
+// HostFile describes an application's file.
+type HostFile struct {
+	Host    hosts.Host
+	Scope   hosts.Scope
+	Path    string        // "" if the application does not support this system
+	Moved   bool          // the user changed its path
+	Found   bool          // the application is installed, or the project file exists
+	Takes   bool          // installed servers are added to it
+	Servers [][]core.Name // servers of each requested project, sorted
+	Beyond  int           // servers that mcpm added for other projects
+	Others  int           // entries not managed by mcpm
+	Err     error         // error when reading the file
+}
+
+// Files returns the user file of every known application, and the existing application files of the project at
+// Env.Project. Servers counts the servers that mcpm added for projects.
+func (r *Registrar) Files(projects ...Project) ([]HostFile, error) {
+	rec, err := r.readRecord()
+	if err != nil {
+		return nil, err
+	}
+
+	var keys []string
+	for _, p := range projects {
+		keys = append(keys, p.valuesKey())
+	}
+
+	var out []HostFile
+
+	for _, h := range hosts.All() {
+		f := HostFile{Host: h, Scope: hosts.User, Path: h.UserPath(r.Env), Moved: r.Env.Override[h.ID] != "", Found: r.found(h), Takes: r.takes(h)}
+		f.look(rec.Files[f.Path], keys)
+		out = append(out, f)
+
+		for _, p := range h.Paths(r.Env) {
+			if p.Scope != hosts.Project || !isFile(p.Path) {
+				continue
+			}
+
+			own := HostFile{Host: h, Scope: hosts.Project, Path: p.Path, Found: true}
+			own.look(rec.Files[p.Path], keys)
+			out = append(out, own)
+		}
+	}
+
+	return out, nil
+}
+
+// look reads the file. It does not count recorded entries that the file no longer has.
+func (f *HostFile) look(rec *hostrecord.File, keys []string) {
+	f.Servers = make([][]core.Name, len(keys))
+	if f.Path == "" {
+		return
+	}
+
+	text, err := ReadFile(f.Path, MaxHostFile)
+	if err != nil {
+		f.Err = err
+		return
+	}
+
+	have, err := f.Host.Entries(text)
+	if err != nil {
+		f.Err = inFile(f.Path, err)
+		return
+	}
+
+	for key, value := range have {
+		var e hostrecord.Entry
+		if rec != nil {
+			e = rec.Entries[key]
+		}
+
+		i := slices.Index(keys, e.Project)
+		switch {
+		case e.Server == "" || !hostrecord.Runs(f.Host, value, e.Server):
+			f.Others++
+		case i < 0:
+			f.Beyond++
+		case !slices.Contains(f.Servers[i], e.Server):
+			f.Servers[i] = append(f.Servers[i], e.Server)
+		}
+	}
+
+	for _, names := range f.Servers {
+		slices.Sort(names)
+	}
+}

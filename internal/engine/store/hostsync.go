@@ -1,0 +1,291 @@
+package store
+
+import (
+	"errors"
+	"io/fs"
+	"maps"
+	"os"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store/hostchoice"
+	"github.com/mcphub/mcphub/internal/engine/store/hostrecord"
+	"github.com/mcphub/mcphub/internal/format/hosts"
+)
+
+// Want is the list of servers of a project that applications should have.
+type Want struct {
+	Project Project
+	Servers []core.Name
+}
+
+// Sync updates the files of AI applications: it adds missing servers, and removes servers of the same projects that are
+// no longer wanted in general or in an application. Servers of other projects do not change. Linked working copies are
+// included.
+func (r *Registrar) Sync(wants ...Want) ([]Change, error) {
+	wants = slices.Clone(wants)
+	for i, w := range wants {
+		links, err := r.Home.Links(w.Project)
+		if err != nil {
+			return nil, err
+		}
+
+		for name := range links {
+			if !slices.Contains(w.Servers, name) {
+				wants[i].Servers = append(slices.Clone(wants[i].Servers), name)
+			}
+		}
+
+		slices.Sort(wants[i].Servers)
+	}
+
+	var projects []Project
+	for _, w := range wants {
+		projects = append(projects, w.Project)
+	}
+
+	return r.edit(func(rec *hostrecord.Record, h hosts.Host, path string, f *hostrecord.File) ([]Change, error) {
+		var all []Change
+
+		for _, w := range wants {
+			if f.Own == "" && !w.Project.Global {
+				f.Follow(w.Project.valuesKey(), w.Servers, func(dir string) bool {
+					_, err := os.Stat(dir)
+					return errors.Is(err, fs.ErrNotExist)
+				})
+			}
+
+			if !r.Returning {
+				rec.Forget(w.Project.valuesKey(), w.Servers)
+			}
+
+			names, err := r.wanted(rec, h, path, f, w)
+			if err != nil {
+				return all, err
+			}
+
+			var gone []core.Name
+
+			for _, e := range f.Entries {
+				if e.Project == w.Project.valuesKey() && !e.Left && !slices.Contains(names, e.Server) {
+					gone = append(gone, e.Server)
+				}
+			}
+
+			done, err := r.unregisterIn(h, path, f, w.Project, gone)
+			if err != nil {
+				return all, err
+			}
+
+			all = append(all, done...)
+
+			if len(names) == 0 {
+				continue
+			}
+
+			if done, err = r.registerIn(h, path, f, w.Project, names); err != nil {
+				return all, err
+			}
+
+			all = append(all, done...)
+		}
+
+		return all, nil
+	}, projects...)
+}
+
+// Recorded returns the recorded servers in application files by project, the global one first.
+func (r *Registrar) Recorded() ([]Want, error) {
+	rec, err := r.readRecord()
+	if err != nil {
+		return nil, err
+	}
+
+	servers := map[string]map[core.Name]bool{}
+
+	for _, f := range rec.Files {
+		for _, e := range f.Entries {
+			if e.Left {
+				continue
+			}
+
+			if servers[e.Project] == nil {
+				servers[e.Project] = map[core.Name]bool{}
+			}
+
+			servers[e.Project][e.Server] = true
+		}
+	}
+
+	var out []Want
+
+	for _, dir := range slices.Sorted(maps.Keys(servers)) {
+		w := Want{ProjectAt(dir), slices.Sorted(maps.Keys(servers[dir]))}
+		if dir == "" {
+			w.Project = r.Home.Global()
+		}
+
+		out = append(out, w)
+	}
+
+	return out, nil
+}
+
+// Narrow limits servers of a project to some applications, or removes the limit if there are no hosts. It takes effect
+// with the next Sync or Register.
+func (r *Registrar) Narrow(p Project, servers []core.Name, hosts []string) {
+	if r.narrowed.Only == nil {
+		r.narrowed.Only = map[string]map[core.Name][]string{}
+	}
+
+	key := p.valuesKey()
+	if r.narrowed.Only[key] == nil {
+		r.narrowed.Only[key] = map[core.Name][]string{}
+	}
+
+	for _, n := range servers {
+		r.narrowed.Only[key][n] = slices.Clone(hosts)
+	}
+}
+
+// Widen adds applications to those that a server is limited to. A server without a limit stays so.
+func (r *Registrar) Widen(p Project, server core.Name, hosts []string) error {
+	rec, err := r.readRecord()
+	if err != nil {
+		return err
+	}
+
+	if only := rec.Only[p.valuesKey()][server]; len(only) > 0 {
+		all := slices.DeleteFunc(slices.Concat(only, hosts), func(id string) bool { return id == nowhere })
+		r.Narrow(p, []core.Name{server}, slices.Compact(slices.Sorted(slices.Values(all))))
+	}
+
+	return nil
+}
+
+// Selection has the applications that servers are limited to, by the directory of their project and by server.
+type Selection map[string]map[core.Name][]string
+
+// Selection returns the limits for the servers of a project, and of the members of its workspace.
+func (h Home) Selection(p Project) (Selection, error) {
+	rec, err := (&Registrar{Home: h}).readRecord()
+	if err != nil {
+		return nil, err
+	}
+
+	out := Selection{}
+
+	for dir, servers := range rec.Only {
+		if p.covers(dir) {
+			out[dir] = servers
+		}
+	}
+
+	return out, nil
+}
+
+// Select limits servers of a project as in an earlier selection.
+func (r *Registrar) Select(p Project, servers []core.Name, was Selection) {
+	for _, name := range servers {
+		r.Narrow(p, []core.Name{name}, was[p.valuesKey()][name])
+	}
+}
+
+// Save records the limits from Narrow without editing files.
+func (r *Registrar) Save() error {
+	_, err := r.edit(func(*hostrecord.Record, hosts.Host, string, *hostrecord.File) ([]Change, error) { return nil, nil })
+	return err
+}
+
+// nowhere is a placeholder for servers without any application. No application has this name.
+const nowhere = "none"
+
+// Withhold excludes servers of a project from all applications until Narrow is called. It does not edit files, so
+// existing entries stay.
+func (r *Registrar) Withhold(p Project, servers []core.Name) error {
+	in, err := r.Where(p)
+	if err != nil {
+		return err
+	}
+
+	r.Narrow(p, slices.DeleteFunc(slices.Clone(servers), func(n core.Name) bool { return len(in[n]) > 0 }), []string{nowhere})
+
+	return r.Save()
+}
+
+// wanted returns the servers for a file. There are none if the application is excluded, if the user changed the path of
+// its file, or if the project uses another file.
+func (r *Registrar) wanted(rec *hostrecord.Record, h hosts.Host, path string, f *hostrecord.File, w Want) ([]core.Name, error) {
+	if f.Own != "" && f.Own != w.Project.valuesKey() || f.Own == "" && (!r.takes(h) || r.Env.Override[h.ID] != "" && path != h.UserPath(r.Env)) {
+		return nil, nil
+	}
+
+	choice, err := r.choiceOf(w.Project)
+	if err != nil || hostchoice.LeavesOut(choice, h.ID) || (r.ownPath(h, w.Project, choice) != "") != (f.Own != "") {
+		return nil, err
+	}
+
+	only := rec.Only[w.Project.valuesKey()]
+
+	return slices.DeleteFunc(slices.Clone(w.Servers), func(n core.Name) bool {
+		return len(only[n]) > 0 && !slices.Contains(only[n], h.ID)
+	}), nil
+}
+
+// choiceOf returns a project's settings for applications, which are read once.
+func (r *Registrar) choiceOf(p Project) (map[string]hostchoice.Place, error) {
+	if choice, ok := r.choices[p.Dir]; ok {
+		return choice, nil
+	}
+
+	choice, err := projectHosts(p, r.Env.Home)
+	if err == nil {
+		r.Suppose(p, choice)
+	}
+
+	return choice, err
+}
+
+// Suppose makes the registrar use these "hosts" for a project instead of those in its .mcpmrc.
+func (r *Registrar) Suppose(p Project, hosts map[string]hostchoice.Place) {
+	if r.choices == nil {
+		r.choices = map[string]map[string]hostchoice.Place{}
+	}
+
+	r.choices[p.Dir] = hosts
+}
+
+func (r *Registrar) takes(h hosts.Host) bool {
+	found := r.found(h)
+	if r.Takes == nil {
+		return found
+	}
+
+	return r.Takes(h.ID, found)
+}
+
+// Where returns the applications with a recorded entry for each server of a project.
+func (r *Registrar) Where(p Project) (map[core.Name][]string, error) {
+	rec, err := r.readRecord()
+	if err != nil {
+		return nil, err
+	}
+
+	out := map[core.Name][]string{}
+
+	for _, h := range hosts.All() { // in their usual order
+		for _, f := range rec.Files {
+			if f.Host != h.ID {
+				continue
+			}
+
+			for _, e := range f.Entries {
+				if e.Project == p.valuesKey() && !e.Left && !slices.Contains(out[e.Server], h.ID) {
+					out[e.Server] = append(out[e.Server], h.ID)
+				}
+			}
+		}
+	}
+
+	return out, nil
+}

@@ -1,0 +1,51 @@
+package store
+
+import (
+	"maps"
+
+	"github.com/mcphub/mcphub/internal/core"
+)
+
+// links is the content of links.json: the linked working copies by project directory and server.
+type links map[string]map[core.Name]string
+
+func (h Home) linksPath() string { return h.path("links.json") }
+
+// Links returns the directories of the linked working copies in a project, by server name. They are specific to the
+// user and machine: project files cannot create links.
+func (h Home) Links(p Project) (map[core.Name]string, error) {
+	all := links{}
+	err := readJSON(h.linksPath(), &all)
+
+	return all[p.Dir], err
+}
+
+// Link links the working copy in dir as a server in a project, or removes the link if dir is "". It reports whether
+// anything changed.
+func (h Home) Link(p Project, name core.Name, dir string) (bool, error) {
+	unlock, err := h.lock("links")
+	if err != nil {
+		return false, err
+	}
+	defer unlock()
+
+	all := links{}
+	if err := readJSON(h.linksPath(), &all); err != nil || all[p.Dir][name] == dir {
+		return false, err
+	}
+
+	of := maps.Clone(all[p.Dir])
+	if of == nil {
+		of = map[core.Name]string{}
+	}
+
+	if of[name] = dir; dir == "" {
+		delete(of, name)
+	}
+
+	if all[p.Dir] = of; len(of) == 0 {
+		delete(all, p.Dir)
+	}
+
+	return true, writeJSON(h.linksPath(), all, 0o600)
+}

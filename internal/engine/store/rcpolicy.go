@@ -1,0 +1,31 @@
+package store
+
+import (
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/lib/input"
+)
+
+// policyVariable names a file with a policy, which a company puts on its machines.
+const policyVariable = "MCPM_POLICY"
+
+// readPolicy adds the policy in a file, unless file is "". A missing file is an error, since it would let everything pass.
+func (s *Settings) readPolicy(file string) error {
+	if file == "" {
+		return nil
+	}
+
+	text, err := input.File(file, proof.MaxPolicy)
+	if err != nil {
+		return core.Errorf(core.Invalid, "%s: %s %v", policyVariable, file, err).WithHint("set %s to the path of a file with a policy", policyVariable)
+	}
+
+	return s.addPolicy(text, file)
+}
+
+func (s *Settings) addPolicy(text []byte, file string) error {
+	policies, err := proof.ParsePolicies(text, file)
+	s.Policies = append(s.Policies, policies...)
+
+	return err
+}

@@ -1,0 +1,397 @@
+package store
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store/hostchoice"
+	"github.com/mcphub/mcphub/internal/engine/store/hostrecord"
+	"github.com/mcphub/mcphub/internal/format/hosts"
+)
+
+// Registrar adds installed servers to the files of AI applications, as entries that run "mcpm run". It records its
+// changes in MCPM_HOME/hosts.json, so that removing the last entry restores the original file byte for byte.
+type Registrar struct {
+	Home      Home
+	Env       hosts.Env
+	Command   string            // absolute path of mcpm
+	EnvVars   map[string]string // environment of entries, such as MCPM_HOME if it is not the default
+	DryRun    bool              // only report changes
+	GiveBack  bool              // when an entry is removed, restore the user's entry that it replaced
+	Returning bool              // removed servers may be added again, so remember their applications
+	Earlier   []HostEntry       // how servers that are added again were in the files
+	OnPath    bool              // the mcpm in PATH is this one, so that files in repositories can name it
+	Force     bool              // also replace entries that the user edited
+
+	Takes  func(host string, found bool) bool // whether an application gets servers; nil selects the installed ones
+	Within []string                           // applications whose files may be edited; nil for all
+	Now    func() time.Time                   // clock for the names of backups; nil for the system clock
+
+	wsl      hosts.WSL
+	choices  map[string]map[string]hostchoice.Place // settings in each project's .mcpmrc
+	narrowed hostrecord.Record                      // restrictions from Narrow, saved with the next edit
+	copied   map[string]bool                        // files with a backup from before these edits
+	texts    map[string]*FileEdit                   // result of the edits by file
+	former   map[formerKey]json.RawMessage          // entries that move to files of projects
+}
+
+// Change is the result for one server in one application's file.
+type Change struct {
+	Host   hosts.Host
+	Path   string
+	Server core.Name
+	Key    string // key of the entry
+	Action string // added, updated, unchanged, removed, kept (edited by hand), or failed
+	Err    error  // reason of a failure
+	Twice  string // for added servers: another project that added the same server to the file, see hostrecord.File.Elsewhere
+}
+
+// Found returns the installed applications: those whose file or directory exists.
+func (r *Registrar) Found() []hosts.Host {
+	var out []hosts.Host
+
+	for _, h := range hosts.All() {
+		if r.found(h) {
+			out = append(out, h)
+		}
+	}
+
+	return out
+}
+
+// Taking returns the host applications that get servers.
+func (r *Registrar) Taking() []hosts.Host {
+	return slices.DeleteFunc(hosts.All(), func(h hosts.Host) bool { return h.UserPath(r.Env) == "" || !r.takes(h) })
+}
+
+func (r *Registrar) found(h hosts.Host) bool {
+	return slices.ContainsFunc(h.Traces(r.Env), exists)
+}
+
+// Register adds the servers of a project to all applications that get servers. If a file cannot be edited, its Change
+// has the reason, and the others continue. It never changes the user's own entries.
+func (r *Registrar) Register(p Project, names []core.Name) ([]Change, error) {
+	return r.edit(func(rec *hostrecord.Record, h hosts.Host, path string, f *hostrecord.File) ([]Change, error) {
+		names, err := r.wanted(rec, h, path, f, Want{p, names})
+		if err != nil || len(names) == 0 {
+			return nil, err
+		}
+
+		return r.registerIn(h, path, f, p, names)
+	}, p)
+}
+
+// Unregister removes the servers of a project from all files.
+func (r *Registrar) Unregister(p Project, names []core.Name) ([]Change, error) {
+	return r.edit(func(_ *hostrecord.Record, h hosts.Host, path string, f *hostrecord.File) ([]Change, error) {
+		return r.unregisterIn(h, path, f, p, names)
+	})
+}
+
+// edit calls fn for each file with entries of mcpm and of each application that gets servers, with hosts.json locked.
+// This includes application files in projects.
+func (r *Registrar) edit(fn func(*hostrecord.Record, hosts.Host, string, *hostrecord.File) ([]Change, error), projects ...Project) ([]Change, error) {
+	unlock, err := r.Home.lock("hosts")
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+
+	rec, err := r.readRecord()
+	if err != nil {
+		return nil, err
+	}
+
+	before, _ := json.Marshal(rec)
+	rec.Narrow(r.narrowed.Only)
+
+	places := map[string]hosts.Host{}
+
+	for _, h := range hosts.All() {
+		if p := h.UserPath(r.Env); p != "" && r.takes(h) {
+			places[p] = h
+		}
+	}
+
+	for p, f := range rec.Files { // an uninstalled application may still have a file with entries of mcpm
+		if h, ok := hosts.ByID(f.Host); ok {
+			places[p] = h
+		}
+	}
+
+	r.readFormer(rec, projects)
+
+	own := r.ownFiles(projects)
+	for p, f := range own {
+		places[p] = f.host
+	}
+
+	paths := slices.SortedFunc(maps.Keys(places), func(a, b string) int { return strings.Compare(rank(places[a])+a, rank(places[b])+b) })
+
+	var changes []Change
+
+	for _, p := range paths {
+		if r.Within != nil && !slices.Contains(r.Within, places[p].ID) {
+			continue
+		}
+
+		f := rec.Files[p]
+		if f == nil {
+			f = &hostrecord.File{Host: places[p].ID, Own: own[p].project, Entries: map[string]hostrecord.Entry{}}
+		}
+
+		var done []Change
+
+		err := own[p].err
+		if err == nil {
+			done, err = fn(rec, places[p], p, f)
+		}
+
+		if err != nil {
+			done = append(done, Change{Host: places[p], Path: p, Action: "failed", Err: err})
+		}
+
+		changes = append(changes, done...)
+
+		if len(f.Entries) > 0 {
+			rec.Files[p] = f
+		} else {
+			delete(rec.Files, p)
+		}
+	}
+
+	after, _ := json.Marshal(rec)
+	if r.DryRun || bytes.Equal(before, after) {
+		return changes, nil
+	}
+
+	return changes, writeJSON(r.recordPath(), rec, 0o600)
+}
+
+func (r *Registrar) recordPath() string { return r.Home.path("hosts.json") }
+
+func (r *Registrar) readRecord() (*hostrecord.Record, error) {
+	rec := &hostrecord.Record{}
+	if err := readJSON(r.recordPath(), rec); err != nil {
+		return nil, err
+	}
+
+	if rec.Files == nil {
+		rec.Files = map[string]*hostrecord.File{}
+	}
+
+	for p, f := range rec.Files {
+		if f == nil { // no record of it
+			delete(rec.Files, p)
+		}
+	}
+
+	return rec, nil
+}
+
+// rank sorts files in the order of hosts.All.
+func rank(h hosts.Host) string {
+	i := slices.IndexFunc(hosts.All(), func(x hosts.Host) bool { return x.ID == h.ID })
+	return fmt.Sprintf("%02d ", i)
+}
+
+func (r *Registrar) registerIn(h hosts.Host, path string, f *hostrecord.File, p Project, names []core.Name) (changes []Change, err error) {
+	err = untilUnchanged(func() error {
+		changes, err = r.addTo(h, path, f, p, names)
+		return err
+	})
+
+	return changes, err
+}
+
+func (r *Registrar) addTo(h hosts.Host, path string, f *hostrecord.File, p Project, names []core.Name) ([]Change, error) {
+	text, err := r.read(h, path)
+	if err != nil {
+		return nil, err
+	}
+
+	missing := text == nil
+	was := text
+
+	have, err := h.Entries(text)
+	if err != nil {
+		return nil, inFile(path, err)
+	}
+
+	if have == nil {
+		have = map[string]json.RawMessage{}
+	}
+
+	next := f.Copy(have)
+	if next.Live() == 0 {
+		next.Created, next.Dirs, next.Backup, next.Undo = missing, nil, "", hosts.Undo{}
+	}
+
+	text, restored, err := r.restore(h, path, text, next, have, p, names)
+	if err != nil {
+		return nil, err
+	}
+
+	var changes []Change
+
+	for _, name := range names {
+		value, err := hosts.Render(h, r.entryIn(f, h, p, name, next.Words(h, p.valuesKey(), name, have)...))
+		if err != nil {
+			return nil, err
+		}
+
+		if was := r.former[formerKey{h.ID, p.valuesKey(), name}]; was != nil && f.Own != "" {
+			if value, err = hosts.Merge(h, was, value); err != nil {
+				return nil, err
+			}
+		}
+
+		key, action := next.Place(h, p.valuesKey(), name, have, value)
+
+		edited := action == "kept"
+		if edited && r.Force {
+			action = "updated"
+		}
+
+		c := Change{Host: h, Path: path, Server: name, Key: key, Action: action}
+		if action == "added" || slices.Contains(restored, key) {
+			c.Action, c.Twice = "added", next.Elsewhere(p.valuesKey(), name)
+		}
+
+		changes = append(changes, c)
+		next.Entries[key] = hostrecord.Entry{Server: name, Project: p.valuesKey(), Was: next.Entries[key].Was}
+
+		if action == "unchanged" || action == "kept" {
+			continue
+		}
+
+		if action == "updated" {
+			if !edited { // keep nothing of the replaced entry
+				if value, err = hosts.Merge(h, have[key], value); err != nil {
+					return nil, err
+				}
+			}
+
+			if text, err = h.Remove(text, key, hosts.Undo{}, false); err != nil {
+				return nil, inFile(path, err)
+			}
+		}
+
+		out, undo, err := h.Insert(text, key, value)
+		if err != nil {
+			return nil, inFile(path, err)
+		}
+
+		if next.Live() == 1 && action == "added" { // the first entry of mcpm
+			next.Undo = undo
+		}
+
+		text, have[key] = out, value
+	}
+
+	if !bytes.Equal(text, was) {
+		if err := r.write(path, was, text, missing, next); err != nil {
+			return nil, err
+		}
+	}
+
+	*f = *next
+
+	return changes, nil
+}
+
+// inFile adds the file to the error of an edit and keeps its hint.
+func inFile(path string, err error) error {
+	out := core.Errorf(core.Invalid, "%s: %s", path, err.Error()).WithCause(err)
+	if e := (*core.Error)(nil); errors.As(err, &e) {
+		out.Hint = e.Hint
+	}
+
+	return out
+}
+
+func (r *Registrar) unregisterIn(h hosts.Host, path string, f *hostrecord.File, p Project, names []core.Name) (changes []Change, err error) {
+	err = untilUnchanged(func() error {
+		changes, err = r.takeOutOf(h, path, f, p, names)
+		return err
+	})
+
+	return changes, err
+}
+
+func (r *Registrar) takeOutOf(h hosts.Host, path string, f *hostrecord.File, p Project, names []core.Name) ([]Change, error) {
+	var keys []string
+
+	for key, e := range f.Entries {
+		if e.Project == p.valuesKey() && !e.Left && slices.Contains(names, e.Server) {
+			keys = append(keys, key)
+		}
+	}
+
+	if len(keys) == 0 {
+		return nil, nil
+	}
+
+	slices.Sort(keys)
+
+	text, err := r.read(h, path)
+	if err != nil {
+		return nil, err
+	}
+
+	was := text
+
+	have, err := h.Entries(text)
+	if err != nil {
+		return nil, inFile(path, err)
+	}
+
+	next := f.Copy(nil)
+	own, whole := r.own(h, f, text, keys)
+
+	var changes []Change
+
+	for _, key := range keys {
+		e := f.Entries[key]
+		delete(next.Entries, key)
+
+		c := Change{Host: h, Path: path, Server: e.Server, Key: key, Action: "removed"}
+		if value, ok := have[key]; ok && !r.Force && !hostrecord.Runs(h, value, e.Server) {
+			c.Action, e.Left = "kept", true
+			next.Entries[key] = e
+		} else if ok {
+			if own[key] != nil {
+				c.Action = "given back"
+			}
+
+			if text, err = h.Remove(text, key, f.Undo, next.Live() == 0 && c.Action == "removed"); err == nil && c.Action == "given back" {
+				text, _, err = h.Insert(text, key, own[key])
+			}
+
+			if err != nil {
+				return nil, inFile(path, err)
+			}
+		}
+
+		changes = append(changes, c)
+	}
+
+	if whole != nil {
+		text = whole
+	}
+
+	if err := r.giveBack(path, was, text, f, next.Live() == 0); err != nil {
+		return nil, err
+	}
+
+	f.Entries = next.Entries
+
+	return changes, nil
+}

@@ -1,0 +1,39 @@
+package store
+
+import (
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/hex"
+	"fmt"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
+)
+
+// Trees returns the part of the store with npm and PyPI packages.
+func (h Home) Trees() contentstore.Store {
+	return contentstore.Store{Dir: h.path("store", "packages"), Saved: h.SavedDir()}
+}
+
+// ID returns the name of a tree in the store, from its content and platform.
+func (t *Tree) ID(platform string) string {
+	sum, _ := base64.StdEncoding.DecodeString(strings.TrimPrefix(t.Integrity, "sha512-")) // validated when it was read
+	return hex.EncodeToString(sum[:min(len(sum), 20)]) + "-" + platform
+}
+
+// LockTree locks a tree, and waits if another process is creating it.
+func (h Home) LockTree(id string) (unlock func(), err error) { return h.lock("tree-" + id) }
+
+// Fingerprint identifies the manifest and all files of a locked server, in whichever project it is.
+func (l *Locked) Fingerprint() string {
+	sum := sha256.New()
+	fmt.Fprintf(sum, "%q", l.Manifest)
+
+	for _, art := range l.Artifacts {
+		if fmt.Fprintf(sum, " %q", art.Integrity); art.Tree != nil {
+			fmt.Fprintf(sum, "%q", art.Tree.Integrity)
+		}
+	}
+
+	return hex.EncodeToString(sum.Sum(nil))
+}

@@ -1,0 +1,81 @@
+package store
+
+import (
+	"context"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/format/hosts"
+	"github.com/mcphub/mcphub/internal/lib/input"
+)
+
+// FindWSL returns the Windows around this machine, or the zero value if it is not WSL or cannot start Windows programs.
+func (m Machine) FindWSL() hosts.WSL {
+	distribution := m.Getenv("WSL_DISTRO_NAME")
+	if distribution == "" {
+		return hosts.WSL{}
+	}
+
+	// With /u, names outside of ASCII do not depend on the code page.
+	profile, err := input.Text(append([]byte{0xff, 0xfe}, m.output("cmd.exe", "/d", "/u", "/c", "echo", "%USERPROFILE%")...))
+	if err != nil || len(profile) == 0 {
+		return hosts.WSL{}
+	}
+
+	home := strings.TrimSpace(string(m.output("wslpath", "-u", strings.TrimSpace(string(profile)))))
+	if !filepath.IsAbs(home) {
+		return hosts.WSL{}
+	}
+
+	return hosts.WSL{Distribution: distribution, Home: home}
+}
+
+// output returns what a program prints, or nil if it fails.
+func (m Machine) output(program string, args ...string) []byte {
+	path, err := m.LookPath(program)
+	if err != nil {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	defer cancel()
+
+	cmd := exec.CommandContext(ctx, path, args...)
+	cmd.Env = m.Environ()
+
+	out, err := cmd.Output()
+	if err != nil {
+		return nil
+	}
+
+	return out
+}
+
+// UseWSL adds the applications that are installed on Windows, and not in the distribution.
+func (r *Registrar) UseWSL(w hosts.WSL) {
+	if r.wsl = w; w.Home == "" {
+		return
+	}
+
+	files := map[string]string{}
+
+	for _, h := range hosts.All() {
+		file, traces := w.Files(h, r.Env.Find)
+		if !r.found(h) && slices.ContainsFunc(traces, exists) {
+			files[h.ID] = file
+		}
+	}
+
+	maps.Copy(files, r.Env.Override)
+	r.Env.Override = files
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}

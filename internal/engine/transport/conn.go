@@ -1,0 +1,243 @@
+package transport
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+)
+
+// Conn is a connection to a server, with one line per JSON-RPC message.
+type Conn struct {
+	In  io.WriteCloser // to the server
+	Out io.ReadCloser  // from the server; ends when the server does
+
+	Mask        func(string) string // removes secrets from what Explain returns; optional
+	OwnRequests string              // prefix of the IDs of requests in Out that come from mcpm, not from the server; optional
+
+	stderr   *tailWriter
+	exit     func() string
+	stop     func()
+	stopping atomic.Bool
+	once     sync.Once
+}
+
+// Branch returns a connection to the same server through other streams. stop ends it and is called once.
+func (c *Conn) Branch(in io.WriteCloser, out io.ReadCloser, stop func()) *Conn {
+	return &Conn{In: in, Out: out, Mask: c.Mask, stderr: c.stderr, exit: c.exit, stop: stop}
+}
+
+// AfterStop adds a function that Stop calls when the server has ended. It must be added before Stop is called.
+func (c *Conn) AfterStop(fn func()) {
+	stop := c.stop
+	c.stop = func() { stop(); fn() }
+}
+
+// stopTime is how long a server may take to exit after its input was closed.
+const stopTime = 2 * time.Second
+
+// outputTime is how long the rest of a server's stderr is read after it ended.
+const outputTime = 300 * time.Millisecond
+
+// Stop ends the server, by force after two seconds, and returns when it has ended.
+func (c *Conn) Stop() {
+	c.stopping.Store(true)
+	c.once.Do(c.stop)
+}
+
+// Open starts or reaches a server. Its stderr, and messages for the user, go to log line by line. When ctx is done, the
+// server is stopped.
+func Open(ctx context.Context, s *Server, log io.Writer, userAgent string, client *http.Client) (*Conn, error) {
+	if s.Remote() {
+		return openRemote(ctx, s, log, userAgent, client)
+	}
+
+	return openLocal(s, log)
+}
+
+// openLocal starts a server with pipes.
+func openLocal(s *Server, log io.Writer) (*Conn, error) {
+	var pipes [6]*os.File // in, out and err: what the server has, and what is kept
+
+	var err error
+	for i := 0; i < len(pipes) && err == nil; i += 2 {
+		pipes[i], pipes[i+1], err = os.Pipe()
+	}
+
+	in, toServer, fromServer, out, said, says := pipes[0], pipes[1], pipes[2], pipes[3], pipes[4], pipes[5]
+
+	var server *spawned
+	if err == nil {
+		server, err = spawn(func() (process, error) { return startServer(s, in, out, says) })
+	}
+
+	if err != nil {
+		closeFiles(pipes[:]...)
+		return nil, err
+	}
+
+	ended := server.ended
+
+	go func() {
+		if s.Replacer != nil {
+			<-ended
+		}
+
+		closeFiles(in, out, says)
+	}()
+
+	copied, tail := make(chan struct{}), &tailWriter{}
+
+	go func() {
+		copyPaced(io.MultiWriter(tail, log), said)
+		close(copied)
+	}()
+
+	stop := func() {
+		_ = toServer.Close()
+
+		for _, sig := range []os.Signal{syscall.SIGTERM, os.Kill} {
+			select {
+			case <-ended:
+			case <-time.After(stopTime):
+				server.forward(sig)
+			}
+		}
+
+		<-ended
+
+		select {
+		case <-copied: // all that it printed was read
+		case <-time.After(outputTime): // what it left behind still holds the other end
+		}
+
+		_ = said.Close()
+
+		<-copied
+
+		_ = fromServer.Close()
+	}
+
+	exit := sync.OnceValue(func() string { return exitOf(server, copied) })
+
+	return &Conn{In: toServer, Out: fromServer, stderr: tail, exit: exit, stop: stop}, nil
+}
+
+func closeFiles(files ...*os.File) {
+	for _, f := range files {
+		_ = f.Close() // also works for nil
+	}
+}
+
+// openRemote bridges to a server, and starts it first if it is local and listens on HTTP.
+func openRemote(ctx context.Context, s *Server, log io.Writer, userAgent string, client *http.Client) (*Conn, error) {
+	if _, err := s.check(); err != nil {
+		return nil, err
+	}
+
+	fromUs, toServer := io.Pipe()
+	fromServer, toUs := io.Pipe()
+	ctx, cancel := context.WithCancel(ctx)
+	b := &Bridge{Server: s, In: fromUs, Out: toUs, Log: log, UserAgent: userAgent, HTTP: client, Grace: stopTime}
+
+	ended, tail := make(chan struct{}), &tailWriter{}
+	go func() {
+		defer close(ended)
+
+		err := runBridge(ctx, b, io.MultiWriter(tail, log))
+		if err == nil {
+			err = io.EOF
+		}
+
+		_ = toUs.CloseWithError(err)
+		_ = fromUs.CloseWithError(err)
+	}()
+
+	stop := func() {
+		_ = toServer.Close()
+
+		select {
+		case <-ended:
+		case <-time.After(stopTime):
+		}
+
+		cancel()
+
+		_ = fromServer.Close()
+
+		<-ended
+	}
+
+	return &Conn{In: toServer, Out: fromServer, stderr: tail, stop: stop}, nil
+}
+
+func runBridge(ctx context.Context, b *Bridge, log io.Writer) error {
+	if b.Server.Command == "" {
+		return b.Run(ctx)
+	}
+
+	said, says, err := os.Pipe()
+	if err != nil {
+		return fmt.Errorf("cannot create a pipe: %w", err)
+	}
+
+	copied := make(chan struct{})
+
+	go func() {
+		copyPaced(log, said)
+		close(copied)
+	}()
+
+	code, err := StartAndBridge(ctx, b, says)
+	if err == nil && code != 0 {
+		err = fmt.Errorf("it ended with exit code %d", code)
+	}
+
+	_ = says.Close()
+
+	select {
+	case <-copied: // all that it printed was read
+	case <-time.After(outputTime):
+	}
+
+	_ = said.Close()
+
+	<-copied
+
+	return err
+}
+
+// Lines writes complete lines to a writer, each with a prefix and truncated to 2,000 bytes. It is not safe for
+// concurrent use.
+type Lines struct {
+	Prefix string
+	To     io.Writer // gets one Write per line
+	rest   []byte
+}
+
+const maxLogLine = 2000 // bytes
+
+// Write implements [io.Writer]. It never fails.
+func (l *Lines) Write(p []byte) (int, error) {
+	for rest := p; len(rest) > 0; {
+		line, after, whole := bytes.Cut(rest, []byte{'\n'})
+		if room := maxLogLine - len(l.rest); room > 0 {
+			l.rest = append(l.rest, line[:min(len(line), room)]...)
+		}
+
+		if !whole {
+			break
+		}
+
+		_, _ = l.To.Write(append(append([]byte(l.Prefix), bytes.TrimRight(l.rest, "\r")...), '\n'))
+		l.rest, rest = l.rest[:0], after
+	}
+
+	return len(p), nil
+}

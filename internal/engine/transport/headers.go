@@ -1,0 +1,172 @@
+package transport
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/json"
+	"net/http"
+	"strconv"
+	"strings"
+)
+
+// methodHeadersSince is the protocol version from which requests also have their method, the name of their tool, and
+// some arguments in headers, and from which closing a stream cancels its request.
+const methodHeadersSince = "2026-07-28"
+
+// argumentHeader says that an argument of a tool is also sent in a header.
+type argumentHeader struct {
+	path   []string // names of nested objects, and of the argument
+	header string   // without "Mcp-Param-"
+}
+
+const (
+	maxHeaderTools = 5000
+	maxSchemaDepth = 16
+	maxSafeInteger = 1<<53 - 1 // larger numbers differ between languages
+)
+
+// learnHeaders remembers which arguments the tools in a response need in headers.
+func (b *Bridge) learnHeaders(data []byte) {
+	if !bytes.Contains(data, []byte(`"x-mcp-header"`)) {
+		return
+	}
+
+	var m struct {
+		Result struct {
+			Tools []struct {
+				Name   string          `json:"name"`
+				Schema json.RawMessage `json:"inputSchema"`
+			} `json:"tools"`
+		} `json:"result"`
+	}
+	if json.Unmarshal(data, &m) != nil {
+		return
+	}
+
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	for _, t := range m.Result.Tools {
+		if len(b.arguments) < maxHeaderTools {
+			b.arguments[t.Name] = headersIn(t.Schema, nil)
+		}
+	}
+}
+
+func headersIn(schema json.RawMessage, path []string) []argumentHeader {
+	var s struct {
+		Properties map[string]json.RawMessage `json:"properties"`
+	}
+	if len(path) >= maxSchemaDepth || json.Unmarshal(schema, &s) != nil {
+		return nil
+	}
+
+	var out []argumentHeader
+
+	for name, p := range s.Properties {
+		at := append(path[:len(path):len(path)], name)
+
+		var own struct {
+			Header string `json:"x-mcp-header"`
+		}
+		if json.Unmarshal(p, &own) == nil && own.Header != "" {
+			out = append(out, argumentHeader{at, own.Header})
+		}
+
+		out = append(out, headersIn(p, at)...)
+	}
+
+	return out
+}
+
+// setMethodHeaders adds the headers that newer servers compare with the message.
+func (b *Bridge) setMethodHeaders(req *http.Request, m message, line []byte) {
+	req.Header.Set("Mcp-Method", m.Method)
+
+	if name := m.name(); name != "" {
+		if !b.rawNames.Load() {
+			name = headerValue(name)
+		}
+
+		req.Header.Set("Mcp-Name", name)
+	}
+
+	if m.Method != "tools/call" {
+		return
+	}
+
+	b.mu.Lock()
+	wanted := b.arguments[m.Params.Name]
+	b.mu.Unlock()
+
+	if len(wanted) == 0 {
+		return
+	}
+
+	var call struct {
+		Params struct {
+			Arguments json.RawMessage `json:"arguments"`
+		} `json:"params"`
+	}
+	if json.Unmarshal(line, &call) != nil {
+		return
+	}
+
+	for _, w := range wanted {
+		if value, ok := argumentAt(call.Params.Arguments, w.path); ok && !strings.ContainsAny(w.header, " \t\r\n:") {
+			req.Header.Set("Mcp-Param-"+w.header, headerValue(value))
+		}
+	}
+}
+
+// argumentAt returns a text, a boolean, or an integer in the arguments as text.
+func argumentAt(value json.RawMessage, path []string) (string, bool) {
+	for _, name := range path {
+		var object map[string]json.RawMessage
+		if json.Unmarshal(value, &object) != nil || object[name] == nil {
+			return "", false
+		}
+
+		value = object[name]
+	}
+
+	var v any
+	if json.Unmarshal(value, &v) != nil {
+		return "", false
+	}
+
+	switch v := v.(type) {
+	case string:
+		return v, true
+	case bool:
+		return strconv.FormatBool(v), true
+	case float64:
+		if v == float64(int64(v)) && v >= -maxSafeInteger && v <= maxSafeInteger {
+			return strconv.FormatInt(int64(v), 10), true
+		}
+	}
+
+	return "", false
+}
+
+// repeatsName reports whether to repeat a refused request with the name as it is. Servers of the official Go SDK 1.8
+// compare the encoded name with the message.
+func (b *Bridge) repeatsName(m message, status int) bool {
+	if status != http.StatusBadRequest || strings.ContainsAny(m.name(), "\r\n\x00") || headerValue(m.name()) == m.name() {
+		return false
+	}
+
+	return b.rawNames.CompareAndSwap(false, true)
+}
+
+// headerValue encodes a text that headers cannot have as it is. Some servers take an empty header for a missing one.
+func headerValue(text string) string {
+	const front, back = "=?base64?", "?="
+
+	plain := text != "" && strings.TrimSpace(text) == text && !(strings.HasPrefix(text, front) && strings.HasSuffix(text, back))
+	if plain && strings.IndexFunc(text, func(r rune) bool { return r < ' ' || r > '~' }) < 0 {
+		return text
+	}
+
+	return front + base64.StdEncoding.EncodeToString([]byte(text)) + back
+}

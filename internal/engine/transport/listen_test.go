@@ -1,0 +1,44 @@
+package transport
+
+import (
+	"net"
+	"net/http/httptest"
+	"net/url"
+	"testing"
+)
+
+// TestListening: a port that closes each connection, as those of starting containers do, is not ready.
+func TestListening(t *testing.T) {
+	port, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	go func() {
+		for {
+			c, err := port.Accept()
+			if err != nil {
+				return
+			}
+
+			c.Close()
+		}
+	}()
+
+	if listening(&url.URL{Scheme: "http", Host: port.Addr().String()}) {
+		t.Error("a port that closes connections counts as ready")
+	}
+
+	port.Close()
+
+	if listening(&url.URL{Scheme: "http", Host: port.Addr().String()}) {
+		t.Error("a closed port counts as ready")
+	}
+
+	server := httptest.NewServer(nil)
+	defer server.Close()
+
+	if u, err := url.Parse(server.URL); err != nil || !listening(u) {
+		t.Errorf("a server does not count as ready, %v", err)
+	}
+}

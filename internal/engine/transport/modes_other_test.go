@@ -1,0 +1,5 @@
+//go:build !linux
+
+package transport_test
+
+func linuxMode(string) bool { return false }

@@ -1,0 +1,3 @@
+package transport_test
+
+func systemMode(mode string) bool { return linuxMode(mode) }

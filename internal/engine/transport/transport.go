@@ -1,0 +1,73 @@
+// Package transport connects MCP clients to servers that mcpm starts or reaches. Local gives a child process the stdin
+// and stdout of mcpm, so that data passes unchanged. Bridge makes a remote server (streamable HTTP, or the older HTTP
+// with SSE) look like a local one. Inspect asks a server for its capabilities.
+package transport
+
+import (
+	"net/url"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
+)
+
+// Server says how a server is started or reached: a Command for a local one, a URL for a remote one.
+type Server struct {
+	Name string // if set, errors of the connection to a remote server begin with it
+
+	Command string
+	Args    []string
+	Env     []string // the complete environment, "KEY=value"
+	Dir     string   // working directory; "" for that of mcpm
+	Runtime string   // versions of Node.js that its package supports, or ""
+
+	Transport string // of a remote one: streamable-http or sse
+	URL       string
+	Headers   map[string]string // may contain secrets; never logged
+
+	AllowHTTP bool // allow plain http to other machines
+
+	// Paths that the sandbox mounts in addition to the granted ones: the files of the server, and its cache of compiled code.
+	Reads, Writes []string
+
+	// Sandbox, if set, has the permissions of a local server. Its Command, Args, Env and Dir are set from the fields
+	// above; in a container, only Args and Env are.
+	Sandbox *sandbox.Spec
+
+	// Replacer, if set, controls the process of a local server. The streams of the server must stay open until it ends.
+	Replacer *Replacer
+}
+
+// Remote reports whether the server is reached by URL.
+func (s *Server) Remote() bool { return s.URL != "" }
+
+// check returns an error for an invalid remote address, or one to which secrets would be sent unencrypted.
+func (s *Server) check() (*url.URL, error) {
+	u, err := url.Parse(s.URL)
+	if err != nil || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http") {
+		return nil, core.Errorf(core.Invalid, "the server URL %q must start with http:// or https://", redact(s.URL))
+	}
+
+	if u.Scheme == "http" && !s.AllowHTTP && !core.Loopback(u.Hostname()) {
+		return nil, core.Errorf(core.Forbidden, "%s uses plain http, which others can read and change", u.Host).
+			WithHint("use https, or allow it with --allow-http")
+	}
+
+	for k, v := range s.Headers {
+		if strings.ContainsAny(k+v, "\r\n") {
+			return nil, core.Errorf(core.Invalid, "header %q contains a line break", strings.TrimSpace(k))
+		}
+	}
+
+	return u, nil
+}
+
+// redact removes the query of a URL, which often contains a key.
+func redact(s string) string {
+	s, _, _ = strings.Cut(s, "?")
+	if u, err := url.Parse(s); err == nil {
+		return u.Redacted()
+	}
+
+	return s
+}

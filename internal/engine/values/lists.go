@@ -1,0 +1,31 @@
+package values
+
+import (
+	"encoding/json"
+
+	"github.com/mcphub/mcphub/internal/engine/store"
+)
+
+// Names under which mcpm config stores lists besides the values of inputs, whose names have no colon.
+const (
+	Arguments = "run:args"  // arguments that follow those of the server
+	Tools     = "run:tools" // patterns of the tools that applications see
+	Refused   = "run:never" // permissions that the user does not want to be asked about again
+)
+
+// List returns a stored list.
+func List(stored map[string]store.Value, name string) []string {
+	return ListOf(stored[name].Text)
+}
+
+// ListOf is the inverse of TextOf. It returns nil for "".
+func ListOf(text string) (out []string) {
+	_ = json.Unmarshal([]byte(text), &out) // only mcpm writes it
+	return out
+}
+
+// TextOf returns a list as it is stored.
+func TextOf(list []string) string {
+	text, _ := json.Marshal(list) // texts always marshal
+	return string(text)
+}

@@ -1,0 +1,67 @@
+package values
+
+import (
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+)
+
+// unlockTime is how long the user may take to unlock a password manager.
+const unlockTime = time.Minute
+
+// lookup returns the command that prints the secret to which a value refers, or nil for other values.
+func lookup(value string) []string {
+	switch scheme, item, _ := strings.Cut(value, "://"); {
+	case item == "" || item[0] == '-':
+		return nil
+	case scheme == "op":
+		return []string{"op", "read", "--no-newline", value}
+	case scheme == "bw":
+		return []string{"bw", "get", "password", item, "--nointeraction"}
+	}
+
+	return nil
+}
+
+// IsReference reports whether a value names a secret in a password manager: op://VAULT/ITEM/FIELD for 1Password, or
+// bw://ITEM for Bitwarden.
+func IsReference(value string) bool { return lookup(value) != nil }
+
+// Dereference asks a password manager for a secret. The reference must come from the user, never from a manifest.
+func (st *Store) Dereference(ctx context.Context, input, reference string) (string, error) {
+	command := lookup(reference)
+
+	program, err := st.LookPath(command[0])
+	if err != nil {
+		return "", core.Errorf(core.NotFound, "%s refers to %s, but %s is not on your PATH", input, progress.Clean(reference), command[0]).
+			WithHint("install the command line of your password manager, or store the value itself")
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, unlockTime)
+	defer cancel()
+
+	cmd := exec.CommandContext(ctx, program, command[1:]...)
+	cmd.Dir, cmd.Env, cmd.WaitDelay = os.TempDir(), st.Environ(), time.Second
+
+	out, err := cmd.Output()
+	if err == nil && len(out) > 0 && len(out) <= manifest.Max {
+		return string(out), nil
+	}
+
+	why := "the secret is empty or too long"
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && len(exit.Stderr) > 0 {
+		why, _, _ = strings.Cut(strings.TrimSpace(string(exit.Stderr)), "\n")
+	} else if err != nil {
+		why = err.Error()
+	}
+
+	return "", core.Errorf(core.Forbidden, "cannot read %s from %s: %.300s", input, progress.Clean(reference), progress.Clean(why)).
+		WithHint("unlock your password manager, and check the reference")
+}

@@ -1,0 +1,315 @@
+package bundle
+
+import (
+	"archive/tar"
+	"bufio"
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"io"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/lib/input"
+)
+
+// Limits for the files in the root directory that Check returns.
+const (
+	MaxManifest = 1 << 20 // bytes of mcp.json; larger files are rejected
+)
+
+// Info is the result of Check.
+type Info struct {
+	core.Bundle         // digest, integrity, packed size and number of files
+	Unpacked    int64   // total size of the files
+	Manifest    []byte  // mcp.json in the root directory, or nil
+	Readme      []byte  // readme in the root directory, at most core.MaxReadme bytes; untrusted
+	Entries     []Entry // all files in the order of the archive
+}
+
+// Entry is a file in an archive.
+type Entry struct {
+	Path string
+	Size int64
+	Exec bool
+}
+
+// Check validates a bundle without writing anything. The archive is untrusted. It fails with Malformed if it is not a
+// gzipped tar, with TooLarge above a limit, and with Invalid for suspicious content: absolute paths or paths outside
+// the root, links, devices, names that differ only in case or are not portable, set-user-ID bits, and data after the
+// end. Errors of r are returned unchanged.
+func Check(r io.Reader, limits Limits) (Info, error) {
+	return Walk(r, limits, func(Entry, io.Reader) error { return nil })
+}
+
+// Walk is like Check, and passes each valid file to visit, which may read it.
+func Walk(r io.Reader, limits Limits, visit func(Entry, io.Reader) error) (Info, error) {
+	limits = limits.orDefault()
+	w := &walker{limits: limits, visit: visit, tree: newTree(limits.Files), sum: digest.NewHasher()}
+	w.src = &source{r: io.TeeReader(r, w.sum), limit: limits.Packed}
+
+	err := w.run()
+	if w.src.err != nil {
+		return Info{}, w.src.err
+	}
+
+	if err != nil {
+		return Info{}, err
+	}
+
+	w.info.Bundle = core.Bundle{Digest: w.sum.SHA256(), Integrity: w.sum.SRI512(), Size: w.sum.Size(), Files: len(w.info.Entries)}
+
+	return w.info, nil
+}
+
+type walker struct {
+	limits  Limits
+	visit   func(Entry, io.Reader) error
+	tree    *tree
+	sum     *digest.Hasher
+	src     *source
+	out     *expander
+	entries int
+	info    Info
+	readme  string
+}
+
+func (w *walker) run() error {
+	buffered := bufio.NewReader(w.src)
+
+	gz, err := gzip.NewReader(buffered)
+	if err != nil {
+		return core.Errorf(core.Malformed, "the archive is not in gzip format").WithHint("create the bundle with mcpm publish").WithCause(err)
+	}
+
+	gz.Multistream(false)
+	w.out = &expander{r: gz, src: w.src, limits: w.limits}
+
+	tr := tar.NewReader(w.out)
+	for {
+		h, err := tr.Next()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+
+		if err != nil {
+			return w.broken(err)
+		}
+
+		if err := w.entry(h, tr); err != nil {
+			return err
+		}
+	}
+
+	return w.end(buffered)
+}
+
+// broken converts an error of gzip or tar, and returns others unchanged.
+func (w *walker) broken(err error) error {
+	if core.KindOf(err) != "" {
+		return err
+	}
+
+	return core.Errorf(core.Malformed, "the archive is damaged: %v", err).WithCause(err)
+}
+
+func (w *walker) entry(h *tar.Header, body io.Reader) error {
+	if w.entries++; w.entries > w.limits.Files {
+		return core.Errorf(core.TooLarge, "the archive has more than %d entries", w.limits.Files)
+	}
+
+	dir := h.Typeflag == tar.TypeDir
+
+	name := h.Name
+	if dir {
+		name = strings.TrimSuffix(name, "/")
+		if name == "." {
+			return nil // the first entry of "tar c ."
+		}
+	}
+
+	name = strings.TrimPrefix(name, "./")
+	if err := checkName(name); err != nil {
+		return err
+	}
+
+	switch h.Typeflag {
+	case tar.TypeReg, tar.TypeDir:
+	case tar.TypeLink, tar.TypeSymlink:
+		return core.Errorf(core.Invalid, "%s is a link to %s; bundles cannot contain links", show(name), show(h.Linkname))
+	case tar.TypeChar, tar.TypeBlock, tar.TypeFifo:
+		return core.Errorf(core.Invalid, "%s is a device or pipe; bundles can only contain files", show(name))
+	default:
+		return core.Errorf(core.Invalid, "%s has the type %q; bundles can only contain files", show(name), h.Typeflag)
+	}
+
+	for key := range h.PAXRecords {
+		if strings.HasPrefix(key, "GNU.sparse") {
+			return core.Errorf(core.Invalid, "%s is a sparse file, which bundles do not support", show(name))
+		}
+	}
+
+	if h.Mode&0o7000 != 0 {
+		return core.Errorf(core.Invalid, "%s has a set-user-ID, set-group-ID or sticky bit", show(name))
+	}
+
+	if err := w.tree.add(name, dir); err != nil {
+		return err
+	}
+
+	if dir {
+		return nil
+	}
+
+	if w.info.Unpacked += h.Size; w.info.Unpacked > w.limits.Unpacked {
+		return core.Errorf(core.TooLarge, "the files in the archive have more than %d bytes in total", w.limits.Unpacked)
+	}
+
+	e := Entry{Path: name, Size: h.Size, Exec: h.Mode&0o111 != 0}
+	w.info.Entries = append(w.info.Entries, e)
+
+	return w.body(e, body)
+}
+
+// body stores mcp.json and the readme, and passes on the file.
+func (w *walker) body(e Entry, body io.Reader) error {
+	var kept *[]byte
+
+	limit := int64(4 * core.MaxReadme) // in UTF-32
+
+	switch {
+	case e.Path == "mcp.json":
+		if e.Size > MaxManifest {
+			return core.Errorf(core.TooLarge, "mcp.json has %d bytes; the limit is %d", e.Size, MaxManifest)
+		}
+
+		kept, limit = &w.info.Manifest, MaxManifest
+	case betterReadme(e.Path, w.readme):
+		w.readme = e.Path
+		kept = &w.info.Readme
+	}
+
+	if kept == nil {
+		if err := w.visit(e, body); err != nil {
+			return w.broken(err)
+		}
+
+		return nil
+	}
+
+	head, err := io.ReadAll(io.LimitReader(body, limit))
+	if err != nil {
+		return w.broken(err)
+	}
+
+	if err := w.visit(e, io.MultiReader(bytes.NewReader(head), body)); err != nil {
+		return w.broken(err)
+	}
+
+	*kept = head // mcp.json is identified by its digest; its parser checks the encoding
+	if e.Path != "mcp.json" {
+		*kept = Readme(head)
+	}
+
+	return nil
+}
+
+// Readme returns what a hub keeps of a readme file, as UTF-8. Bytes of other encodings show as U+FFFD.
+func Readme(file []byte) []byte {
+	text := bytes.ToValidUTF8(input.Decoded(file), []byte("\ufffd"))
+	return bytes.ToValidUTF8(text[:min(len(text), core.MaxReadme)], nil) // Version.ShownReadme tells readers
+}
+
+// betterReadme reports whether name is a readme in the root directory with higher priority than the previous one.
+func betterReadme(name, before string) bool {
+	rank := func(s string) int {
+		switch strings.ToLower(s) {
+		case "readme.md":
+			return 3
+		case "readme.markdown":
+			return 2
+		case "readme", "readme.txt":
+			return 1
+		}
+
+		return 0
+	}
+
+	return rank(name) > rank(before)
+}
+
+// end checks that only padding follows the last entry, and nothing follows the compressed stream.
+func (w *walker) end(rest *bufio.Reader) error {
+	buf := make([]byte, 4096)
+	for {
+		n, err := w.out.Read(buf)
+		if bytes.Trim(buf[:n], "\x00") != nil && len(bytes.Trim(buf[:n], "\x00")) > 0 {
+			return core.Errorf(core.Invalid, "there is extra data after the end of the archive")
+		}
+
+		if errors.Is(err, io.EOF) {
+			break
+		}
+
+		if err != nil {
+			return w.broken(err)
+		}
+	}
+
+	if _, err := rest.ReadByte(); !errors.Is(err, io.EOF) {
+		if err != nil {
+			return err
+		}
+
+		return core.Errorf(core.Invalid, "there is extra data after the end of the compressed data")
+	}
+
+	return nil
+}
+
+// source counts the bytes of the archive and stores the first error of the underlying reader.
+type source struct {
+	r     io.Reader
+	n     int64
+	limit int64
+	err   error
+}
+
+func (s *source) Read(p []byte) (int, error) {
+	n, err := s.r.Read(p)
+	if s.n += int64(n); s.n > s.limit {
+		s.err = core.Errorf(core.TooLarge, "the archive has more than %d bytes", s.limit)
+		return 0, s.err
+	}
+
+	if err != nil && !errors.Is(err, io.EOF) {
+		s.err = err
+	}
+
+	return n, err
+}
+
+// expander counts the decompressed bytes to stop decompression bombs.
+type expander struct {
+	r      io.Reader
+	src    *source
+	n      int64
+	limits Limits
+}
+
+func (x *expander) Read(p []byte) (int, error) {
+	n, err := x.r.Read(p)
+	x.n += int64(n)
+	// Headers and padding add at most three blocks per file, and the end marker.
+	if x.n > x.limits.Unpacked+int64(x.limits.Files)*1536+1<<20 {
+		return 0, core.Errorf(core.TooLarge, "the archive unpacks to more than %d bytes", x.limits.Unpacked)
+	}
+
+	if x.n > 1<<20 && x.n > x.src.n*x.limits.Ratio {
+		return 0, core.Errorf(core.TooLarge, "the archive unpacks to more than %d times its size", x.limits.Ratio).
+			WithHint("it looks like a decompression bomb")
+	}
+
+	return n, err
+}

@@ -1,0 +1,320 @@
+package catalogs
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/safehttp"
+	"github.com/mcphub/mcphub/internal/lib/neterr"
+)
+
+const (
+	pageLimit     = 100              // maximum of the API
+	maxPageBytes  = 32 << 20         // of one page
+	maxRetryAfter = 10 * time.Minute // longest Retry-After that is accepted
+	maxBackoff    = time.Minute
+)
+
+// Mirror imports from other registries over the official API, /v0.1. The zero value is ready to use, with a guarded
+// client. It requests pages of 100 servers one at a time, uses ETags, and respects Retry-After.
+type Mirror struct {
+	HTTP     *http.Client                                     // default NewClient
+	Sleep    func(ctx context.Context, d time.Duration) error // default a timer
+	Now      func() time.Time                                 // default time.Now; for Retry-After given as a date
+	Jitter   func() float64                                   // in [0,1); default random
+	Attempts int                                              // tries of one page; default 6
+
+	// Seen remembers pages by URL, to skip unchanged ones. Callers may keep it between runs. If it is nil, requests are
+	// unconditional.
+	Seen map[string]SeenPage
+}
+
+// SeenPage identifies a page that was already imported.
+type SeenPage struct {
+	ETag string `json:"etag"`
+	Next string `json:"next"` // cursor of the next page
+}
+
+// Page is one page of another registry.
+type Page struct {
+	Entries   []Entry
+	Unchanged bool      // the page did not change; Entries is empty
+	Next      string    // cursor of the next page; "" on the last page
+	Date      time.Time // time of the response according to the registry; zero if unknown
+}
+
+// Pages calls fn with each page of the registry at base (which may have a path), starting at cursor. It includes
+// deleted versions, and only versions updated after since unless since is zero. To resume, pass Page.Next and the same
+// since. It retries 429, 5xx and lost connections after the delay that the registry asks for, or with exponential
+// backoff. It returns errors of fn and ctx, Unavailable if the registry does not answer or sends invalid data, and
+// Forbidden as described at NewClient.
+func (m *Mirror) Pages(ctx context.Context, base string, since time.Time, cursor string, fn func(Page) error) error {
+	u, err := url.Parse(strings.TrimRight(base, "/"))
+	if err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" || u.User != nil {
+		return core.Errorf(core.Invalid, "%q is not a registry URL", base).WithHint("use a URL such as https://registry.example.com")
+	}
+
+	for first := true; first || cursor != ""; first = false {
+		page, err := m.page(ctx, u, since, cursor)
+		if err != nil {
+			return err
+		}
+
+		if page.Next == cursor && cursor != "" {
+			return core.Errorf(core.Unavailable, "%s returned the cursor %q twice", u.Host, cut(cursor, 80))
+		}
+
+		if err := fn(page); err != nil {
+			return err
+		}
+
+		cursor = page.Next
+	}
+
+	return nil
+}
+
+func (m *Mirror) page(ctx context.Context, base *url.URL, since time.Time, cursor string) (Page, error) {
+	at := base.JoinPath("v0.1", "servers")
+
+	q := url.Values{"limit": {strconv.Itoa(pageLimit)}, "include_deleted": {"true"}}
+	if !since.IsZero() {
+		q.Set("updated_since", since.UTC().Format(time.RFC3339Nano))
+	}
+
+	if cursor != "" {
+		q.Set("cursor", cursor)
+	}
+
+	at.RawQuery = q.Encode()
+	seen, known := m.Seen[at.String()]
+
+	header := http.Header{"Accept": {"application/json"}}
+	if known && seen.ETag != "" {
+		header.Set("If-None-Match", seen.ETag)
+	}
+
+	var page Page
+
+	err := m.retry(ctx, base.Host, func() (err error) {
+		page, err = m.fetch(ctx, at, header, base)
+		return err
+	})
+
+	if page.Unchanged {
+		page.Next = seen.Next
+	}
+
+	return page, err
+}
+
+// retry repeats a request while it fails with a retryable error.
+func (m *Mirror) retry(ctx context.Context, host string, request func() error) error {
+	attempts := m.Attempts
+	if attempts <= 0 {
+		attempts = 6
+	}
+
+	var last error
+
+	for try := range attempts {
+		if try > 0 {
+			if err := m.sleep(ctx, m.delay(try, last)); err != nil {
+				return err
+			}
+		}
+
+		switch last = request(); {
+		case last == nil:
+			return nil
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case !errors.As(last, new(*retryable)):
+			return last
+		}
+	}
+
+	return core.Errorf(core.Unavailable, "%s does not answer: %v (%d tries)", host, last, attempts).
+		WithHint("try again later; the import continues where it stopped").WithCause(last)
+}
+
+// get sends a request. Failures that may pass, including 429 and 5xx, are retryable.
+func (m *Mirror) get(ctx context.Context, at *url.URL, header http.Header) (*http.Response, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, at.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	maps.Copy(req.Header, header)
+
+	resp, err := m.client().Do(req)
+	if reason, hint := neterr.Certificate(err); reason != "" {
+		return nil, core.Errorf(core.Unavailable, "cannot connect to %s: %s", at.Host, reason).WithHint("%s", hint).WithCause(err)
+	}
+
+	switch {
+	case core.KindOf(err) != "":
+		return nil, errorOf(err)
+	case err != nil:
+		return nil, &retryable{err: errors.Unwrap(err)}
+	case resp.StatusCode == http.StatusTooManyRequests || resp.StatusCode >= 500:
+		resp.Body.Close()
+		return nil, &retryable{after: m.retryAfter(resp.Header.Get("Retry-After")), status: resp.StatusCode, err: fmt.Errorf("it answered %s", neterr.Describe(resp))}
+	}
+
+	return resp, nil
+}
+
+// retryable is a temporary failure. After is the delay that the registry asked for, or 0.
+type retryable struct {
+	after  time.Duration
+	status int // 0 without a response
+	err    error
+}
+
+func (r *retryable) Error() string { return r.err.Error() }
+func (r *retryable) Unwrap() error { return r.err }
+
+func (m *Mirror) fetch(ctx context.Context, at *url.URL, header http.Header, base *url.URL) (Page, error) {
+	resp, err := m.get(ctx, at, header)
+	if err != nil {
+		return Page{}, err
+	}
+	defer resp.Body.Close()
+
+	switch code := resp.StatusCode; {
+	case code == http.StatusNotModified && header.Get("If-None-Match") != "":
+		return Page{Unchanged: true, Date: dateOf(resp)}, nil
+	case code != http.StatusOK:
+		_, hint := neterr.Status(resp)
+
+		return Page{}, core.Errorf(core.Unavailable, "%s answered %s", at.Redacted(), neterr.Describe(resp)).
+			WithHint("%s", cmp.Or(hint, "check that this is a registry URL without /v0.1"))
+	}
+
+	data, err := safehttp.ReadLimited(resp.Body, maxPageBytes, "a page of "+base.Host)
+	if err != nil {
+		if core.KindOf(err) != "" {
+			return Page{}, err
+		}
+
+		return Page{}, &retryable{err: err}
+	}
+
+	page, err := readPage(data, base)
+	if err != nil {
+		return Page{}, err
+	}
+
+	page.Date = dateOf(resp)
+	if etag := resp.Header.Get("ETag"); etag != "" && m.Seen != nil {
+		m.Seen[at.String()] = SeenPage{ETag: etag, Next: page.Next}
+	}
+
+	return page, nil
+}
+
+// dateOf parses the Date header.
+func dateOf(resp *http.Response) time.Time {
+	at, err := http.ParseTime(resp.Header.Get("Date"))
+	if err != nil {
+		return time.Time{}
+	}
+
+	return at
+}
+
+// errorOf returns the core.Error wrapped by the client's error.
+func errorOf(err error) error {
+	var e *core.Error
+	if errors.As(err, &e) {
+		return e
+	}
+
+	return err
+}
+
+func readPage(data []byte, base *url.URL) (Page, error) {
+	var list struct {
+		Servers  []json.RawMessage `json:"servers"`
+		Metadata struct {
+			NextCursor string `json:"nextCursor"`
+		} `json:"metadata"`
+	}
+
+	dec := json.NewDecoder(bytes.NewReader(data))
+	if err := dec.Decode(&list); err != nil || list.Servers == nil {
+		return Page{}, core.Errorf(core.Unavailable, "%s did not answer with a list of servers", base.Host).
+			WithHint("check that this is a registry URL without /v0.1").WithCause(err)
+	}
+
+	page := Page{Next: list.Metadata.NextCursor}
+
+	origin := base.Host + strings.TrimRight(base.Path, "/")
+	for i, raw := range list.Servers {
+		e := readOfficial("", origin, raw)
+		if e.Source = fmt.Sprintf("%s %s", origin, e.Name); e.Name == "" {
+			e.Source = fmt.Sprintf("%s[%d]", origin, i)
+		}
+
+		page.Entries = append(page.Entries, e)
+	}
+
+	return page, nil
+}
+
+func (m *Mirror) client() *http.Client {
+	if m.HTTP == nil {
+		m.HTTP = safehttp.NewClient(safehttp.Options{UserAgent: "mcphub"})
+	}
+
+	return m.HTTP
+}
+
+func (m *Mirror) sleep(ctx context.Context, d time.Duration) error {
+	if m.Sleep != nil {
+		return m.Sleep(ctx, d)
+	}
+
+	return core.Sleep(ctx, d)
+}
+
+// delay returns the time to wait before a retry: what the registry asked for, or exponential backoff from one second
+// with jitter, so that mirrors do not retry all at once.
+func (m *Mirror) delay(try int, last error) time.Duration {
+	var r *retryable
+	if errors.As(last, &r) && r.after > 0 {
+		return r.after
+	}
+
+	jitter := rand.Float64
+	if m.Jitter != nil {
+		jitter = m.Jitter
+	}
+
+	d := min(time.Second<<(try-1), maxBackoff)
+
+	return d/2 + time.Duration(jitter()*float64(d))
+}
+
+// retryAfter parses the Retry-After header: seconds or a date.
+func (m *Mirror) retryAfter(value string) time.Duration {
+	now := time.Now
+	if m.Now != nil {
+		now = m.Now
+	}
+
+	return min(core.ParseRetryAfter(value, now()), maxRetryAfter)
+}

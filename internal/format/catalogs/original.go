@@ -1,0 +1,147 @@
+package catalogs
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/core/safehttp"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/neterr"
+)
+
+const (
+	maxDetailBytes = 8 << 20
+)
+
+// ErrServerError is the cause of errors about a file that a hub keeps answering with 5xx. Its other files may be fine.
+var ErrServerError = errors.New("server error")
+
+// hubMeta reads what another mcphub adds to an entry of the official list.
+func (e *Entry) hubMeta(meta json.RawMessage) {
+	var (
+		all  map[string]json.RawMessage
+		ours struct {
+			Mirrored bool
+			Bundle   string
+		}
+	)
+	if json.Unmarshal(meta, &all) != nil || json.Unmarshal(all[core.HubKey], &ours) != nil {
+		return
+	}
+
+	e.Original, e.Bundle = !ours.Mirrored || ours.Bundle != "", ours.Bundle
+}
+
+// Original replaces the manifest of an entry, which was converted from its server.json, with the mcp.json that the hub
+// at base has. Only that one has the commands, permissions, tools, and dependencies. It fails with Integrity or Invalid
+// if the hub sends something else than it listed, and otherwise like Download.
+func (m *Mirror) Original(ctx context.Context, base string, e *Entry) error {
+	data, err := m.file(ctx, base, e, "versions", maxDetailBytes)
+	if err != nil {
+		return err
+	}
+
+	var detail struct {
+		Manifest       json.RawMessage
+		ManifestDigest string
+		Readme         string
+	}
+	if err := json.Unmarshal(data, &detail); err != nil {
+		return core.Errorf(core.Invalid, "the hub sent invalid JSON: %v", err)
+	}
+
+	parsed, issues, err := manifest.Parse(detail.Manifest)
+	if err != nil {
+		return core.Errorf(core.Invalid, "invalid mcp.json: %v", err)
+	}
+
+	if got := digest.SHA256(parsed.Canonical()); got != detail.ManifestDigest {
+		return core.Errorf(core.Integrity, "the mcp.json has the digest %s, not %q", got, cut(detail.ManifestDigest, 80))
+	}
+
+	if strings.TrimPrefix(parsed.Name, "@") != string(e.Version.Name) || parsed.Version != e.Version.Version {
+		return core.Errorf(core.Integrity, "the mcp.json is that of %q %q", cut(parsed.Name, 80), cut(parsed.Version, 80))
+	}
+
+	if len(detail.Readme) <= core.MaxReadme {
+		e.Version.Readme = detail.Readme
+	}
+
+	if e.Bundle == "" && detail.ManifestDigest == e.Version.ManifestDigest {
+		return nil // published as server.json, which has other rules
+	}
+
+	for _, issue := range append(issues, parsed.Validate(manifest.ForPublish)...) {
+		if issue.Severity == core.SeverityError {
+			return core.Errorf(core.Invalid, "invalid mcp.json: %s: %s", issue.Path, issue.Message)
+		}
+	}
+
+	e.UseManifest(parsed, core.FormatMCP, e.Bundle != "")
+
+	return nil
+}
+
+// UseManifest replaces the manifest of an entry and all that follows from it.
+func (e *Entry) UseManifest(m *manifest.Manifest, format core.Format, hasBundle bool) {
+	v := e.Version
+	v.Format, v.Manifest = format, m.Canonical()
+	v.ManifestDigest, v.Capabilities, v.Facts = digest.SHA256(v.Manifest), manifest.CapabilitiesOf(m), manifest.Facts(m, hasBundle)
+	_, v.FullText = m.ServerJSON()
+
+	srv := manifest.ServerFacts(m)
+	srv.Name, srv.Origin, srv.Latest = e.Server.Name, e.Server.Origin, v.Facts
+	e.Server = &srv
+}
+
+// Download returns the bundle of an entry from the hub at base. It fails with Integrity if the bytes do not have the
+// listed digest, TooLarge above limit bytes, NotFound if the hub does not offer it, and Unavailable otherwise.
+func (m *Mirror) Download(ctx context.Context, base string, e *Entry, limit int64) ([]byte, error) {
+	data, err := m.file(ctx, base, e, "bundle", limit)
+	if err != nil {
+		return nil, err
+	}
+
+	if got := digest.SHA256(data); got != e.Bundle {
+		return nil, core.Errorf(core.Integrity, "the bundle has the digest %s, not %q", got, cut(e.Bundle, 80))
+	}
+
+	return data, nil
+}
+
+// file reads /api/v1/servers/NAME/KIND/VERSION.
+func (m *Mirror) file(ctx context.Context, base string, e *Entry, kind string, limit int64) (data []byte, err error) {
+	at, err := url.Parse(strings.TrimRight(base, "/") + "/api/v1/servers/" + url.PathEscape(e.Version.Name.String()) + "/" + kind + "/" + url.PathEscape(e.Version.Version))
+	if err != nil {
+		return nil, core.Errorf(core.Invalid, "invalid address: %v", err)
+	}
+
+	err = m.retry(ctx, at.Host, func() error {
+		resp, err := m.get(ctx, at, nil)
+		if err != nil {
+			return err
+		}
+		defer resp.Body.Close()
+
+		if resp.StatusCode != http.StatusOK {
+			return core.Errorf(core.NotFound, "%s answered %s", at.Redacted(), neterr.Describe(resp))
+		}
+
+		if data, err = safehttp.ReadLimited(resp.Body, limit, at.Redacted()); err != nil && core.KindOf(err) == "" {
+			return &retryable{err: err}
+		}
+
+		return err
+	})
+	if last := (*retryable)(nil); errors.As(err, &last) && last.status >= 500 {
+		return nil, core.Errorf(core.Unavailable, "cannot download %s: %v", at.Redacted(), last).WithCause(ErrServerError)
+	}
+
+	return data, err
+}

@@ -1,0 +1,141 @@
+package findings
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+)
+
+// NotScanned is shown in the place of a score until code and dependencies were checked.
+const NotScanned = "Not scanned"
+
+// readingCode are the checks that read a server's files and need no other program.
+var readingCode = []string{"malicious-code", "secrets", "obfuscation"}
+
+func (r Result) unfinished() bool { return r.Status == NotRun || r.Status == Failed }
+
+func (r *Report) statusOf(check string) Status {
+	for _, result := range r.Results {
+		if result.Check == check {
+			return result.Status
+		}
+	}
+
+	return ""
+}
+
+// Scanned reports whether the code and the dependencies were checked. Every place that shows or uses a score depends on it.
+func (r *Report) Scanned() bool {
+	return !slices.ContainsFunc(readingCode, func(check string) bool { return r.statusOf(check) != Completed }) && r.ComparedPackages()
+}
+
+// ComparedPackages reports whether all packages, if there are any, were compared with current advisories.
+func (r *Report) ComparedPackages() bool {
+	status := r.statusOf("vulnerabilities")
+	return status == Completed || status == NotApplicable
+}
+
+// Gaps names what was not checked, with the reason. Checks with the same reason share a line.
+func (r *Report) Gaps() []string {
+	var reasons []string
+
+	checks := map[string][]string{}
+	note := func(check, reason string) {
+		if checks[reason] == nil {
+			reasons = append(reasons, reason)
+		}
+
+		checks[reason] = append(checks[reason], check)
+	}
+
+	for _, result := range r.Results {
+		if result.unfinished() {
+			reason, _, _ := strings.Cut(result.Reason, "; install ") // the advice is for the machine that scans
+			note(result.Check, reason)
+		}
+	}
+
+	if r.statusOf(readingCode[0]) == NotApplicable {
+		note("code", "the server has no files to read")
+	}
+
+	for _, check := range append([]string{"vulnerabilities", "behavior", "text"}, readingCode...) {
+		if r.statusOf(check) == "" {
+			note(check, "not selected")
+		}
+	}
+
+	gaps := []string{}
+	for _, reason := range reasons {
+		gaps = append(gaps, strings.Join(checks[reason], ", ")+": "+reason)
+	}
+
+	return gaps
+}
+
+// Unread returns why a scan says nothing about the server's code, or "": its files could not be read, or no check completed.
+func (r *Report) Unread() string {
+	completed := slices.ContainsFunc(r.Results, func(result Result) bool {
+		return result.Status == Completed && !slices.Contains(namesOnly, result.Check)
+	})
+
+	for _, result := range r.Results {
+		if result.unfinished() && (!completed || slices.Contains(readingCode, result.Check)) {
+			return result.Reason
+		}
+	}
+
+	return ""
+}
+
+// Cover adds to a score what was checked. An unscanned server keeps its total only if a severe finding limits it, so that programs
+// that just compare the total never see a good one.
+func (r *Report) Cover(s Score) Score {
+	s.Scanned, s.Gaps = r.Scanned(), r.Gaps()
+	if !s.Scanned && !slices.ContainsFunc(r.Findings(), func(f Finding) bool { _, what := limit(f); return what != "" }) {
+		s.Total, s.Measured = 0, 0
+	}
+
+	return s
+}
+
+// Rating returns the score for lists, badges, and filters. An unscanned server has points only if severe findings limit them.
+func (s Score) Rating() core.Rating {
+	if !s.Scanned && s.Measured > 0 {
+		return core.Rating{Points: max(s.Total, 1)}
+	}
+
+	return core.Rating{Known: s.Scanned, Points: s.Total}
+}
+
+// Count returns "3 findings (1 high, 2 low)", or "" if there are none.
+func (r *Report) Count() string {
+	counts, total := map[core.Risk]int{}, 0
+
+	for _, result := range r.Results {
+		total += len(result.Findings) + result.Omitted
+
+		for _, f := range result.Findings {
+			counts[f.Severity]++
+		}
+	}
+
+	var parts []string
+
+	for _, risk := range slices.Backward(core.Risks) {
+		if counts[risk] > 0 {
+			parts = append(parts, fmt.Sprint(counts[risk], " ", risk))
+		}
+	}
+
+	if total == 0 {
+		return ""
+	}
+
+	return core.Plural(total, "finding") + " (" + strings.Join(parts, ", ") + ")"
+}
+
+// Awaited is why a hub holds a version that needs its full scan before it is published.
+const Awaited = "it waits for its scan"

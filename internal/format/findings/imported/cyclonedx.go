@@ -1,0 +1,146 @@
+package imported
+
+import (
+	"cmp"
+	"encoding/json"
+	"net/url"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/osv"
+)
+
+type component struct {
+	Ref                 string `json:"bom-ref"`
+	Name, Version, PURL string
+	Components          []component
+}
+
+type vulnerability struct {
+	ID, Description, Detail, Recommendation string
+
+	References []struct{ ID string }
+	Ratings    []struct {
+		Severity, Vector string
+		Score            *float64
+	}
+	Analysis struct{ State, Justification, Detail string }
+	Affects  []struct{ Ref string }
+}
+
+// cycloneStates has the status for each state of an analysis.
+var cycloneStates = map[string]Status{
+	"not_affected": NotAffected, "false_positive": NotAffected, "resolved": Fixed, "resolved_with_pedigree": Fixed,
+	"exploitable": Affected, "in_triage": Investigating,
+}
+
+func (r *Report) readCycloneDX(text []byte) error {
+	var doc struct {
+		Metadata struct {
+			Tools     json.RawMessage
+			Component component
+		}
+		Components      []component
+		Vulnerabilities []vulnerability
+	}
+
+	if err := decode(text, &doc); err != nil {
+		return err
+	}
+
+	var tools component
+	if json.Unmarshal(doc.Metadata.Tools, &tools) != nil {
+		_ = json.Unmarshal(doc.Metadata.Tools, &tools.Components) // the list of version 1.4, if there are any
+	}
+
+	if len(tools.Components) > 0 {
+		r.Tool = tools.Components[0].Name
+	}
+
+	r.Inventory = doc.Vulnerabilities == nil
+	labels := map[string]string{}
+	label(doc.Components, labels)
+
+	if own := doc.Metadata.Component.Ref; own != "" {
+		labels[own] = "" // the server as a whole
+	}
+
+	for i := range doc.Vulnerabilities {
+		if err := r.readVulnerability(&doc.Vulnerabilities[i], labels); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// label adds the packages of components by their references.
+func label(components []component, labels map[string]string) {
+	for _, c := range components {
+		labels[c.Ref] = cmp.Or(labelOf(c.PURL), strings.TrimSuffix(c.Name+"@"+c.Version, "@"), c.Ref)
+		label(c.Components, labels)
+	}
+}
+
+func (r *Report) readVulnerability(v *vulnerability, labels map[string]string) error {
+	status, analyzed := cycloneStates[word(v.Analysis.State)]
+	if v.ID = strings.TrimSpace(v.ID); v.ID == "" || !analyzed && v.Analysis.State != "" {
+		return invalid("the vulnerability %.80q has no ID, or the unknown state %.40q", v.ID, v.Analysis.State)
+	}
+
+	ids := []string{v.ID}
+	for _, other := range v.References {
+		ids = append(ids, other.ID)
+	}
+
+	if len(v.Affects) == 0 {
+		v.Affects = append(v.Affects, struct{ Ref string }{})
+	}
+
+	risk := v.risk()
+
+	for _, affected := range v.Affects {
+		ref := affected.Ref
+		if _, fragment, ok := strings.Cut(ref, "#"); ok && strings.HasPrefix(ref, "urn:cdx:") { // a link into another document
+			ref, _ = url.PathUnescape(fragment)
+		}
+
+		pkg, known := labels[ref]
+		if !known {
+			pkg = cmp.Or(labelOf(ref), affected.Ref)
+		}
+
+		if analyzed {
+			r.state(ids, pkg, status, v.Analysis.Justification, v.Analysis.Detail)
+		}
+
+		if status.clears() {
+			r.leaveOut("with the state "+word(v.Analysis.State), v.ID)
+		} else {
+			r.add(findings.Finding{Rule: v.ID, Advisory: v.ID, Package: pkg, Severity: risk, Message: cmp.Or(v.Description, v.Detail), Advice: v.Recommendation})
+		}
+	}
+
+	return nil
+}
+
+// risk returns the highest rating.
+func (v *vulnerability) risk() (risk core.Risk) {
+	for _, rating := range v.Ratings {
+		r := cmp.Or(osv.Rate(rating.Severity), osv.Rate(rating.Vector))
+
+		switch {
+		case r == "" && rating.Score != nil:
+			r = osv.RiskOf(*rating.Score)
+		case word(rating.Severity) == "info" || word(rating.Severity) == "none":
+			r = core.Low
+		}
+
+		if r.Rank() > risk.Rank() {
+			risk = r
+		}
+	}
+
+	return risk
+}

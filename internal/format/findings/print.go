@@ -1,0 +1,130 @@
+package findings
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+)
+
+// Style adapts text to a terminal. The zero value is plain.
+type Style struct {
+	Paint func(r core.Risk, text string) string
+	Wrap  func(text string, indent int) string
+}
+
+// Print writes a report for people. Its texts are safe to show, see NewResult.
+func (r *Report) Print(w io.Writer, score Score, s Style) error {
+	if s.Paint == nil {
+		s.Paint = func(_ core.Risk, text string) string { return text }
+	}
+
+	if s.Wrap == nil {
+		s.Wrap = func(text string, _ int) string { return text }
+	}
+
+	var b strings.Builder
+
+	fmt.Fprintf(&b, "%s\n", Shown(strings.TrimSpace(r.Name+" "+r.Version)))
+
+	for _, result := range r.Results {
+		fmt.Fprintf(&b, "  %-20s%s\n", result.Check, s.Wrap(result.Summary(), 22))
+	}
+
+	for _, f := range r.Findings() {
+		fmt.Fprintf(&b, "\n%s  %s\n", s.Paint(f.Severity, fmt.Sprintf("%-8s", f.Severity)), s.Wrap(f.Message, 10))
+
+		for _, line := range [][2]string{{"where", f.Where()}, {"text", f.Excerpt}, {"fix", f.Advice}, {"rule", f.Rule + ", confidence " + string(f.Confidence)}} {
+			if line[1] != "" {
+				fmt.Fprintf(&b, "          %-7s%s\n", line[0], s.Wrap(line[1], 17))
+			}
+		}
+	}
+
+	fmt.Fprintf(&b, "\n%s\n", s.Wrap(strings.TrimSpace("Security score: "+score.String()+". "+score.Limit), 0))
+
+	for _, gap := range score.Gaps {
+		fmt.Fprintf(&b, "%s\n", s.Wrap("Not checked: "+gap, 2))
+	}
+
+	_, err := io.WriteString(w, b.String())
+
+	return err
+}
+
+// String returns the score with how much of it was measured.
+func (s Score) String() string {
+	switch {
+	case s.Measured == 0:
+		return NotScanned
+	case !s.Scanned:
+		return fmt.Sprintf("%s; %d of 100 from the findings so far", NotScanned, s.Total)
+	}
+
+	n, partial := 0, 0
+
+	for _, p := range s.Parts {
+		if p.Partial {
+			partial++
+		} else if p.Measured {
+			n++
+		}
+	}
+
+	if partial > 0 {
+		return fmt.Sprintf("%d of 100, from %d complete and %d incomplete of %d parts", s.Total, n, partial, len(s.Parts))
+	}
+
+	return fmt.Sprintf("%d of 100, from %d of %d parts", s.Total, n, len(s.Parts))
+}
+
+// Fails returns why a report is not good enough, or "": a finding of at least this severity, or a check that failed.
+func (r *Report) Fails(least core.Risk) string {
+	n := 0
+
+	for _, f := range r.Findings() {
+		if f.Severity.Rank() >= least.Rank() {
+			n++
+		}
+	}
+
+	if n > 0 {
+		return fmt.Sprintf("%s of severity %s or higher", core.Plural(n, "finding"), least)
+	}
+
+	for _, result := range r.Results {
+		if result.Status == Failed {
+			return "the check " + result.Check + " failed: " + result.Reason
+		}
+	}
+
+	return ""
+}
+
+// briefFindings is how many findings a summary names.
+const briefFindings = 5
+
+// Worst returns a line for each of the worst findings.
+func (r *Report) Worst() (lines []string) {
+	all := r.Findings()
+	for _, f := range all[:min(len(all), briefFindings)] {
+		lines = append(lines, strings.TrimSuffix(fmt.Sprintf("%s: %s (%s)", f.Severity, f.Message, f.Where()), " ()"))
+	}
+
+	if more := len(all) - briefFindings; more > 0 {
+		lines = append(lines, fmt.Sprintf("and %d more", more))
+	}
+
+	return lines
+}
+
+// Brief returns lines for someone who is about to decide: the score, the worst findings, and the gaps.
+func (r *Report) Brief(score Score) []string {
+	lines := append([]string{strings.TrimSpace("Security score: " + score.String() + ". " + r.Count())}, r.Worst()...)
+	if len(score.Gaps) > 0 {
+		lines = append(lines, "Not checked: "+strings.Join(score.Gaps, "; "))
+	}
+
+	return lines
+}

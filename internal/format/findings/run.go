@@ -1,0 +1,146 @@
+// Package findings finds out what a server does before anyone runs it. This package has what all checks share: their input,
+// their findings, and the score. The checks are in packages inside, and package checks lists them in order.
+package findings
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/mcphub/mcphub/internal/core"
+)
+
+// Limits of a result.
+const (
+	CheckTime   = 5 * time.Minute
+	maxFindings = 100
+	maxText     = 400 // characters of each text in a finding
+)
+
+type notCompleted struct {
+	status Status
+	reason string
+}
+
+func (e *notCompleted) Error() string { return e.reason }
+
+// Skip returns the error of a check that cannot run, for example because a program is not installed.
+func Skip(format string, args ...any) error {
+	return &notCompleted{NotRun, fmt.Sprintf(format, args...)}
+}
+
+// NothingToCheck returns the error of a check that does not apply to a server.
+func NothingToCheck(reason string) error { return &notCompleted{NotApplicable, reason} }
+
+// Run runs checks in order. A check that fails, panics, or takes more than CheckTime does not stop the others.
+func Run(ctx context.Context, t *Target, checks []Check) *Report {
+	r := &Report{Name: t.Name.String(), Version: t.Version, ScannedAt: time.Now().UTC().Truncate(time.Second), Results: []Result{}}
+
+	for _, c := range checks {
+		r.Results = append(r.Results, c.Result(ctx, t))
+	}
+
+	r.Packages, r.History = t.Packages, t.History
+
+	return r
+}
+
+// Result runs one check.
+func (c Check) Result(ctx context.Context, t *Target) Result {
+	began := time.Now()
+	findings, err := c.guarded(ctx, t)
+
+	r := NewResult(c.Name, c.Group, findings)
+	r.Millis = time.Since(began).Milliseconds()
+
+	if skipped, ok := errors.AsType[*notCompleted](err); ok {
+		r.Status, r.Reason = skipped.status, Shown(skipped.reason)
+	} else if err != nil {
+		r.Status, r.Reason = Failed, Shown(err.Error())
+	}
+
+	return r
+}
+
+func (c Check) guarded(ctx context.Context, t *Target) (findings []Finding, err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("the check crashed: %v", p)
+		}
+	}()
+
+	ctx, cancel := context.WithTimeoutCause(ctx, CheckTime, fmt.Errorf("the check took more than %s", CheckTime))
+	defer cancel()
+
+	if ctx.Err() == nil {
+		findings, err = c.Run(ctx, t)
+	}
+
+	if ctx.Err() != nil { // whatever it says, it may not have seen everything
+		err = context.Cause(ctx)
+	}
+
+	return findings, err
+}
+
+// NewResult returns a completed result. Its findings are sorted, without duplicates, within the limits, and safe to show.
+func NewResult(check string, group Group, findings []Finding) Result {
+	unique, seen := []Finding{}, map[Finding]bool{}
+
+	for _, f := range findings {
+		for _, text := range []*string{&f.Rule, &f.Message, &f.Advice, &f.Part, &f.File, &f.Tool, &f.Host, &f.Package, &f.Advisory, &f.Excerpt} {
+			*text = Shown(*text)
+		}
+
+		if !seen[f] {
+			seen[f], unique = true, append(unique, f)
+		}
+	}
+
+	sortFindings(unique)
+
+	n := min(len(unique), maxFindings)
+
+	return Result{Check: check, Group: group, Status: Completed, Findings: slices.Clip(unique[:n]), Omitted: len(unique) - n}
+}
+
+// Shown returns the start of a text on one line. Invisible characters are spelled out, since they are often the evidence.
+func Shown(text string) string {
+	var b strings.Builder
+
+	n := 0
+
+	for _, r := range text {
+		switch n++; {
+		case n > maxText:
+			return b.String() + "…"
+		case r == '\n' || r == '\t' || r == '\r':
+			b.WriteByte(' ')
+		case !unicode.IsPrint(r) || unicode.Is(unicode.Variation_Selector, r):
+			fmt.Fprintf(&b, "<U+%04X>", r)
+		default:
+			b.WriteRune(r)
+		}
+	}
+
+	return b.String()
+}
+
+func sortFindings(all []Finding) {
+	weight := func(f Finding) int {
+		if f.Strong() {
+			return core.Critical.Rank() + 1
+		}
+
+		return f.Severity.Rank()
+	}
+
+	slices.SortStableFunc(all, func(a, b Finding) int {
+		return cmp.Or(weight(b)-weight(a), cmp.Compare(a.Rule, b.Rule), cmp.Compare(a.Part, b.Part), cmp.Compare(a.File, b.File), a.Line-b.Line)
+	})
+}

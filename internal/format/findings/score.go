@@ -1,0 +1,219 @@
+package findings
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+)
+
+// Score is the security score with its parts. docs/security.md explains how it is calculated; keep both in sync.
+type Score struct {
+	Total    int         `json:"total" doc:"0 to 100: the weighted average of the measured parts, or less after a severe finding." example:"92"`
+	Measured int         `json:"measured" doc:"Weight of the measured parts, of 100. With 0, total has no meaning." example:"90"`
+	Limit    string      `json:"limit,omitempty" doc:"Why the total is below the average." example:"A finding of high severity limits the score to 59."`
+	Parts    []ScorePart `json:"parts" doc:"All parts, measured or not."`
+
+	Scanned bool     `json:"scanned" doc:"Whether code and dependencies were checked. If not, total and measured are 0, unless a severe finding limits the score." example:"true"`
+	Gaps    []string `json:"gaps" doc:"The checks that did not complete, with the reason." example:"[\"semgrep: semgrep is not installed\"]"`
+}
+
+// ScorePart is one part of the score.
+type ScorePart struct {
+	Name     string   `json:"name" doc:"What it is about." enum:"malware,text,code,dependencies,behavior,origin"`
+	Weight   int      `json:"weight" doc:"Share in the score, of 100." example:"20"`
+	Measured bool     `json:"measured" doc:"If false, points has no meaning, and the part does not count." example:"true"`
+	Partial  bool     `json:"partial,omitempty" doc:"Some of its checks did not complete." example:"true"`
+	Points   int      `json:"points" doc:"0 to 100." example:"85"`
+	Evidence []string `json:"evidence" doc:"The facts behind the points." example:"[\"secrets: no findings\"]"`
+	Advice   []string `json:"advice" doc:"How to get more points." example:"[\"Pass arguments as a list, without a shell.\"]"`
+}
+
+// Origin is what is known about who made a version.
+type Origin struct {
+	Signed     bool  // someone certified the publisher
+	Strong     bool  // the publisher is a CI workflow, or a person with a passkey
+	Reproduced *bool // whether a rebuild gave the same bytes; nil if there was none
+}
+
+var weights = []struct {
+	group  Group
+	weight int
+}{{Malware, 25}, {Text, 20}, {Code, 20}, {Dependencies, 15}, {Behavior, 10}}
+
+const originWeight = 10
+
+// costs are the points that a rule takes from its part, by the rank of its worst finding.
+var costs = [...]int{0, 3, 15, 50, 100}
+
+// Score returns the score of a report.
+func (r *Report) Score(o Origin) Score {
+	var s Score
+	for _, w := range weights {
+		s.Parts = append(s.Parts, r.part(w.group, w.weight))
+	}
+
+	s.Parts = append(s.Parts, o.part())
+	sum := 0
+
+	for _, p := range s.Parts {
+		if p.Measured {
+			s.Measured, sum = s.Measured+p.Weight, sum+p.Weight*p.Points
+		}
+	}
+
+	if s.Measured > 0 {
+		s.Total = int(math.Round(float64(sum) / float64(s.Measured)))
+	}
+
+	// Clean parts must not hide a severe finding.
+	for _, f := range r.Findings() {
+		if most, what := limit(f); s.Total > most {
+			s.Total, s.Limit = most, fmt.Sprintf("%s limits the score to %d.", what, most)
+		}
+	}
+
+	return r.Cover(s)
+}
+
+func limit(f Finding) (most int, what string) {
+	switch {
+	case f.Strong():
+		return 0, "Evidence of malware"
+	case f.Confidence == Possible:
+		return 100, ""
+	case f.Severity == core.Critical:
+		return 29, "A critical finding"
+	case f.Severity == core.High:
+		return 59, "A finding of high severity"
+	}
+
+	return 100, ""
+}
+
+// part counts as measured if a check of the group completed, or found something before it stopped.
+func (r *Report) part(g Group, weight int) ScorePart {
+	p := ScorePart{Name: string(g), Weight: weight, Points: 100, Evidence: []string{}, Advice: []string{}}
+	charged, passed := map[string]bool{}, false
+
+	for _, result := range r.Results {
+		if result.Group != g {
+			continue
+		}
+
+		p.Evidence = append(p.Evidence, result.Check+": "+result.Summary())
+		p.Partial = p.Partial || result.unfinished()
+		passed = passed || result.Status == Completed && !slices.Contains(namesOnly, result.Check) && !strings.HasPrefix(result.Check, Imported)
+
+		for _, f := range result.Findings { // the worst first
+			if charged[f.Rule+f.Package] {
+				continue
+			}
+
+			cost := costs[f.Severity.Rank()]
+			if f.Confidence == Possible {
+				cost /= 2
+			}
+
+			charged[f.Rule+f.Package], p.Points = true, max(0, p.Points-cost)
+
+			if f.Advice != "" && len(p.Advice) < 5 && !slices.Contains(p.Advice, f.Advice) {
+				p.Advice = append(p.Advice, f.Advice)
+			}
+		}
+	}
+
+	if p.Measured = passed || len(charged) > 0; !p.Measured {
+		p.Points, p.Partial = 0, false
+	}
+
+	return p
+}
+
+// Imported is the start of the names of results that a publisher uploaded. They can only lower the score.
+const Imported = "imported: "
+
+// Scored is a report with its score.
+type Scored struct {
+	*Report
+	Score Score `json:"score"`
+}
+
+// namesOnly are checks that see too little to vouch for their group.
+var namesOnly = []string{"typosquatting", "ownership"}
+
+func (o Origin) part() ScorePart {
+	p := ScorePart{Name: "origin", Weight: originWeight, Measured: o.Signed || o.Reproduced != nil, Points: 100, Evidence: []string{}, Advice: []string{}}
+
+	switch {
+	case o.Strong:
+		p.Evidence = append(p.Evidence, "signed: published by a CI workflow, or with a passkey")
+	case o.Signed:
+		p.Points, p.Evidence = 70, append(p.Evidence, "signed: published with a key or a password")
+		p.Advice = append(p.Advice, "Publish from CI with trusted publishing, or approve versions with a passkey.")
+	default:
+		p.Evidence = append(p.Evidence, "not signed")
+	}
+
+	switch {
+	case o.Reproduced == nil:
+		p.Evidence = append(p.Evidence, "not rebuilt")
+	case *o.Reproduced:
+		p.Points, p.Evidence = 100, append(p.Evidence, "a rebuild from source gave the same bundle")
+	default:
+		p.Points, p.Evidence = min(p.Points, 30), append(p.Evidence, "a rebuild from source gave another bundle")
+		p.Advice = append(p.Advice, "Publish from a clean checkout of the commit.")
+	}
+
+	if !p.Measured {
+		p.Points = 0
+	}
+
+	return p
+}
+
+// Summary says in a few words how a check ended.
+func (r Result) Summary() string {
+	var words []string
+
+	if n := len(r.Findings) + r.Omitted; n > 0 {
+		words = append(words, core.Plural(n, "finding"))
+	} else if r.Status == Completed {
+		words = append(words, "no findings")
+	}
+
+	if state := map[Status]string{NotApplicable: "does not apply", NotRun: "not run", Failed: "failed"}[r.Status]; state != "" {
+		if len(r.Findings) > 0 {
+			state = "incomplete"
+		}
+
+		words = append(words, state+" ("+r.Reason+")")
+	}
+
+	if len(r.LeftOut) > 0 {
+		words = append(words, "left out: "+strings.Join(r.LeftOut, "; "))
+	}
+
+	return strings.Join(words, ", ")
+}
+
+// Where returns the place of a finding, for people.
+func (f Finding) Where() string {
+	file := f.File
+	if f.Line > 0 {
+		file = fmt.Sprintf("%s:%d", file, f.Line)
+	}
+
+	if f.Part != "" && f.Part != "bundle" && file != "" {
+		file += " in " + f.Part
+	}
+
+	places := []string{file, f.Package, f.Host}
+	if f.Tool != "" {
+		places = append(places, "tool "+f.Tool)
+	}
+
+	return strings.Join(slices.DeleteFunc(places, func(s string) bool { return s == "" }), ", ")
+}

@@ -1,0 +1,164 @@
+package findings
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+)
+
+// Target is a version of a server with everything that checks look at. All of it is hostile.
+type Target struct {
+	Name     core.Name
+	Version  string
+	Manifest *manifest.Manifest
+
+	// What a model gets to read: what the manifest declares, and what the running server listed.
+	Instructions string
+	Capabilities []core.Capability
+	Twice        map[string]bool // names that several tools have in one answer of the server
+	Listed       bool            // the server itself answered
+	Unlisted     string          // why it did not
+
+	Parts    []Part    // its files
+	Packages []Package // its locked trees, including its own packages
+
+	// Missing says why files could not be fetched. Checks that need them report it, because a part that nobody saw has not passed.
+	Missing []Gap
+
+	Previous *History // of the version before; nil for a first version, or if unknown
+	History  History
+}
+
+// PartKind says where files come from.
+type PartKind string
+
+// Kinds of parts.
+const (
+	Bundle     PartKind = "bundle" // a bundle on a hub, or an author's directory
+	NPM        PartKind = "npm"
+	PyPI       PartKind = "pypi"
+	Image      PartKind = "oci" // one layer
+	MCPB       PartKind = "mcpb"
+	Repository PartKind = "repository"
+	Lock       PartKind = "lock" // only in gaps: the dependencies of a bundle
+)
+
+// Part is a directory with files of a server.
+type Part struct {
+	Kind PartKind
+	Name string // for people: "npm:left-pad@1.3.0", "bundle", "repository"
+	Dir  string
+
+	// Own lists the files and directories with the server's own code, relative to Dir and with slashes. "." is everything
+	// outside of node_modules and site-packages. The rest are dependencies, or belong to an operating system.
+	Own []string
+}
+
+// Gap is a part that is missing.
+type Gap struct {
+	Kind   PartKind
+	Reason string
+	NoRoom bool // the disk is full, so it is a failure of this machine
+}
+
+// Package is a locked package.
+type Package struct {
+	Ecosystem string `json:"ecosystem"` // as in OSV: "npm", "PyPI", "Go", "Debian:12" ...
+	Name      string `json:"name"`
+	Version   string `json:"version"`
+	Own       bool   `json:"own,omitempty"`  // the server itself
+	Part      string `json:"part,omitempty"` // Part.Name
+	Path      string `json:"path,omitempty"` // of its directory in that part, if known
+}
+
+// History has the facts whose change between two versions is suspicious.
+type History struct {
+	Version     string   `json:"version,omitempty"`
+	Repository  string   `json:"repository,omitempty"`
+	Publisher   string   `json:"publisher,omitempty"`   // ID of the account on the hub
+	Maintainers []string `json:"maintainers,omitempty"` // at npm or PyPI; nil if unknown
+}
+
+// Check is one kind of evidence about a server.
+type Check struct {
+	Name  string // "text", "semgrep" ...: the start of the IDs of its rules
+	Group Group
+
+	// Run returns what it found. With an error, the check did not pass, whatever it found until then. It fails with Skip if
+	// it cannot run, and with NothingToCheck if it does not apply. It must return soon after ctx ends.
+	Run func(ctx context.Context, t *Target) ([]Finding, error)
+}
+
+// Group is the part of the score to which a check counts.
+type Group string
+
+// Groups of checks.
+const (
+	Text         Group = "text"
+	Code         Group = "code"
+	Dependencies Group = "dependencies"
+	Malware      Group = "malware"
+	Behavior     Group = "behavior"
+)
+
+// NeedFiles returns the error for a check that has read all parts of these kinds, or of all kinds: Skip if one is missing,
+// NothingToCheck if the server has none, and otherwise nil. A missing repository alone does not count, since users do not run it.
+func (t *Target) NeedFiles(kinds ...PartKind) error {
+	wanted := func(k PartKind) bool { return len(kinds) == 0 || slices.Contains(kinds, k) }
+	has := slices.ContainsFunc(t.Parts, func(p Part) bool { return wanted(p.Kind) })
+
+	for _, gap := range t.Missing {
+		if wanted(gap.Kind) && (gap.Kind != Repository || !has) {
+			return Skip("%s", gap.Reason)
+		}
+	}
+
+	if !has {
+		return NothingToCheck("the server has no such files")
+	}
+
+	return nil
+}
+
+// AddListed adds what a running server said. Texts that differ from the declared ones are kept next to them.
+func (t *Target) AddListed(instructions string, listed []core.Capability) {
+	if t.Listed = true; t.Twice == nil {
+		t.Twice = map[string]bool{}
+	}
+
+	if !strings.Contains(t.Instructions, instructions) {
+		t.Instructions = strings.TrimSpace(t.Instructions + "\n" + instructions)
+	}
+
+	known := map[string]bool{}
+	for _, c := range t.Capabilities {
+		known[Fingerprint(c)] = true
+	}
+
+	names := map[string]string{}
+
+	for _, c := range listed {
+		if first, ok := names[c.Name]; ok && c.Type == core.Tool && first != Fingerprint(c) {
+			t.Twice[c.Name] = true
+		} else if c.Type == core.Tool {
+			names[c.Name] = Fingerprint(c)
+		}
+
+		if key := Fingerprint(c); !known[key] {
+			known[key], t.Capabilities = true, append(t.Capabilities, c)
+		}
+	}
+}
+
+// Fingerprint is equal for capabilities that a model cannot tell apart.
+func Fingerprint(c core.Capability) string {
+	var schema any
+
+	_ = json.Unmarshal(c.Schema, &schema) // to sort its members; none is nil
+
+	return string(core.JSON([]any{c.Type, c.Name, c.Title, c.Description, c.URI, schema}))
+}

@@ -1,0 +1,254 @@
+package missing
+
+import (
+	"bytes"
+
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+)
+
+// moduleRE matches valid module names. Other strings are not imports.
+var moduleRE = lazyregexp.New(`^[\w@.~#:/-]{1,214}$`)
+
+// nodeImports returns the modules that JavaScript imports when it starts. It tokenizes words, strings, comments,
+// templates and regular expressions, so that imports in texts do not count. It ignores import() and imports in try
+// blocks.
+func nodeImports(src []byte) []imported {
+	s := scanner{src: src, seen: map[imported]bool{}}
+	for s.i < len(s.src) {
+		s.next()
+	}
+
+	return s.found
+}
+
+// scanner reads a source file.
+type scanner struct {
+	src   []byte
+	i     int
+	found []imported
+	seen  map[imported]bool
+
+	before string  // the previous token, "" at the start
+	last   string  // the current token: a word, a sign, or `"` for a string
+	braces []block // open blocks
+	parens []bool  // open parentheses, true for the condition of an if, while or for
+	tries  int     // number of open try blocks
+
+	statement bool // in "import ... from" or "export ... from"
+	condition bool // the last token closed a condition
+}
+
+// block is the kind of an open brace.
+type block struct{ try, template bool }
+
+func (s *scanner) next() {
+	c := s.src[s.i]
+
+	rest := s.src[s.i:]
+	switch {
+	case c == ' ' || c == '\t' || c == '\r' || c == '\n':
+		s.i++
+	case bytes.HasPrefix(rest, []byte("//")) || s.i == 0 && bytes.HasPrefix(rest, []byte("#!")):
+		s.skipTo("\n")
+	case bytes.HasPrefix(rest, []byte("/*")):
+		s.i += 2
+		s.skipTo("*/")
+	case c == '"' || c == '\'':
+		s.str(string(s.quoted(c)))
+	case c == '`':
+		s.i++
+		s.template()
+	case c == '/' && s.expression():
+		s.regexp()
+		s.token("/")
+	case isWord(c):
+		start := s.i
+		for s.i < len(s.src) && isWord(s.src[s.i]) {
+			s.i++
+		}
+
+		s.word(string(s.src[start:s.i]))
+	default:
+		s.i++
+		s.sign(c)
+	}
+}
+
+func isWord(c byte) bool {
+	return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '_' || c == '$' || c == '#' || c >= 0x80
+}
+
+func (s *scanner) token(t string) { s.before, s.last, s.condition = s.last, t, false }
+
+func (s *scanner) skipTo(end string) {
+	n := bytes.Index(s.src[s.i:], []byte(end))
+	if n < 0 {
+		s.i = len(s.src)
+		return
+	}
+
+	s.i += n + len(end)
+}
+
+// word records where an import statement begins, which is never inside braces. The name of a member, as in "a.import",
+// keeps its dot, so that it is not mistaken for a keyword.
+func (s *scanner) word(w string) {
+	if s.last == "." {
+		w = "." + w
+	}
+
+	if (w == "import" || w == "export") && len(s.braces) == 0 {
+		s.statement = true
+	}
+
+	s.token(w)
+}
+
+func (s *scanner) sign(c byte) {
+	switch c {
+	case '{':
+		s.push(block{try: s.last == "try"})
+	case '}':
+		if s.pop().template {
+			s.template()
+			return
+		}
+	case '(':
+		s.statement = false
+		s.parens = append(s.parens, s.last == "if" || s.last == "while" || s.last == "for")
+	case ')':
+		if n := len(s.parens); n > 0 {
+			condition := s.parens[n-1]
+			s.parens = s.parens[:n-1]
+			s.token(")")
+			s.condition = condition
+
+			return
+		}
+	case ',', '*':
+	default:
+		s.statement = false
+	}
+
+	s.token(string(c))
+}
+
+func (s *scanner) push(b block) {
+	s.braces = append(s.braces, b)
+	if b.try {
+		s.tries++
+	}
+}
+
+func (s *scanner) pop() block {
+	n := len(s.braces)
+	if n == 0 {
+		return block{}
+	}
+
+	b := s.braces[n-1]
+
+	s.braces = s.braces[:n-1]
+	if b.try {
+		s.tries--
+	}
+
+	return b
+}
+
+// str records a string that names a module.
+func (s *scanner) str(text string) {
+	switch {
+	case s.statement && (s.last == "from" || s.last == "import"):
+		s.add(text, true)
+	case s.last == "(" && s.before == "require" && s.tries == 0:
+		s.add(text, false)
+	}
+
+	s.statement = s.statement && s.last != "from" && s.last != "import"
+	s.token(`"`)
+}
+
+func (s *scanner) add(name string, static bool) {
+	if i := (imported{name, static}); !s.seen[i] && moduleRE.MatchString(name) {
+		s.seen[i] = true
+		s.found = append(s.found, i)
+	}
+}
+
+// quoted skips a string and returns its content. An unclosed string ends at the end of the line.
+func (s *scanner) quoted(quote byte) []byte {
+	s.i++
+
+	start := s.i
+	for ; s.i < len(s.src); s.i++ {
+		switch s.src[s.i] {
+		case '\\':
+			s.i++
+		case quote, '\n':
+			s.i++
+			return s.src[start : s.i-1]
+		}
+	}
+
+	s.i = len(s.src)
+
+	return nil
+}
+
+// template skips the text of a template literal up to its end or the next expression.
+func (s *scanner) template() {
+	for ; s.i < len(s.src); s.i++ {
+		switch {
+		case s.src[s.i] == '\\':
+			s.i++
+		case s.src[s.i] == '`':
+			s.i++
+			s.token(`"`)
+
+			return
+		case bytes.HasPrefix(s.src[s.i:], []byte("${")):
+			s.i += 2
+			s.push(block{template: true})
+			s.token("{")
+
+			return
+		}
+	}
+
+	s.i = len(s.src)
+}
+
+// expression reports whether a slash starts a regular expression and is not a division.
+func (s *scanner) expression() bool {
+	switch s.last {
+	case "return", "typeof", "case", "in", "of", "delete", "void", "throw", "new", "else", "do", "await", "yield", "instanceof":
+		return true
+	case "":
+		return true
+	case ")", "]", "}", `"`, "/":
+		return s.condition
+	}
+
+	return !isWord(s.last[len(s.last)-1])
+}
+
+func (s *scanner) regexp() {
+	class := false
+
+	for s.i++; s.i < len(s.src); s.i++ {
+		switch c := s.src[s.i]; {
+		case c == '\\':
+			s.i++
+		case c == '[':
+			class = true
+		case c == ']':
+			class = false
+		case c == '\n' || c == '/' && !class:
+			s.i++
+			return
+		}
+	}
+
+	s.i = len(s.src)
+}

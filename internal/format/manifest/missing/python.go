@@ -1,0 +1,174 @@
+package missing
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+)
+
+// python checks the imports of the script or module that Python starts, and of the files that it imports.
+func (f *Files) python(at string, s manifest.ServerSpec) error {
+	if i := slices.Index(s.Args, "-m"); i >= 0 && i+1 < len(s.Args) {
+		return f.pythonModule(at, s, s.Args[i+1])
+	}
+
+	entry, written := script(s.Args, ".py")
+	if err := outside(at, s, entry, written); err != nil || entry == "" {
+		return err
+	}
+
+	return f.followPython(at, written, entry)
+}
+
+// pythonModule checks "python -m": the module must be in the bundle, in the working directory or in a directory of
+// PYTHONPATH.
+func (f *Files) pythonModule(at string, s manifest.ServerSpec, module string) error {
+	if strings.Contains(module, "${") || standard(module) {
+		return nil
+	}
+
+	roots := []string{"."}
+
+	for _, dir := range strings.FieldsFunc(s.Env["PYTHONPATH"], func(r rune) bool { return r == ':' || r == ';' }) {
+		if below, ok := strings.CutPrefix(dir, "${bundle}"); ok {
+			roots = append(roots, path.Join(".", below))
+		}
+	}
+
+	for _, root := range roots {
+		name := path.Join(root, strings.ReplaceAll(module, ".", "/"))
+		for _, file := range []string{name + ".py", name + "/__main__.py"} {
+			if f.files[file] != nil {
+				return f.followPython(at, module, file)
+			}
+		}
+	}
+
+	return core.Errorf(core.Invalid, "%s starts the Python module %s, which would not be published", at, jsonc.Quote(module)).
+		WithHint(`to publish it, add "env": {"PYTHONPATH": "${bundle}"}, or "${bundle}/src"`)
+}
+
+// followPython follows the imports of a file through the bundle.
+func (f *Files) followPython(at, written, entry string) error {
+	seen := map[string]bool{entry: true}
+	for queue := []string{entry}; len(queue) > 0 && len(seen) <= maxFiles; queue = queue[1:] {
+		from := queue[0]
+		if f.files[from] == nil {
+			continue
+		}
+
+		for _, i := range f.files[from].imports {
+			if top, _, _ := strings.Cut(i.name, "."); top != "" && !f.modules[top] && !standard(top) && f.locked.Type != "pypi" { // names of modules and packages differ
+				return core.Errorf(core.Invalid, "%s starts %s, but the bundle lacks the module %s, imported by %s", at, jsonc.Quote(written), jsonc.Quote(top), from).
+					WithCause(ErrPackage).WithHint("add its package to the dependencies in pyproject.toml or requirements.txt")
+			}
+
+			for _, next := range f.besides(entry, from, i.name) {
+				if !seen[next] {
+					seen[next] = true
+					queue = append(queue, next)
+				}
+			}
+		}
+	}
+
+	return nil
+}
+
+// besides returns the files of the bundle that an import runs. It looks where Python does: next to the script, in the
+// root, and next to the file itself for relative imports.
+func (f *Files) besides(entry, from, module string) []string {
+	roots := []string{path.Dir(entry), "."}
+	if name := strings.TrimLeft(module, "."); name != module {
+		dir := path.Dir(from)
+		for range len(module) - len(name) - 1 {
+			dir = path.Dir(dir)
+		}
+
+		roots, module = []string{dir}, name
+	}
+
+	var out []string
+
+	for _, root := range roots {
+		name := path.Join(root, strings.ReplaceAll(module, ".", "/"))
+		for _, file := range []string{name + ".py", name + "/__init__.py"} {
+			if f.files[file] != nil {
+				out = append(out, file)
+			}
+		}
+	}
+
+	return out
+}
+
+var pythonRE = lazyregexp.New(`^(?:from\s+([\w.]+)\s+import\b|import\s+([\w.]+(?:\s+as\s+\w+)?(?:\s*,\s*[\w.]+(?:\s+as\s+\w+)?)*)\s*$)`)
+
+// pythonImports returns the modules that a source always imports: those on lines without indentation, which are not in
+// a function, condition or try.
+func pythonImports(src []byte) []imported {
+	var out []imported
+
+	seen := map[string]bool{}
+
+	quote := "" // in a multi-line string
+	for line := range strings.Lines(string(src)) {
+		if quote == "" {
+			code, _, _ := strings.Cut(line, "#")
+
+			code, _, _ = strings.Cut(code, ";")
+			if m := pythonRE.FindStringSubmatch(strings.TrimRight(code, " \t\r\n")); m != nil {
+				for _, name := range strings.Split(m[1]+m[2], ",") {
+					if name = strings.Fields(name)[0]; !seen[name] {
+						seen[name] = true
+						out = append(out, imported{name, true})
+					}
+				}
+			}
+		}
+
+		quote = openQuote(line, quote)
+	}
+
+	return out
+}
+
+// openQuote returns the triple quote that is open after a line, given the one that was open before.
+func openQuote(line, quote string) string {
+	for i := 0; i < len(line); i++ {
+		switch {
+		case line[i] == '\\':
+			i++
+		case quote != "":
+			if strings.HasPrefix(line[i:], quote) {
+				i += 2
+				quote = ""
+			}
+		case line[i] == '#':
+			return ""
+		case strings.HasPrefix(line[i:], `"""`), strings.HasPrefix(line[i:], "'''"):
+			quote = line[i : i+3]
+			i += 2
+		case line[i] == '"' || line[i] == '\'':
+			end := line[i]
+			for i++; i < len(line) && line[i] != end; i++ {
+				if line[i] == '\\' {
+					i++
+				}
+			}
+		}
+	}
+
+	return quote
+}
+
+// standard reports whether a module belongs to the standard library.
+func standard(module string) bool {
+	top, _, _ := strings.Cut(module, ".")
+	return strings.HasPrefix(top, "_") || slices.Contains(standardModules, top)
+}

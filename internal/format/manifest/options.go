@@ -1,0 +1,90 @@
+package manifest
+
+import (
+	"bytes"
+	"maps"
+
+	"github.com/mcphub/mcphub/internal/format/manifest/edit"
+	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+)
+
+// Options are what a project chose for one of its dependencies. They are shared with everyone who has the project, so
+// they contain no secrets: ${NAME} stands for a value that each user provides.
+type Options struct {
+	Args     []string          `json:"args,omitempty"`
+	Env      map[string]string `json:"env,omitempty"`
+	Values   map[string]string `json:"values,omitempty"` // settings that a server of a hub declares
+	Runner   []string          `json:"runner,omitempty"` // options of npx, uvx, or docker run, such as "--with=cowsay"
+	Registry string            `json:"registry,omitempty"`
+
+	Transport string            `json:"transport,omitempty"`
+	Query     string            `json:"query,omitempty"`
+	Headers   map[string]string `json:"headers,omitempty"`
+
+	Secrets     []string     `json:"secrets,omitempty"`     // the settings that are secrets
+	Permissions *Permissions `json:"permissions,omitempty"` // for the hosts and paths that settings name
+}
+
+// Equal reports whether two options are the same. nil equals empty options.
+func (o *Options) Equal(other *Options) bool { return bytes.Equal(o.JSON(), other.JSON()) }
+
+// Empty reports whether nothing was chosen.
+func (o *Options) Empty() bool { return o.Equal(nil) }
+
+// JSON returns the options as compact JSON with sorted keys.
+func (o *Options) JSON() []byte {
+	if o == nil {
+		return []byte("{}")
+	}
+
+	return jsonc.Encode(o)
+}
+
+// Settings returns the text for each variable, header, and setting, by name.
+func (o *Options) Settings() map[string]string {
+	all := map[string]string{}
+
+	if o != nil {
+		maps.Copy(all, o.Env)
+		maps.Copy(all, o.Headers)
+		maps.Copy(all, o.Values)
+	}
+
+	return all
+}
+
+// Personal reports whether a text of Options refers to a value that each user provides.
+func Personal(text string) (personal bool) {
+	Expand(text, func(name string) string {
+		personal = personal || name != "workspace" && name != "HOME"
+		return ""
+	})
+
+	return personal
+}
+
+// SetOptions sets the options of a dependency in an mcp.json, or removes them if they are empty. It preserves the rest
+// of the text like SetDependency.
+func SetOptions(src []byte, name string, o *Options) ([]byte, error) {
+	if o.Empty() {
+		return edit.SetMember(src, "options", name, nil)
+	}
+
+	return edit.SetMember(src, "options", name, o)
+}
+
+// Configured says what a user set for a dependency on their own machine, so that other checkouts can say what they lack.
+// It has no effect on a server.
+type Configured struct {
+	Args  []string `json:"args,omitempty"` // without their values
+	Tools []string `json:"tools,omitempty"`
+}
+
+// SetConfigured is like SetOptions for "configured".
+func SetConfigured(src []byte, name string, c Configured) ([]byte, error) {
+	if len(c.Args)+len(c.Tools) == 0 {
+		return edit.SetMember(src, "configured", name, nil)
+	}
+
+	return edit.SetMember(src, "configured", name, c)
+}

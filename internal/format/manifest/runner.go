@@ -1,0 +1,178 @@
+package manifest
+
+import (
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/modelcontextprotocol/registry/pkg/model"
+)
+
+// Runner is a parsed command line of npx or uvx.
+type Runner struct {
+	Type     string   // model.RegistryTypeNPM or model.RegistryTypePyPI
+	Name     string   // of the package
+	Version  string   // requested version: exact, a tag, or "" for the latest
+	Extras   string   // PyPI only: "[cli]"
+	With     []string // PyPI only: additional requirements
+	Python   string   // requested interpreter, such as "3.12"
+	Registry string   // registry URL; "" for the configured one
+	Command  string   // program of the package; "" for the default one
+	Args     []string
+}
+
+var (
+	runnerNPM  = lazyregexp.New(`^((?:@[^/@\s]+/)?[^/@\s]+)(?:@([\w.+-]+))?$`)
+	runnerPyPI = lazyregexp.New(`^([A-Za-z0-9][\w.-]*)(\[[\w, .-]+\])?(?:(?:==|@)([\w.+!-]+))?$`)
+)
+
+// RunnerOf parses a command line. It returns false for other commands, and Invalid for options that it does not support
+// and cannot ignore.
+func RunnerOf(command string, args []string) (Runner, bool, error) {
+	switch command {
+	case "npx", "bunx", "pnpx":
+		r, err := npxRunner(args)
+		return r, true, err
+	case "uvx":
+		r, err := uvxRunner(args)
+		return r, true, err
+	case "uv":
+		if len(args) > 2 && args[0] == "tool" && args[1] == "run" {
+			r, err := uvxRunner(args[2:])
+			return r, true, err
+		}
+	}
+
+	return Runner{}, false, nil
+}
+
+// RunnerIn returns the runner of an entry, even if values are missing.
+func RunnerIn(m *Manifest, spec ServerSpec) (Runner, bool, error) {
+	l, _, err := Launch(m, spec, map[string]string{"workspace": ".", "HOME": ".", "bundle": "."})
+	if err != nil {
+		return Runner{}, false, err
+	}
+
+	return RunnerOf(l.Command, l.Args)
+}
+
+// options removes the options in front of the first other word from args. take reports whether it supports an option
+// and whether the option has a value.
+func options(runner string, args []string, take func(flag, value string) (known, valued bool)) ([]string, error) {
+	for len(args) > 0 && strings.HasPrefix(args[0], "-") {
+		if args[0] == "--" {
+			return args[1:], nil
+		}
+
+		flag, value, joined := strings.Cut(args[0], "=")
+
+		next := ""
+		if len(args) > 1 {
+			next = args[1]
+		}
+
+		if !joined {
+			value = next
+		}
+
+		known, valued := take(flag, value)
+		if !known || valued && !joined && len(args) < 2 {
+			return nil, core.Errorf(core.Invalid, "it runs %s with the option %q, which is not supported for locked packages", runner, args[0])
+		}
+
+		args = args[1:]
+		if valued && !joined {
+			args = args[1:]
+		}
+	}
+
+	if len(args) == 0 {
+		return nil, core.Errorf(core.Invalid, "its %s command names no package", runner)
+	}
+
+	return args, nil
+}
+
+func npxRunner(args []string) (Runner, error) {
+	r := Runner{Type: model.RegistryTypeNPM}
+	spec := ""
+
+	rest, err := options("npx", args, func(flag, value string) (bool, bool) {
+		switch flag {
+		case "-y", "--yes", "-q", "--quiet":
+			return true, false
+		case "-p", "--package":
+			first := spec == ""
+			spec = value
+
+			return first, true
+		case "--registry":
+			r.Registry = value
+			return true, true
+		}
+
+		return false, false
+	})
+	if err != nil {
+		return r, err
+	}
+
+	if spec == "" {
+		spec = rest[0]
+	} else {
+		r.Command = rest[0]
+	}
+
+	parts := runnerNPM.FindStringSubmatch(spec)
+	if parts == nil {
+		return r, core.Errorf(core.Invalid, "%.120q is not a valid npm package", spec)
+	}
+
+	r.Name, r.Version, r.Args = parts[1], exactVersion(parts[2]), rest[1:]
+
+	return r, nil
+}
+
+func uvxRunner(args []string) (Runner, error) {
+	r := Runner{Type: model.RegistryTypePyPI}
+	spec := ""
+
+	rest, err := options("uvx", args, func(flag, value string) (bool, bool) {
+		switch flag {
+		case "-q", "--quiet", "--isolated", "--refresh":
+			return true, false
+		case "--from":
+			spec = value
+			return true, true
+		case "--with":
+			r.With = append(r.With, strings.Split(value, ",")...)
+			return true, true
+		case "-p", "--python":
+			r.Python = value
+			return true, true
+		case "--default-index", "--index-url":
+			r.Registry = value
+			return true, true
+		}
+
+		return false, false
+	})
+	if err != nil {
+		return r, err
+	}
+
+	if spec == "" {
+		spec = rest[0]
+	} else {
+		r.Command = rest[0]
+	}
+
+	parts := runnerPyPI.FindStringSubmatch(spec)
+	if parts == nil {
+		return r, core.Errorf(core.Invalid, "%.120q is not a valid PyPI package", spec)
+	}
+
+	r.Name, r.Extras, r.Version, r.Args = parts[1], parts[2], exactVersion(parts[3]), rest[1:]
+
+	return r, nil
+}

@@ -1,0 +1,36 @@
+package manifest_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/mcphub/mcphub/internal/format/manifest"
+)
+
+func TestInWords(t *testing.T) {
+	for path, want := range map[string]string{
+		"/srv/data":        "/srv/data",
+		"${HOME}":          "your home directory",
+		"${HOME}/notes":    "~/notes",
+		"${workspace}":     "your current folder",
+		"${directory}":     "the path you set as directory",
+		"${directory}/sub": "${directory}/sub",
+		"${FILE}/..":       "the directory that contains FILE",
+		"${not a name}":    "${not a name}",
+	} {
+		if got := manifest.PathInWords(path); got != want {
+			t.Errorf("path %s: got %q, want %q", path, got, want)
+		}
+	}
+
+	for host, want := range map[string]string{"api.acme.example": "api.acme.example", "${DSN}": "the host in DSN"} {
+		if got := manifest.HostInWords(host); got != want {
+			t.Errorf("host %s: got %q, want %q", host, got, want)
+		}
+	}
+
+	limits := &manifest.ResourceLimits{Memory: "512Mi", CPUs: 1.5, Pids: 20}
+	if got, want := limits.InWords(), []string{"512Mi of memory", "1.5 CPUs", "20 processes"}; !slices.Equal(got, want) {
+		t.Errorf("limits: got %q, want %q", got, want)
+	}
+}

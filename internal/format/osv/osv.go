@@ -1,0 +1,297 @@
+// Package osv has what the hub and mcpm share about known vulnerabilities and malware: the OSV format, ranges of
+// versions, a database file that is searched without being read whole, and the hub's signed list of recalls.
+package osv
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/input"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+)
+
+// MaxEntry is the maximum size of an entry in JSON, in bytes.
+const MaxEntry = 8 << 20
+
+// Entry is an advisory in the OSV format.
+type Entry struct {
+	SchemaVersion string      `json:"schema_version,omitempty"`
+	ID            string      `json:"id"`
+	Modified      time.Time   `json:"modified"`
+	Published     time.Time   `json:"published,omitzero"`
+	Withdrawn     time.Time   `json:"withdrawn,omitzero"`
+	Aliases       []string    `json:"aliases,omitempty"`
+	Upstream      []string    `json:"upstream,omitempty"`
+	Summary       string      `json:"summary,omitempty"`
+	Details       string      `json:"details,omitempty"`
+	Severity      []Score     `json:"severity,omitempty"`
+	Affected      []Affected  `json:"affected"`
+	References    []Reference `json:"references,omitempty"`
+	Specific      Specific    `json:"database_specific,omitzero"`
+}
+
+// Score is a severity in some system, such as a CVSS vector.
+type Score struct {
+	Type  string `json:"type"`
+	Score string `json:"score"`
+}
+
+// Reference is a link to more information.
+type Reference struct {
+	Type string `json:"type"`
+	URL  string `json:"url"`
+}
+
+// Affected has the affected versions of a package.
+type Affected struct {
+	Package struct {
+		Ecosystem string `json:"ecosystem"`
+		Name      string `json:"name"`
+	} `json:"package"`
+	Severity []Score    `json:"severity,omitempty"`
+	Ranges   []Timeline `json:"ranges,omitempty"`
+	Versions []string   `json:"versions,omitempty"`
+	Specific Specific   `json:"ecosystem_specific,omitzero"`
+}
+
+// Timeline is a range of OSV: the versions that introduced and fixed a problem.
+type Timeline struct {
+	Type   string  `json:"type"`
+	Events []Event `json:"events"`
+}
+
+// Event is a bound of a Timeline. It has one field.
+type Event struct {
+	Range
+	Limit string `json:"limit,omitempty"` // no version from this one on is affected
+}
+
+// Specific has the fields that databases add to the format, as far as they matter here.
+type Specific struct {
+	Severity  string `json:"severity,omitempty"`
+	Urgency   string `json:"urgency,omitempty"` // Debian
+	Malicious bool   `json:"malicious,omitempty"`
+	Reason    string `json:"withdrawal_reason,omitempty"`
+	Imports   []struct {
+		Path    string   `json:"path"`
+		Symbols []string `json:"symbols"`
+	} `json:"imports,omitempty"` // Go
+}
+
+// UnmarshalJSON ignores fields of another type: each database may use these names in its own way.
+func (s *Specific) UnmarshalJSON(data []byte) error {
+	type plain Specific
+
+	_ = json.Unmarshal(data, (*plain)(s)) // the caller has checked the syntax
+
+	return nil
+}
+
+var idRE = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9_.:-]{0,99}$`)
+
+// IsID reports whether a text can be the ID of an advisory.
+func IsID(text string) bool { return idRE.MatchString(text) }
+
+// ParseEntry parses an entry. It fails with Invalid.
+func ParseEntry(data []byte) (*Entry, error) {
+	text, err := input.Text(data)
+	if err != nil {
+		return nil, core.Errorf(core.Invalid, "the advisory %v", err)
+	}
+
+	e := &Entry{}
+	if err := json.Unmarshal(text, e); err != nil {
+		return nil, core.Errorf(core.Invalid, "not an advisory in the OSV format: %s", strings.TrimPrefix(err.Error(), "json: "))
+	}
+
+	switch e.ID = strings.TrimSpace(e.ID); {
+	case !IsID(e.ID):
+		return nil, core.Errorf(core.Invalid, "not an advisory in the OSV format: invalid id %.80q", e.ID)
+	case e.Modified.IsZero():
+		return nil, core.Errorf(core.Invalid, `%s has no time in "modified"`, e.ID)
+	}
+
+	return e, nil
+}
+
+// Limits of a record.
+const (
+	maxSummary = 160 // characters
+	maxAliases = 10
+)
+
+// Records returns a record for each affected package of a supported ecosystem. A withdrawn entry has none.
+func (e *Entry) Records() []Record {
+	records, _ := e.Read()
+	return records
+}
+
+// Malicious reports whether an entry is about malware.
+func (e *Entry) Malicious() bool {
+	isMalware := func(id string) bool { return len(id) > 4 && strings.EqualFold(id[:4], "MAL-") }
+	return isMalware(e.ID) || slices.ContainsFunc(e.Aliases, isMalware) || slices.ContainsFunc(e.Upstream, isMalware) || e.Specific.Malicious
+}
+
+// Read is like Records, and also says what it leaves out.
+func (e *Entry) Read() (out []Record, leftOut []string) {
+	if !e.Withdrawn.IsZero() {
+		return nil, nil
+	}
+
+	if len(e.Affected) == 0 {
+		return nil, []string{`it names no package in "affected"`}
+	}
+
+	aliases := slices.DeleteFunc(slices.Concat(e.Aliases, e.Upstream), func(id string) bool { return !IsID(id) })
+	malicious := e.Malicious()
+	summary, risk := firstWords(cmp.Or(e.Summary, e.Details)), cmp.Or(named(e.Specific.Severity), highest(e.Severity))
+
+	for _, a := range e.Affected {
+		r := Record{
+			ID: e.ID, Aliases: aliases[:min(len(aliases), maxAliases)], Summary: summary, Malicious: malicious, Modified: e.Modified.UTC().Truncate(time.Second),
+			Severity:  cmp.Or(named(a.Specific.Urgency), named(a.Specific.Severity), highest(a.Severity), risk),
+			Ecosystem: Ecosystem(a.Package.Ecosystem), Name: strings.TrimSpace(a.Package.Name),
+		}
+		if r.Name == "" {
+			leftOut = append(leftOut, "an affected package has no name")
+			continue
+		}
+
+		if orderOf(r.Ecosystem) == nil {
+			leftOut = append(leftOut, fmt.Sprintf("%.80s: the ecosystem %.40q is not supported", r.Name, r.Ecosystem))
+			continue
+		}
+
+		if strings.HasPrefix(summary, "Malicious code in ") { // most entries of OSV have this text, which says nothing new
+			r.Summary = ""
+		}
+
+		problem := r.describe(a)
+		if len(r.Ranges)+len(r.Versions) > 0 {
+			out = append(out, r)
+		} else if problem == nil {
+			problem = errors.New("it has no versions, and no range of the type SEMVER or ECOSYSTEM")
+		}
+
+		if problem != nil {
+			leftOut = append(leftOut, fmt.Sprintf("%.80s: %v", r.Name, problem))
+		}
+	}
+
+	return out, leftOut
+}
+
+// maxEvents limits the work for an entry: each listed version is compared with each range.
+const maxEvents = 200
+
+// describe sets the versions and symbols of a record. It returns an error if it leaves some out.
+func (r *Record) describe(a Affected) (problem error) {
+	order := orderOf(r.Ecosystem)
+
+	for _, t := range a.Ranges {
+		if strings.EqualFold(strings.TrimSpace(t.Type), "GIT") { // it has commits
+			continue
+		}
+
+		events, limit, err := t.bounds(r.Ecosystem)
+		switch {
+		case err != nil:
+			problem = err
+		case limit != "":
+			r.Ranges = append(r.Ranges, below(rangesOf(events, order), limit, order)...)
+		default:
+			r.Ranges = append(r.Ranges, rangesOf(events, order)...)
+		}
+	}
+
+	for _, v := range a.Versions {
+		// Old releases have versions outside of today's rules. They still match letter by letter, but a range never does.
+		if version, ok := versionIn(r.Ecosystem, v); ok {
+			v = version
+		} else if v = strings.TrimSpace(v); v == "*" {
+			r.Ranges = append(r.Ranges, Range{Introduced: "0"})
+			continue
+		} else if strings.ContainsAny(v, "<>^*|, ") || strings.HasPrefix(v, "~") || strings.HasSuffix(v, ".x") || !strings.ContainsAny(v, digits) {
+			problem = fmt.Errorf(`%.40q in "versions" is not a version; ranges belong in "ranges"`, v)
+			continue
+		}
+
+		if len(r.Ranges) > maxEvents || !slices.ContainsFunc(r.Ranges, func(in Range) bool { return in.contains(v, order) }) {
+			r.Versions = append(r.Versions, v)
+		}
+	}
+
+	for _, in := range a.Specific.Imports {
+		if in.Path != "" && len(in.Symbols) == 0 {
+			r.Symbols = append(r.Symbols, in.Path)
+		}
+
+		for _, symbol := range in.Symbols {
+			if in.Path != "" {
+				r.Symbols = append(r.Symbols, in.Path+" "+symbol)
+			}
+		}
+	}
+
+	return problem
+}
+
+// rangesOf turns events, which OSV allows in any order, into ranges.
+func rangesOf(events []Range, order ordering) []Range {
+	at := func(e Range) string { return cmp.Or(e.Introduced, e.Fixed, e.Last) }
+	events = slices.DeleteFunc(slices.Clone(events), func(e Range) bool { return at(e) == "" })
+
+	if !slices.ContainsFunc(events, func(e Range) bool { _, ok := order(at(e), at(e)); return !ok && e.Introduced != "0" }) {
+		tie := func(e Range) int { return btoi(e.Fixed == "") + btoi(e.Last != "") } // a range ends before, or after, its version
+
+		slices.SortStableFunc(events, func(a, b Range) int {
+			if a.Introduced == "0" || b.Introduced == "0" {
+				return btoi(b.Introduced == "0") - btoi(a.Introduced == "0")
+			}
+
+			c, _ := order(at(a), at(b))
+
+			return cmp.Or(c, tie(a)-tie(b))
+		})
+	}
+
+	var out []Range
+
+	open := false
+
+	for _, e := range events {
+		if e.Introduced != "" && !open {
+			out, open = append(out, Range{Introduced: e.Introduced}), true
+		}
+
+		if (e.Fixed != "" || e.Last != "") && open {
+			out[len(out)-1].Fixed, out[len(out)-1].Last, open = e.Fixed, e.Last, false
+		}
+	}
+
+	return out
+}
+
+// firstWords returns the start of a text on one line.
+func firstWords(text string) string {
+	text = strings.Join(strings.Fields(text[:min(len(text), 8*maxSummary)]), " ")
+	if r := []rune(text); len(r) > maxSummary {
+		return string(r[:maxSummary-1]) + "…"
+	}
+
+	return strings.ToValidUTF8(text, "")
+}
+
+func btoi(b bool) int {
+	if b {
+		return 1
+	}
+
+	return 0
+}

@@ -1,0 +1,86 @@
+package osv_test
+
+import (
+	"os"
+	"testing"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/osv"
+	"github.com/mcphub/mcphub/internal/format/osv/osvtest"
+)
+
+func TestOrderOfVersions(t *testing.T) {
+	for ecosystem, versions := range map[string][]string{
+		"npm":          {"1.0.0-beta.2", "1.0.0-beta.10", "1.0.0", "1.10.0"},
+		"PyPI":         {"1.0.dev1", "1.0a1", "1.0", "1.0.post1", "1!0.1"},
+		"Go":           {"0.0.0-20200101000000-abc", "0.1.0", "2.0.0+incompatible"},
+		"Debian:12":    {"1.0~rc1-1", "1.0-1", "1.0-1+deb12u2", "1.0-1+deb12u10", "1.0a-1", "1.0+b-1", "1:0.1-1"},
+		"Alpine:v3.20": {"1.2_rc1-r0", "1.2-r2", "1.2-r10", "1.2_p1-r0", "1.2a-r0", "1.2.1-r0"},
+	} {
+		for i, v := range versions[1:] {
+			if c, ok := osv.Compare(ecosystem, versions[i], v); !ok || c >= 0 {
+				t.Errorf("%s: %s is not before %s", ecosystem, versions[i], v)
+			}
+		}
+	}
+}
+
+func TestCVSS(t *testing.T) {
+	for vector, want := range map[string]float64{
+		"CVSS:3.1/AV:N/AC:L/PR:N/UI:N/S:U/C:H/I:H/A:H": 9.8, "CVSS:3.1/AV:N/AC:L/PR:N/UI:R/S:C/C:L/I:L/A:N": 6.1,
+		"CVSS:3.0/AV:L/AC:L/PR:L/UI:N/S:U/C:N/I:N/A:H": 5.5, "CVSS:3.1/AV:N": 0,
+	} {
+		if got, _ := osv.CVSS(vector); got != want {
+			t.Errorf("%s: %v", vector, got)
+		}
+	}
+}
+
+const unordered = `{"id":"PYSEC-1","modified":"2026-01-01T00:00:00Z","affected":[{"package":{"ecosystem":"PyPI","name":"My_Lib"},"versions":["0.1"],
+"ranges":[{"type":"ECOSYSTEM","events":[{"last_affected":"3.1"},{"fixed":"2.0"},{"introduced":"3.0"},{"introduced":"1.0"}]}]}]}`
+
+func TestLookupAndDamage(t *testing.T) {
+	e, err := osv.ParseEntry([]byte(unordered))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	path := osvtest.File(t, time.Now(), append([]*osv.Entry{e}, osvtest.Many(2000, time.Now())...)...)
+	lookup := func() ([]osv.Record, error) {
+		db, err := osv.Open(path)
+		if err != nil {
+			return nil, err
+		}
+		defer db.Close()
+
+		return db.Lookup("PyPI", "my-lib")
+	}
+
+	records, err := lookup()
+	for version, want := range map[string]int{"0.1.0": 1, "0.9": 0, "1.0": 1, "2.0": 0, "3.1": 1, "3.2": 0} {
+		if got := len(osv.Affecting(records, version)); got != want || err != nil {
+			t.Errorf("%s: %d, %v", version, got, err)
+		}
+	}
+
+	data, _ := os.ReadFile(path)
+	data[20]++
+
+	if err := os.WriteFile(path, data, 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	if _, err := lookup(); core.KindOf(err) != core.Integrity {
+		t.Errorf("a changed byte: %v", err)
+	}
+}
+
+func FuzzEntry(f *testing.F) {
+	f.Add([]byte(unordered), "1.0")
+	f.Fuzz(func(_ *testing.T, data []byte, version string) {
+		if e, err := osv.ParseEntry(data); err == nil {
+			osv.Affecting(e.Records(), version)
+		}
+	})
+}

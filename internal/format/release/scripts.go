@@ -1,0 +1,37 @@
+package release
+
+import (
+	_ "embed"
+	"encoding/json"
+	"strings"
+)
+
+//go:embed install.sh
+var shell string
+
+//go:embed install.ps1
+var powershell string
+
+// Shell returns a script for Linux and macOS that downloads mcpm from base and verifies it. With a registry, mcpm then uses
+// that hub, unless it has settings already.
+func Shell(base, registry string) string {
+	quote := func(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
+	return strings.NewReplacer("'@BASE@'", quote(base), "'@SETTINGS@'", quote(settings(registry))).Replace(shell)
+}
+
+// PowerShell is like Shell, for Windows.
+func PowerShell(base, registry string) string {
+	quote := func(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }
+	return strings.NewReplacer("'@BASE@'", quote(base), "'@SETTINGS@'", quote(settings(registry))).Replace(powershell)
+}
+
+// settings returns the content of ~/.mcpmrc for a hub, or "".
+func settings(registry string) string {
+	if registry == "" {
+		return ""
+	}
+
+	text, _ := json.Marshal(map[string]string{"registry": registry}) // a map of strings
+
+	return string(text)
+}

@@ -1,0 +1,180 @@
+package resolve
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/resolve/pubgrub"
+)
+
+// fact is an input of the search: a dependency, or an unavailable version. Proofs consist of facts.
+type fact struct {
+	kind     factKind
+	pkg      int         // the dependent or unavailable package; unused in a rootFact
+	set      pubgrub.Set // its versions
+	dep      int         // the required package
+	in       pubgrub.Set // the versions that match
+	rng      []string    // the range as written
+	override bool        // set by the project's overrides
+	from     string      // rootFact: source of the requirement
+	where    string      // rootFact: position in the source
+	root     int         // rootFact: its index
+	text     string      // barredFact: reason, after the name
+	cure     string      // barredFact: what the machine would need
+	err      *core.Error // barredFact: kind and hint, if the publisher made the mistake
+}
+
+type factKind int
+
+const (
+	rootFact   factKind = iota // a requirement of the project
+	needFact                   // a requirement of a version
+	barredFact                 // an unavailable version
+	clashFact                  // two servers with the same alias
+)
+
+// terms converts a fact to terms that cannot all be true. n is the number of versions of dep.
+func (f fact) terms(n int) []pubgrub.Term {
+	switch f.kind {
+	case rootFact:
+		return []pubgrub.Term{{Pkg: f.dep, Set: f.in.Not(n)}}
+	case needFact:
+		return []pubgrub.Term{{Pkg: f.pkg, Set: f.set}, {Pkg: f.dep, Set: f.in.Not(n)}}
+	case clashFact:
+		return []pubgrub.Term{{Pkg: f.pkg, Set: f.set}, {Pkg: f.dep, Set: f.in}}
+	}
+
+	return []pubgrub.Term{{Pkg: f.pkg, Set: f.set}}
+}
+
+// core returns a small set of contradicting facts. It takes those of the proof, merges versions with the same
+// requirement, and removes unnecessary ones. If possible, it replaces the facts of several versions with one.
+func (f *failed) core() []fact {
+	var all []fact
+
+	index := map[string]int{}
+
+	for _, i := range f.proof.Facts() {
+		x := f.facts[i]
+
+		key := fmt.Sprint(x.kind, x.pkg, x.dep, x.rng, x.text, x.root, x.override)
+		if x.kind == barredFact || x.kind == needFact {
+			if j, ok := index[key]; ok {
+				all[j].set = all[j].set.Or(x.set)
+				continue
+			}
+
+			index[key] = len(all)
+		}
+
+		all = append(all, x)
+	}
+
+	tries := 600
+	all = f.fewer(all, &tries)
+
+	type pair struct{ pkg, dep int }
+
+	groups := map[pair][]int{}
+
+	var order []pair
+
+	for i, x := range all {
+		if p := (pair{x.pkg, x.dep}); x.kind == needFact {
+			if groups[p] == nil {
+				order = append(order, p)
+			}
+
+			groups[p] = append(groups[p], i)
+		}
+	}
+
+	var gone []int
+
+	for _, p := range order {
+		g := groups[p]
+		if len(g) < 2 || tries <= 0 {
+			continue
+		}
+
+		one := all[g[0]]
+		for _, i := range g[1:] {
+			one.set, one.in, one.override = one.set.Or(all[i].set), one.in.Or(all[i].in), one.override || all[i].override
+			one.rng = append(slices.Clone(one.rng), all[i].rng...)
+		}
+
+		next := slices.Clone(all)
+		next[g[0]] = one
+		drop := append(slices.Clone(gone), g[1:]...)
+		tries--
+
+		if f.refute(without(next, drop)) != nil {
+			all, gone = next, drop
+		}
+	}
+
+	return f.fewer(without(all, gone), &tries)
+}
+
+func without(all []fact, drop []int) []fact {
+	out := make([]fact, 0, len(all))
+	for i, x := range all {
+		if !slices.Contains(drop, i) {
+			out = append(out, x)
+		}
+	}
+
+	return out
+}
+
+// fewer removes facts, first many at a time and then single ones, while the rest is still contradictory.
+func (f *failed) fewer(all []fact, tries *int) []fact {
+	for chunk := max(1, len(all)/2); ; chunk /= 2 {
+		for i := 0; i < len(all) && *tries > 0; {
+			rest := append(slices.Clone(all[:i]), all[min(i+chunk, len(all)):]...)
+			*tries--
+
+			if f.refute(rest) != nil {
+				all = rest
+			} else {
+				i += chunk
+			}
+		}
+
+		if chunk <= 1 {
+			return all
+		}
+	}
+}
+
+// refute returns the proof that facts are contradictory, or nil if they are not or it takes too long. The facts in the
+// proof are indexes into facts.
+func (f *failed) refute(facts []fact) *pubgrub.Clause {
+	sat := &pubgrub.Solver{Limit: 1 << 21, Room: 1 << 20}
+	number := map[int]int{}
+	pkg := func(p int) int {
+		if _, ok := number[p]; !ok {
+			number[p] = sat.Add(len(f.packs[p].versions))
+		}
+
+		return number[p]
+	}
+
+	for i, x := range facts {
+		terms := x.terms(len(f.packs[x.dep].versions))
+		for j := range terms {
+			terms[j].Pkg = pkg(terms[j].Pkg)
+			sat.Ask(terms[j].Pkg)
+		}
+
+		sat.Assert(i, terms...)
+	}
+
+	_, proof, err := sat.Solve()
+	if err != nil {
+		return nil
+	}
+
+	return proof
+}

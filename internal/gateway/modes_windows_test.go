@@ -1,3 +1,0 @@
-package gateway_test
-
-func systemMode(mode string) bool { return linuxMode(mode) }

@@ -1,7 +1,0 @@
-package gateway
-
-import "syscall"
-
-// dieWithParent makes the kernel end the child if mcpm dies. Processes that the child started are ended by
-// sandbox.KeepGroup.
-func dieWithParent(a *syscall.SysProcAttr) { a.Pdeathsig = syscall.SIGTERM }

@@ -1,0 +1,134 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/hosts"
+	"github.com/mcphub/mcphub/internal/format/wire"
+)
+
+func (s *server) configRoutes(api huma.API) {
+	register(s, api, operation("config", "listHosts", "GET /api/v1/config", "List supported AI applications",
+		"Returns where each application keeps its servers, and in which format."), s.hostList)
+	register(s, api, operation("config", "getHost", "GET /api/v1/config/{host}", "Get the configuration format of an AI application",
+		"Returns the paths of its configuration files, and an example."), s.hostShape)
+	register(s, api, operation("config", "getServerConfig", "GET /api/v1/servers/{id}/config", "Get the configuration to paste for a server",
+		"Returns the entry that makes an AI application start the server with mcpm. 409 means that mcpm does not support its package type.",
+		http.StatusConflict, http.StatusGone), s.serverConfig)
+}
+
+type hostList struct {
+	Hosts []wire.HostShape `json:"hosts" doc:"All supported AI applications."`
+}
+
+func (s *server) hostList(context.Context, *struct{}) (*jsonOut[hostList], error) {
+	out := &jsonOut[hostList]{}
+
+	for _, h := range hosts.All() {
+		s, err := shape(h)
+		if err != nil {
+			return nil, err
+		}
+
+		out.Body.Hosts = append(out.Body.Hosts, s)
+	}
+
+	return out, nil
+}
+
+type hostRef struct {
+	Host string `path:"host" example:"cursor" maxLength:"50" doc:"ID of the AI application."`
+}
+
+func (s *server) hostShape(_ context.Context, in *hostRef) (*jsonOut[wire.HostShape], error) {
+	h, err := findHost(in.Host)
+	if err != nil {
+		return nil, err
+	}
+
+	out, err := shape(h)
+
+	return &jsonOut[wire.HostShape]{Body: out}, err
+}
+
+func findHost(id string) (hosts.Host, error) {
+	h, ok := hosts.ByID(id)
+	if ok {
+		return h, nil
+	}
+
+	var known []string
+	for _, h := range hosts.All() {
+		known = append(known, h.ID)
+	}
+
+	return h, core.Errorf(core.NotFound, "unknown AI application %q", id).WithHint("supported applications: %s", strings.Join(known, ", "))
+}
+
+func shape(h hosts.Host) (wire.HostShape, error) {
+	text := hosts.Example(h)
+
+	example, err := h.JSON(text)
+	if err != nil {
+		return wire.HostShape{}, err
+	}
+
+	out := wire.HostShape{ID: h.ID, Name: h.Name, Format: string(h.Format), Key: h.Key, List: h.List, Remote: h.Remote(),
+		AfterEdit: h.AfterEdit, Example: compactJSON(example), Text: string(text), Paths: []wire.HostPath{}}
+	for _, p := range h.Places() {
+		out.Paths = append(out.Paths, wire.HostPath{OS: p.OS, Scope: string(p.Scope), Path: p.Path})
+	}
+
+	return out, nil
+}
+
+type serverConfigIn struct {
+	ServerRef
+	Host    string `query:"host" required:"true" example:"claude-desktop" maxLength:"50" doc:"ID of the AI application."`
+	Version string `query:"version" default:"latest" maxLength:"255" doc:"Version number or dist-tag."`
+}
+
+func (s *server) serverConfig(ctx context.Context, in *serverConfigIn) (*jsonOut[wire.HostConfig], error) {
+	h, err := findHost(in.Host)
+	if err != nil {
+		return nil, err
+	}
+
+	v, err := s.Registry.Version(ctx, in.ID, in.Version)
+	if err != nil {
+		return nil, err
+	}
+
+	if v.Facts.Unstartable() {
+		return nil, core.Errorf(core.Conflict, "mcpm does not support packages from %s, so there is no configuration for %s", strings.Join(v.Facts.PackageTypes, " and "), v.Name).
+			WithHint("look for a similar server with an npm, PyPI or container package")
+	}
+	// all applications support this entry, since mcpm starts the server, local or remote
+	text, err := hosts.File(h, []string{v.Name.Base()}, map[string]hosts.Entry{v.Name.Base(): hosts.RunEntry("mcpm", v.Name.String())})
+	if err != nil {
+		return nil, err
+	}
+
+	config, err := h.JSON(text)
+	if err != nil {
+		return nil, err
+	}
+
+	out := wire.HostConfig{Host: h.ID, Name: v.Name.String(), Version: v.Version, Text: string(text), Config: compactJSON(config), AfterEdit: h.AfterEdit}
+	for _, p := range h.Places() {
+		if p.Scope == hosts.User && (p.OS == "any" || p.OS == "linux") {
+			out.Path = p.Path
+			break
+		}
+	}
+
+	return &jsonOut[wire.HostConfig]{Body: out}, nil
+}
+
+// segment escapes a name or version as a path segment.
+func segment(s string) string { return url.PathEscape(s) }

@@ -1,0 +1,175 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"net/http"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/gin-gonic/gin"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/search"
+	"github.com/mcphub/mcphub/internal/lib/neterr"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+)
+
+// healthz reports that the process responds.
+func (s *server) healthz(c *gin.Context) { c.JSON(http.StatusOK, gin.H{"status": "ok"}) }
+
+// Degradation describes a partially working component.
+type Degradation struct {
+	Behind int64      `json:"events_behind,omitempty"` // for search engines
+	Since  *time.Time `json:"since,omitempty"`
+	Error  string     `json:"error,omitempty"`
+}
+
+// degraded returns partially working components. They do not make the hub unready, since it can still serve reads.
+func (s *server) degraded() map[string]Degradation {
+	out := map[string]Degradation{}
+	if s.Config.Degraded != nil {
+		maps.Copy(out, s.Config.Degraded())
+	}
+
+	for engine, status := range s.Search.Degraded() {
+		d := Degradation{Behind: status.Behind}
+		if since := status.Since.UTC().Truncate(time.Second); !status.Since.IsZero() {
+			d.Since = &since
+		}
+
+		if status.Err != nil {
+			d.Error = PublicReason(status.Err)
+		}
+
+		out[engine] = d
+	}
+
+	return out
+}
+
+// PublicReason returns what /readyz says about an error. Addresses and other details are only logged.
+func PublicReason(err error) string {
+	if e := (*core.Error)(nil); errors.As(err, &e) {
+		return e.Message
+	}
+
+	reason, _ := neterr.Explain(err)
+
+	return cmp.Or(reason, "internal error, see the hub's log")
+}
+
+// readyz returns 200 if the hub can answer reads. It lists failed parts with the reason, and degraded ones.
+func (s *server) readyz(c *gin.Context) {
+	failed := s.failedParts(c.Request.Context())
+
+	parts := map[string]string{}
+	for name := range s.Checks {
+		if parts[name] = "ok"; failed[name] != "" {
+			parts[name] = "down"
+		}
+	}
+
+	status, body := http.StatusOK, gin.H{"status": "ready", "parts": parts, "index_lag_events": behind(s.Search)}
+	if len(failed) > 0 {
+		status, body["status"], body["errors"] = http.StatusServiceUnavailable, "not ready", failed
+	}
+
+	if degraded := s.degraded(); len(degraded) > 0 {
+		body["degraded"] = degraded
+	}
+
+	c.Header("Cache-Control", "no-store")
+	c.JSON(status, body)
+}
+
+// readiness is the cached result of the checks.
+type readiness struct {
+	sync.Mutex
+	at     time.Time
+	failed map[string]string // reasons by part
+}
+
+// failedParts checks all dependencies, at most four times a second, and returns the reasons of those that fail.
+func (s *server) failedParts(ctx context.Context) map[string]string {
+	s.ready.Lock()
+	defer s.ready.Unlock()
+
+	if time.Since(s.ready.at) <= 250*time.Millisecond {
+		return s.ready.failed
+	}
+
+	failed := map[string]string{}
+
+	for name, check := range s.Checks {
+		// Others get the result, too, so it must not depend on this client or on a part that used up the time.
+		limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), 3*time.Second)
+		err := check.Ping(limited)
+
+		cancel()
+
+		if err == nil {
+			continue
+		}
+
+		if failed[name] = PublicReason(err); failed[name] != s.ready.failed[name] {
+			s.Log.WarnContext(ctx, "health check failed", "part", name, "error", err)
+		}
+	}
+
+	s.ready.failed, s.ready.at = failed, time.Now()
+
+	return failed
+}
+
+// metrics are the Prometheus metrics.
+type metrics struct {
+	registry *prometheus.Registry
+	requests *prometheus.HistogramVec
+}
+
+func newMetrics(reg *prometheus.Registry, find *search.Service) *metrics {
+	m := &metrics{registry: reg, requests: prometheus.NewHistogramVec(prometheus.HistogramOpts{
+		Name: "mcphub_http_request_seconds", Help: "Request duration by route.",
+		Buckets: []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 10},
+	}, []string{"route", "method", "status"})}
+	reg.MustRegister(m.requests)
+
+	for engine := range find.Lag() {
+		reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Name: "mcphub_index_lag_events", Help: "Events that the search engine has not indexed yet.", ConstLabels: prometheus.Labels{"engine": engine},
+		}, func() float64 { return float64(find.Lag()[engine]) }))
+	}
+
+	return m
+}
+
+// behind returns the largest number of events that a search engine has not indexed.
+func behind(find *search.Service) (most int64) {
+	for _, lag := range find.Lag() {
+		most = max(most, lag)
+	}
+
+	return most
+}
+
+func (m *metrics) observe(route, method string, status int, took time.Duration) {
+	if route == "" {
+		route = "none"
+	}
+
+	switch method {
+	case http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete, http.MethodHead, http.MethodOptions:
+	default:
+		method = "other" // untrusted input must not become a label value
+	}
+
+	m.requests.WithLabelValues(route, method, strconv.Itoa(status)).Observe(took.Seconds())
+}
+
+func (m *metrics) handler() gin.HandlerFunc {
+	return gin.WrapH(promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{}))
+}

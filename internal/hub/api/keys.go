@@ -1,0 +1,96 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/auth"
+)
+
+func (s *server) keyRoutes(api huma.API) {
+	op := accountOperation
+
+	register(s, api, secured(op("listKeys", "GET /api/v1/keys", "List your API keys",
+		"Returns the keys of the account. A request with an API key sees only that key.")), s.listKeys)
+
+	create := secured(op("createKey", "POST /api/v1/keys", "Create an API key",
+		"Requires an access token: an API key can't create keys. Only this response has the secret.", http.StatusConflict))
+	create.DefaultStatus = http.StatusCreated
+	register(s, api, create, s.newKey)
+
+	register(s, api, secured(op("revokeKey", "DELETE /api/v1/keys/{id}", "Revoke an API key", "The key stops working immediately.")), s.revokeKey)
+}
+
+func (s *server) listKeys(ctx context.Context, _ *struct{}) (*jsonOut[wire.KeyList], error) {
+	actor, err := actorOf(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	tokens, err := s.Auth.Keys(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
+
+	out := &jsonOut[wire.KeyList]{Body: wire.KeyList{Keys: make([]wire.Key, len(tokens))}}
+	for i, t := range tokens {
+		out.Body.Keys[i] = key(t)
+	}
+
+	return out, nil
+}
+
+func key(t *core.Token) wire.Key {
+	k := wire.Key{ID: t.ID, Name: t.Name, Prefix: t.Prefix, Scopes: orEmpty(t.Scopes), CreatedAt: t.CreatedAt.UTC()}
+	if t.Limit != nil {
+		k.KeyLimits = wire.KeyLimits{Targets: t.Limit.Targets, Actions: t.Limit.Actions, Addresses: t.Limit.Addresses}
+	}
+
+	if !t.ExpiresAt.IsZero() {
+		at := t.ExpiresAt.UTC()
+		k.ExpiresAt = &at
+	}
+
+	if !t.LastUsed.IsZero() {
+		at := t.LastUsed.UTC()
+		k.LastUsed = &at
+	}
+
+	return k
+}
+
+type newKeyIn struct{ Body wire.NewKeyRequest }
+
+func (s *server) newKey(ctx context.Context, in *newKeyIn) (*jsonOut[wire.NewKey], error) {
+	actor, err := actorOf(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	b := in.Body
+
+	t, secret, err := s.Auth.CreateKey(ctx, actor, auth.KeyRequest{Name: b.Name, Scopes: b.Scopes, TTL: time.Duration(b.Days) * 24 * time.Hour,
+		Limit: core.Limit{Targets: b.Targets, Actions: b.Actions, Addresses: b.Addresses}})
+	if err != nil {
+		return nil, err
+	}
+
+	return &jsonOut[wire.NewKey]{Body: wire.NewKey{Key: key(t), Secret: secret}}, nil
+}
+
+type keyRef struct {
+	ID string `path:"id" format:"uuid" doc:"ID of the key."`
+}
+
+func (s *server) revokeKey(ctx context.Context, in *keyRef) (*struct{}, error) {
+	actor, err := actorOf(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	return nil, s.Auth.RevokeKey(ctx, actor, in.ID)
+}

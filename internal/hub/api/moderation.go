@@ -1,0 +1,152 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/security/moderation"
+)
+
+func (s *server) moderationRoutes(api huma.API) {
+	op := func(id, route, summary, description string, failures ...int) huma.Operation {
+		op := operation("security", id, route, summary, description, failures...)
+		op.MaxBodyBytes = 16 << 10
+
+		return op
+	}
+
+	report := op("reportToModerators", "POST /api/v1/security/reports", "Report a server to the moderators",
+		"Needs no account. The publisher does not see the report. Malware that a trusted reporter reports is quarantined at once.", http.StatusNotFound, http.StatusGone)
+	report.DefaultStatus = http.StatusNoContent
+	register(s, api, report, scanning(s, s.reportToModerators))
+
+	register(s, api, secured(op("listCases", "GET /api/v1/moderation/cases", "List the moderation queue",
+		"Returns the cases that wait for a moderator, urgent ones first. Only for moderators.", http.StatusNotFound)), scanning(s, s.listCases))
+	register(s, api, secured(op("listCasesOfServer", "GET /api/v1/servers/{id}/cases", "List the cases of a server",
+		"Returns the cases that the caller can read, newest first.", http.StatusGone)), scanning(s, s.listCasesOfServer))
+	register(s, api, secured(op("getCase", "GET /api/v1/moderation/cases/{case}", "Get a case",
+		"For moderators, and without the reports for those who can publish the server.")), scanning(s, s.getCase))
+	register(s, api, secured(op("decideCase", "POST /api/v1/moderation/cases/{case}/decisions", "Decide a case",
+		"Approving reverses what the case withdrew or banned. An appeal needs another moderator than the decision.", http.StatusConflict)), scanning(s, s.decideCase))
+	register(s, api, secured(op("appealCase", "POST /api/v1/moderation/cases/{case}/appeals", "Appeal against a decision",
+		"Only for those who can publish the server, once for each decision.", http.StatusConflict)), scanning(s, s.appealCase))
+}
+
+type securityReportIn struct{ Body wire.SecurityReport }
+
+func (s *server) reportToModerators(ctx context.Context, in *securityReportIn) (*struct{}, error) {
+	actor, err := actorOf(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	if a := s.Limiter.Allow(ctx, "report:"+core.ClientOf(ctx).Network, registry.ReportRate); !a.OK {
+		return nil, s.tooMany(ctx, "reports from your address", a)
+	}
+
+	return nil, s.Security.Moderation.Report(ctx, actor, in.Body.Server, in.Body.Version, moderation.Report{Category: in.Body.Category, Message: in.Body.Message})
+}
+
+func (s *server) listCases(ctx context.Context, _ *struct{}) (*jsonOut[wire.CaseList], error) {
+	actor, err := actorOf(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	all, total, err := s.Security.Moderation.Queue(ctx, actor)
+
+	return caseList(all, total), err
+}
+
+func (s *server) listCasesOfServer(ctx context.Context, in *ServerRef) (*jsonOut[wire.CaseList], error) {
+	actor, err := actorOf(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	srv, err := s.Registry.Server(ctx, in.ID)
+	if err != nil {
+		return nil, err
+	}
+
+	all, err := s.Security.Moderation.History(ctx, actor, srv.ID)
+
+	return caseList(all, len(all)), err
+}
+
+// CaseRef is a case in a path.
+type CaseRef struct {
+	Case string `path:"case" doc:"ID of the case." example:"0193a6f2-7c1e-7b3a-9d4e-5f6a7b8c9d0e" maxLength:"100"`
+}
+
+func (s *server) getCase(ctx context.Context, in *CaseRef) (*jsonOut[wire.Case], error) {
+	return withCase(ctx, func(actor core.Actor) (*moderation.Case, error) {
+		return s.Security.Moderation.Case(ctx, actor, in.Case)
+	})
+}
+
+type decisionIn struct {
+	CaseRef
+	Body wire.Decision
+}
+
+func (s *server) decideCase(ctx context.Context, in *decisionIn) (*jsonOut[wire.Case], error) {
+	return withCase(ctx, func(actor core.Actor) (*moderation.Case, error) {
+		return s.Security.Moderation.Decide(ctx, actor, in.Case, moderation.Action(in.Body.Action), in.Body.Reason)
+	})
+}
+
+type appealIn struct {
+	CaseRef
+	Body wire.Appeal
+}
+
+func (s *server) appealCase(ctx context.Context, in *appealIn) (*jsonOut[wire.Case], error) {
+	return withCase(ctx, func(actor core.Actor) (*moderation.Case, error) {
+		return s.Security.Moderation.Appeal(ctx, actor, in.Case, in.Body.Message)
+	})
+}
+
+func withCase(ctx context.Context, fn func(core.Actor) (*moderation.Case, error)) (*jsonOut[wire.Case], error) {
+	actor, err := actorOf(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	c, err := fn(actor)
+	if err != nil {
+		return nil, err
+	}
+
+	return &jsonOut[wire.Case]{Body: newCase(c)}, nil
+}
+
+func caseList(all []*moderation.Case, total int) *jsonOut[wire.CaseList] {
+	out := wire.CaseList{Cases: []wire.Case{}, Total: total}
+	for _, c := range all {
+		out.Cases = append(out.Cases, newCase(c))
+	}
+
+	return &jsonOut[wire.CaseList]{Body: out}
+}
+
+func newCase(c *moderation.Case) wire.Case {
+	out := wire.Case{ID: c.ID, Name: c.Name.String(), Version: c.Version, Status: string(c.Status), Since: c.Since.UTC(), Trouble: c.Trouble,
+		Evidence: append([]findings.Finding{}, c.Evidence...), Reports: []wire.CaseReport{}, Steps: []wire.CaseStep{}, Appealable: c.Appealable()}
+
+	for _, r := range c.Reports {
+		out.Reports = append(out.Reports, wire.CaseReport(r))
+	}
+
+	for _, step := range c.Steps {
+		out.Steps = append(out.Steps, wire.CaseStep{At: step.At.UTC(), Action: cmp.Or(string(step.Action), "appeal"), Reason: step.Reason, By: step.By})
+	}
+
+	return out
+}

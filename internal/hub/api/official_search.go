@@ -1,0 +1,141 @@
+package api
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/google/uuid"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/search"
+)
+
+// A search in the official list returns name matches first, as the official registry does. After them come the servers
+// that the hub's own search finds, because galleries send what users type, and no name contains "google maps".
+//
+// The ranking of a search changes when servers are published. So the cursor contains the servers that are left, and
+// pages have no gaps or duplicates.
+
+const (
+	maxSearched = 100 // search results that are read; many of them match by name
+	maxFound    = 60  // servers that follow the name matches, whose IDs fit into a cursor
+)
+
+// findsMore reports whether search results follow the name matches. Requests for changes or for one version number come
+// from programs that need exact matches.
+func findsMore(q core.CatalogQuery) bool {
+	return q.Search != "" && q.UpdatedSince.IsZero() && (q.Version == "" || q.Version == "latest")
+}
+
+// beforeAllNames is the position in a cursor from which the list starts again.
+const beforeAllNames = "!"
+
+// namedFirst returns a page of the list. If the search is the full name of a server that would not come first, pinned is true on
+// the first page, which starts with its latest version, and that row is left out later.
+func (s *server) namedFirst(ctx context.Context, q core.CatalogQuery) (rows []core.CatalogRow, pinned bool, err error) {
+	var named *core.Server
+
+	if findsMore(q) {
+		if named, err = s.Search.Named(ctx, q.Search); err != nil {
+			return nil, false, err
+		}
+	}
+
+	if named == nil {
+		rows, err = s.Registry.Page(ctx, q)
+		return rows, false, err
+	}
+
+	first, err := s.Registry.Page(ctx, core.CatalogQuery{Limit: 1, Search: q.Search, Version: q.Version, IncludeDeleted: q.IncludeDeleted})
+	if err != nil {
+		return nil, false, err
+	}
+
+	q.Limit++ // for the row that is left out
+	if rows, err = s.Registry.Page(ctx, q); err != nil || len(first) > 0 && first[0].Name == named.Name {
+		return rows, false, err
+	}
+
+	rows = slices.DeleteFunc(rows, func(row core.CatalogRow) bool { return row.Name == named.Name && row.Version == named.Latest.Version })
+	if q.AfterName != "" {
+		return rows, false, nil
+	}
+
+	latest, err := s.Registry.LatestOf(ctx, []string{named.ID})
+
+	return append(latest, rows...), len(latest) > 0, err
+}
+
+// find returns the IDs of the servers that match a text, but not by name, best first. If that fails, the name matches
+// have to do. complete reports whether the search engines worked.
+func (s *server) find(ctx context.Context, text string) (ids []string, complete bool) {
+	page, err := s.Search.Find(ctx, search.Query{Text: text, Limit: maxSearched, Unexplained: true, Unmerged: true})
+	if err != nil {
+		if ctx.Err() == nil {
+			s.Log.WarnContext(ctx, "search failed; only names were searched", "error", err)
+		}
+
+		return nil, false
+	}
+
+	named, err := s.Search.Named(ctx, text) // it came first
+	if err != nil {
+		return nil, false
+	}
+
+	text = strings.ToLower(text)
+	for _, r := range page.Results {
+		if len(ids) < maxFound && (named == nil || named.ID != r.Server.ID) && !strings.Contains(strings.ToLower(string(r.Server.Name)), text) {
+			ids = append(ids, r.Server.ID)
+		}
+	}
+
+	return ids, page.Notice == ""
+}
+
+// foundPage appends the latest versions of servers to rows until the page is full.
+func (s *server) foundPage(ctx context.Context, rows []core.CatalogRow, ids []string, limit int) (*rawOut, error) {
+	for len(rows) < limit && len(ids) > 0 { // some may have been withdrawn
+		n := min(limit-len(rows), len(ids))
+
+		more, err := s.Registry.LatestOf(ctx, ids[:n])
+		if err != nil {
+			return nil, err
+		}
+
+		rows, ids = append(rows, more...), ids[n:]
+	}
+
+	return newRaw(rows, catalogCursor{Found: packIDs(ids)}), nil
+}
+
+// sizeOfID is the length of a UUID in bytes. Its text is more than twice as long.
+const sizeOfID = len(uuid.UUID{})
+
+// packIDs joins the IDs of servers for a cursor.
+func packIDs(ids []string) []byte {
+	out := make([]byte, 0, len(ids)*sizeOfID)
+
+	for _, id := range ids {
+		if u, err := uuid.Parse(id); err == nil { // all IDs of servers are UUIDs
+			out = append(out, u[:]...)
+		}
+	}
+
+	return out
+}
+
+// unpackIDs is the inverse of packIDs. It fails with Malformed for an incomplete ID.
+func unpackIDs(b []byte) ([]string, error) {
+	if len(b)%sizeOfID != 0 {
+		return nil, badCursor()
+	}
+
+	var out []string
+	for part := range slices.Chunk(b, sizeOfID) {
+		out = append(out, uuid.UUID(part).String())
+	}
+
+	return out, nil
+}

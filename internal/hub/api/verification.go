@@ -1,0 +1,89 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/auth/federation"
+)
+
+func (s *server) verificationRoutes(api huma.API) {
+	op := rightsOperation
+
+	register(s, api, secured(op("listNamespaces", "GET /api/v1/namespaces", "List your namespaces",
+		"Returns the namespaces in which you have a role.")), s.listNamespaces)
+	register(s, api, secured(op("getNamespaceChallenge", "GET /api/v1/namespaces/{namespace}/verification", "Get the record that verifies a namespace",
+		"Publish it in DNS or on the website, then verify the namespace.")), s.getChallenge)
+	register(s, api, secured(op("verifyNamespace", "POST /api/v1/namespaces/{namespace}/verification", "Verify a namespace",
+		"Checks the proof, and assigns a free reverse-DNS namespace to you or to your organization.", http.StatusConflict)), s.verifyNamespace)
+}
+
+func (s *server) listNamespaces(ctx context.Context, _ *struct{}) (*jsonOut[wire.OwnedNamespaceList], error) {
+	actor, err := actorOf(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	all, err := s.Trusted.Namespaces(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
+
+	list := make([]wire.OwnedNamespace, len(all))
+	for i, n := range all {
+		list[i] = ownedNamespace(n)
+	}
+
+	return &jsonOut[wire.OwnedNamespaceList]{Body: wire.OwnedNamespaceList{Namespaces: list}}, nil
+}
+
+func ownedNamespace(n federation.Namespace) wire.OwnedNamespace {
+	out := wire.OwnedNamespace{Name: n.Name, Owner: n.Owner}
+	if n.Proof != nil {
+		out.VerifiedBy, out.GitHubID = string(n.Proof.Method), n.Proof.GitHubID
+	}
+
+	return out
+}
+
+type challengeIn struct {
+	PublishingRef
+	Owner string `query:"owner" maxLength:"40" doc:"An organization that you own. Default: you." example:"acme"`
+}
+
+func (s *server) getChallenge(ctx context.Context, in *challengeIn) (*jsonOut[wire.NamespaceChallenge], error) {
+	actor, err := actorOf(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	c, err := s.Trusted.ChallengeFor(ctx, actor, federation.Claim{Namespace: in.Namespace, Owner: in.Owner})
+	if err != nil {
+		return nil, err
+	}
+
+	return &jsonOut[wire.NamespaceChallenge]{Body: wire.NamespaceChallenge(*c)}, nil
+}
+
+type verifyNamespaceIn struct {
+	PublishingRef
+	Body wire.NamespaceClaim
+}
+
+func (s *server) verifyNamespace(ctx context.Context, in *verifyNamespaceIn) (*jsonOut[wire.OwnedNamespace], error) {
+	actor, err := actorOf(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	b := in.Body
+
+	n, err := s.Trusted.Verify(ctx, actor, federation.Claim{Namespace: in.Namespace, Owner: b.Owner, Method: federation.Method(b.Method), GitHubToken: b.GitHubToken})
+	if err != nil {
+		return nil, err
+	}
+
+	return &jsonOut[wire.OwnedNamespace]{Body: ownedNamespace(*n)}, nil
+}

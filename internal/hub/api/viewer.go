@@ -1,0 +1,69 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"strings"
+
+	"github.com/gin-gonic/gin"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+)
+
+// withViewer lets each request see only public servers until it is known who asks. Below the registry URL of an organization, it
+// serves the reads of the official API with the servers of that organization.
+func (s *server) withViewer(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		rest, ok := strings.CutPrefix(r.URL.Path, registry.RegistryURLPrefix)
+		if !ok || s.HealthOnly {
+			next.ServeHTTP(w, r.WithContext(core.SeeingPublic(r.Context())))
+			return
+		}
+
+		secret, path, _ := strings.Cut(rest, "/")
+
+		viewer, listing, err := s.Registry.ViewerOfURL(r.Context(), secret)
+		if reads := r.Method == http.MethodGet || r.Method == http.MethodHead || r.Method == http.MethodOptions; err == nil &&
+			(!reads || !strings.HasPrefix(path, "v0.1/servers") && !strings.HasPrefix(path, "v0/servers")) {
+			err = core.Errorf(core.NotFound, "a registry URL only serves GET /v0.1/servers and the paths below it")
+		}
+
+		ctx := context.WithValue(core.WithViewer(r.Context(), viewer), registryURLKey{}, registryURL{listing, err})
+		r = r.Clone(ctx)
+		r.Header.Del("Authorization") // meant for another registry
+
+		if err != nil { // so that no log has the secret
+			r.URL.Path, r.URL.RawPath = registry.RegistryURLPrefix+"-", ""
+			next.ServeHTTP(w, r)
+
+			return
+		}
+
+		http.StripPrefix(registry.RegistryURLPrefix+secret, next).ServeHTTP(w, r)
+	})
+}
+
+type registryURLKey struct{}
+
+// registryURL is what is known of the registry URL of a request.
+type registryURL struct {
+	listing bool
+	err     error
+}
+
+// mayList reports whether a request may list servers.
+func mayList(ctx context.Context) bool {
+	u, ok := ctx.Value(registryURLKey{}).(registryURL)
+	return !ok || u.listing
+}
+
+// view lets a request see what its actor can, and refuses unknown registry URLs.
+func (s *server) view(c *gin.Context) {
+	ctx := c.Request.Context()
+
+	if u, ok := ctx.Value(registryURLKey{}).(registryURL); ok && u.err != nil {
+		s.problem(c, u.err)
+	} else if actor, ok := ctx.Value(keyActor).(core.Actor); ok {
+		c.Request = c.Request.WithContext(core.WithViewer(ctx, actor.Viewer()))
+	}
+}

@@ -1,0 +1,116 @@
+package federation
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+)
+
+// jobPrefix stands before the ID of a publisher in the ID of its jobs.
+const jobPrefix = core.GuestPrefix + "job:"
+
+// inForce fails with Forbidden unless a publisher could be added again by the person who added it.
+func (s *Service) inForce(ctx context.Context, row *core.Row[Publisher]) (err error) {
+	p := &row.Value
+	ended := func(why any) error {
+		return core.Errorf(core.Forbidden, "the trusted publisher that %s added no longer works: %v", p.AddedBy, why).
+			WithHint("an owner can add it again at %s/account/publishing", s.BaseURL)
+	}
+
+	if ok, err := s.active(ctx, row.Owner, p.Server.Scope()); err != nil {
+		return err
+	} else if !ok {
+		return ended("its server has another owner, or the owner is disabled or banned")
+	}
+
+	if issuer, err := s.issuer(ctx, p.Server.Scope(), p.Issuer.URL); err != nil {
+		return err
+	} else if issuer == nil {
+		return ended("its issuer was removed")
+	}
+
+	by := p.AddedByID
+	if by == "" {
+		if by, err = s.Registry.FormerActor(ctx, p.AddedBy, p.AddedAt); err != nil {
+			return err
+		}
+	}
+
+	if err = s.Registry.Entitled(ctx, by, core.MayManage, string(p.Server)); core.KindOf(err) == core.Forbidden {
+		return ended(err)
+	}
+
+	return err
+}
+
+// guestInForce fails with Forbidden if the publisher of a CI job, or the owner of a namespace, can no longer admit a guest.
+func (s *Service) guestInForce(ctx context.Context, id string, grants []core.Grant) error {
+	if key, isJob := strings.CutPrefix(id, jobPrefix); isJob {
+		row, err := s.publishers().Get(ctx, key)
+		if core.KindOf(err) == core.NotFound {
+			return core.Errorf(core.Forbidden, "the trusted publisher was removed")
+		}
+
+		if err == nil {
+			err = s.follow(ctx, &row.Value)
+		}
+
+		if err != nil {
+			return err
+		}
+
+		return s.inForce(ctx, row)
+	}
+
+	for _, g := range grants {
+		namespace, _, _ := strings.Cut(strings.TrimSuffix(g.Target, ".*"), "/")
+
+		owner, err := s.ownerOf(ctx, namespace)
+		if err != nil {
+			return err
+		}
+
+		if owner == "" {
+			continue
+		}
+
+		if ok, err := s.active(ctx, owner, namespace); err != nil || !ok {
+			return cmp.Or(err, error(core.Errorf(core.Forbidden, "the owner of %s is disabled or banned", Shown(namespace))))
+		}
+	}
+
+	return nil
+}
+
+// WarnOfPublishers logs the publishers that no longer work.
+func (s *Service) WarnOfPublishers(ctx context.Context, log *slog.Logger) error {
+	rows, err := s.publishers().List(ctx, "")
+	if err != nil {
+		return err
+	}
+
+	for _, row := range rows {
+		if err := s.follow(ctx, &row.Value); err != nil {
+			return err
+		}
+
+		if owner, err := s.ownerOf(ctx, row.Value.Server.Scope()); err != nil {
+			return err
+		} else if owner != row.Owner { // a transfer ended it, as it should
+			continue
+		}
+
+		switch err := s.inForce(ctx, row); {
+		case core.KindOf(err) == core.Forbidden:
+			log.WarnContext(ctx, "a trusted publisher no longer works", "server", row.Value.Server.String(), "source", row.Value.Source(), "cause", err.Error(),
+				"fix", "an owner checks what it published, and removes it or adds it again at "+s.BaseURL+"/account/publishing")
+		case err != nil:
+			return err
+		}
+	}
+
+	return nil
+}

@@ -1,0 +1,125 @@
+// Package oauth makes the hub an OAuth 2.1 authorization server. What a user grants to an application is a session of
+// internal/hub/auth with narrow scopes, so it is refreshed, checked, and ended like any other.
+package oauth
+
+import (
+	"context"
+	"crypto/sha256"
+	"crypto/subtle"
+	"encoding/base64"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/auth"
+)
+
+// Events.
+const (
+	ActionRegistered = "application.registered"
+	ActionAuthorized = "application.authorized"
+	ActionDenied     = "application.denied"
+	ActionRevoked    = "application.revoked"
+)
+
+// Store is the part of the store that this package uses.
+type Store interface {
+	core.Accounts
+	core.Tokens
+	core.Sessions
+	core.Records
+}
+
+// Config configures the server.
+type Config struct {
+	Store   Store
+	Auth    *auth.Service
+	Limiter core.Limiter
+	HTTP    *http.Client // fetches client ID metadata documents, whose URLs anyone can choose
+	BaseURL string       // the issuer, without a trailing slash
+	Now     func() time.Time
+}
+
+// Service is the authorization server.
+type Service struct {
+	Config
+	clients core.Table[Client]
+	codes   core.Table[code]
+	devices core.Table[device]
+}
+
+// New returns a Service.
+func New(c Config) *Service {
+	documents := *c.HTTP
+	documents.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse } // the URL is the identity
+	c.HTTP = &documents
+
+	return &Service{
+		Config:  c,
+		clients: core.Table[Client]{Store: c.Store, Kind: "oauth-client"},
+		codes:   core.Table[code]{Store: c.Store, Kind: "oauth-code"},
+		devices: core.Table[device]{Store: c.Store, Kind: "oauth-device"},
+	}
+}
+
+// Code is an error code of OAuth. It is the cause of a core.Error.
+type Code string
+
+// Error returns the code.
+func (c Code) Error() string { return string(c) }
+
+// Error codes of RFC 6749, 7591, 8628, and 8707.
+const (
+	InvalidRequest      Code = "invalid_request"
+	InvalidClient       Code = "invalid_client"
+	InvalidGrant        Code = "invalid_grant"
+	InvalidScope        Code = "invalid_scope"
+	InvalidTarget       Code = "invalid_target"
+	InvalidRedirect     Code = "invalid_redirect_uri"
+	InvalidMetadata     Code = "invalid_client_metadata"
+	UnauthorizedClient  Code = "unauthorized_client"
+	UnsupportedGrant    Code = "unsupported_grant_type"
+	UnsupportedResponse Code = "unsupported_response_type"
+	AccessDenied        Code = "access_denied"
+	Pending             Code = "authorization_pending"
+	SlowDown            Code = "slow_down"
+	Expired             Code = "expired_token"
+)
+
+// CodeOf returns the code of an error, or "" if it is not about the protocol.
+func CodeOf(err error) Code {
+	c, _ := errors.AsType[Code](err)
+	return c
+}
+
+func refuse(c Code, format string, args ...any) *core.Error {
+	return core.Errorf(core.Malformed, format, args...).WithCause(c)
+}
+
+// count fails with RateLimited if a key has exceeded its rate.
+func (s *Service) count(ctx context.Context, key string, rate core.Rate, what string) error {
+	return tooMany(s.Limiter.Allow(ctx, "oauth "+key, rate), what)
+}
+
+func tooMany(a core.Allowance, what string) error {
+	if a.OK {
+		return nil
+	}
+
+	wait := a.Retry.Truncate(time.Second) + time.Second
+	err := core.Errorf(core.RateLimited, "too many %s", what).WithHint("try again in %s", wait)
+	err.RetryAfter = wait
+
+	return err
+}
+
+// hash returns the stored form of a secret, which is also the method S256 of PKCE.
+func hash(secret string) string {
+	sum := sha256.Sum256([]byte(secret))
+	return base64.RawURLEncoding.EncodeToString(sum[:])
+}
+
+func matches(hashed, secret string) bool {
+	return subtle.ConstantTimeCompare([]byte(hashed), []byte(hash(secret))) == 1
+}

@@ -1,0 +1,159 @@
+package oauth
+
+import (
+	"context"
+	"net/url"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/auth"
+)
+
+// Tokens that are bound to a client or a resource are those of the session, encrypted for it. So every other place that takes
+// tokens (the API's own refresh route, cookies, docker login) refuses them without having to know about them.
+const (
+	refreshPrefix  = "mcphor_"
+	resourcePrefix = "mcphoa_"
+)
+
+// Tokens is the response of the token endpoint.
+type Tokens struct {
+	Access    string `json:"access_token"`
+	Type      string `json:"token_type"`
+	ExpiresIn int    `json:"expires_in"`
+	Refresh   string `json:"refresh_token"`
+	Scope     string `json:"scope"`
+}
+
+// Token answers a request to the token endpoint.
+func (s *Service) Token(ctx context.Context, cred Credentials, form url.Values, requestID string) (*Tokens, error) {
+	if err := single(form); err != nil {
+		return nil, err
+	}
+
+	c, err := s.authenticate(ctx, cred)
+	if err != nil {
+		return nil, err
+	}
+
+	var session *auth.Session
+
+	ctx = context.WithoutCancel(ctx) // hanging up must not leave a code half used
+
+	switch grant := form.Get("grant_type"); grant {
+	case grantCode:
+		session, err = s.redeemCode(ctx, c, form, requestID)
+	case grantDevice:
+		session, err = s.redeemDevice(ctx, c, form, requestID)
+	case grantRefresh:
+		session, err = s.refresh(ctx, c, form, requestID)
+	default:
+		err = refuse(UnsupportedGrant, "grant_type %.50q is not supported: use %s", grant, strings.Join(grantTypes, ", "))
+	}
+
+	if core.KindOf(err) == core.Unauthenticated {
+		return nil, refuse(InvalidGrant, "%v", err)
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	return s.tokens(c, session), nil
+}
+
+func (s *Service) tokens(c Client, session *auth.Session) *Tokens {
+	t := &Tokens{Access: session.Access, Type: "Bearer", ExpiresIn: int(session.Expires.Sub(s.Now()).Seconds()), Refresh: session.Refresh}
+
+	for _, scope := range core.Scopes {
+		if (core.Actor{Scopes: session.Scopes}).Can(scope) {
+			t.Scope = strings.TrimSpace(t.Scope + " " + string(scope))
+		}
+	}
+
+	if !c.BuiltIn() {
+		t.Refresh = refreshPrefix + s.Auth.Encrypt(refreshPrefix+c.ID, t.Refresh)
+	}
+
+	if resource := session.Login.Resource; resource != "" {
+		t.Access = resourcePrefix + s.Auth.Encrypt(resourcePrefix+resource, t.Access)
+	}
+
+	return t
+}
+
+// unwrap returns the session's token if a token was encrypted for an owner, and otherwise the token as it is.
+func (s *Service) unwrap(prefix, owner, token string) (string, bool) {
+	if encrypted, found := strings.CutPrefix(token, prefix); found {
+		if inner, ok := s.Auth.Decrypt(prefix+owner, encrypted); ok {
+			return inner, true
+		}
+	}
+
+	return token, false
+}
+
+// refreshTokenOf returns the session's refresh token, and whether it is one of the client.
+func (s *Service) refreshTokenOf(c Client, token string) (string, bool) {
+	if c.BuiltIn() {
+		return token, true
+	}
+
+	return s.unwrap(refreshPrefix, c.ID, token)
+}
+
+func (s *Service) refresh(ctx context.Context, c Client, form url.Values, requestID string) (*auth.Session, error) {
+	token, ok := s.refreshTokenOf(c, form.Get("refresh_token"))
+	if !ok {
+		return nil, refuse(InvalidGrant, "the refresh token is invalid, or belongs to another application")
+	}
+
+	if _, err := s.resource(form); err != nil {
+		return nil, err
+	}
+
+	session, err := s.Auth.Refresh(ctx, token, requestID)
+	if err != nil {
+		return nil, err
+	}
+
+	_ = s.keep(ctx, c) // the old token is spent, so the client must get the new one; the next refresh tries again
+
+	return session, nil
+}
+
+// MCPActor is auth.Service.Actor for requests to the hub's MCP server. It also accepts tokens that are only valid there.
+func (s *Service) MCPActor(ctx context.Context, header, requestID string) (core.Actor, error) {
+	scheme, token, _ := strings.Cut(header, " ")
+	token, _ = s.unwrap(resourcePrefix, s.MCP(), strings.TrimSpace(token))
+
+	return s.Auth.Actor(ctx, scheme+" "+token, requestID)
+}
+
+// Revoke ends the session of a client's access or refresh token (RFC 7009). Other tokens are ignored.
+func (s *Service) Revoke(ctx context.Context, cred Credentials, form url.Values, requestID string) error {
+	c, err := s.authenticate(ctx, cred)
+	if err != nil {
+		return err
+	}
+
+	token := form.Get("token")
+	if token == "" {
+		return refuse(InvalidRequest, "the parameter token is missing")
+	}
+
+	actor, err := s.MCPActor(ctx, "Bearer "+token, requestID)
+
+	switch {
+	case err == nil && actor.SessionID != "" && (actor.Login.Application == c.ID || c.BuiltIn() && actor.InPerson()):
+		return s.end(ctx, actor, actor.SessionID, "revoked by the application")
+	case core.KindOf(err) != core.Unauthenticated:
+		return err
+	}
+
+	if refresh, ok := s.refreshTokenOf(c, token); ok {
+		return s.Auth.Logout(ctx, refresh, requestID)
+	}
+
+	return nil
+}

@@ -1,0 +1,161 @@
+package sso
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/mail"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/auth"
+)
+
+// signIn returns the account of a provider's user, which it creates if that is allowed.
+func (s *Service) signIn(ctx context.Context, p *Provider, user *profile, requestID string) (*core.Account, error) {
+	row, err := s.identities.Get(ctx, p.key(user))
+	if core.KindOf(err) == core.NotFound {
+		row, err = s.firstSignIn(ctx, p, user, requestID)
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	acc, err := s.Store.Account(ctx, row.Owner)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := s.readmit(ctx, p, acc, requestID); err != nil {
+		return nil, err
+	}
+
+	if err := s.adoptEmail(ctx, acc, user, requestID); err != nil {
+		return nil, err
+	}
+
+	return acc, s.applyGroups(ctx, p, row, acc, user, requestID)
+}
+
+func (s *Service) firstSignIn(ctx context.Context, p *Provider, user *profile, requestID string) (*core.Row[Identity], error) {
+	if user.Unsure != nil {
+		return nil, core.Errorf(core.Unavailable, "cannot ask %s whether your email address is verified", p.Name).
+			WithHint("try again, or tell an administrator of this hub").WithCause(user.Unsure)
+	}
+
+	acc, err := s.sameEmail(ctx, p, user)
+	if err != nil {
+		return nil, err
+	}
+
+	if acc != nil {
+		return s.link(ctx, core.Actor{AccountID: acc.ID, Name: acc.Name, RequestID: requestID}, p, user)
+	}
+
+	if !p.company {
+		if user.Email == "" {
+			return nil, core.Errorf(core.Forbidden, "your account at %s has no verified email address", p.Name).
+				WithHint("verify it there and try again, or tell an administrator of this hub").
+				WithCause(errors.New("no verified address; Entra ID must send the optional claims email and xms_edov, or the provider needs the option emails-verified"))
+		}
+
+		if err := s.Auth.MaySignUp(ctx, user.Email); err != nil {
+			return nil, err
+		}
+	}
+
+	name, _, _ := strings.Cut(cmp.Or(user.Username, user.Email, "user"), "@")
+
+	if acc, err = s.Auth.CreateExternal(ctx, name, user.Email, requestID); err != nil {
+		return nil, err
+	}
+
+	return s.saveIdentity(ctx, core.Actor{AccountID: acc.ID, Name: acc.Name, RequestID: requestID}, p, user, true)
+}
+
+// sameEmail returns the account with the user's address, or nil. A match is only enough if the operator trusts the provider, and
+// both sides have verified the address: otherwise, either side could claim the other's account.
+func (s *Service) sameEmail(ctx context.Context, p *Provider, user *profile) (*core.Account, error) {
+	if !strings.Contains(user.Email, "@") { // the store would also find names and IDs
+		return nil, nil
+	}
+
+	acc, err := s.Store.Account(ctx, user.Email)
+	if core.KindOf(err) == core.NotFound {
+		return nil, nil
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	verified, err := s.Auth.EmailVerified(ctx, acc)
+	if err != nil {
+		return nil, err
+	}
+
+	// ToLower turns some other letters into those of ASCII, such as the Kelvin sign.
+	same := len(user.Email) == len(acc.Email) && strings.EqualFold(user.Email, acc.Email)
+	if !p.trustEmail || !verified || !same || acc.Disabled || acc.Role == core.RoleOrganization {
+		return nil, core.Errorf(core.Exists, "an account with the email address %s already exists", user.Email).
+			WithHint("sign in to that account, and link %s under Connections", p.Name)
+	}
+
+	return acc, nil
+}
+
+// adoptEmail gives the user's verified address to an account that was created without one, and so cannot publish.
+func (s *Service) adoptEmail(ctx context.Context, acc *core.Account, user *profile, requestID string) error {
+	if a, err := mail.ParseAddress(user.Email); acc.Email != "" || err != nil || a.Address != user.Email {
+		return nil
+	}
+
+	changed := *acc
+	changed.Email = strings.ToLower(user.Email)
+	ev := core.System(requestID).Event(auth.ActionEmailChanged, acc.ID, acc.Name)
+	ev.After = core.JSON(map[string]string{"email": changed.Email})
+
+	err := s.Store.UpdateAccount(ctx, &changed, ev)
+	if core.KindOf(err) == core.Exists {
+		s.Log.WarnContext(ctx, "an account has no email address, because another account has that of its user", "account", acc.Name, "email", changed.Email,
+			"fix", "if both are the same person, they can link the provider to the other account under Connections")
+
+		return nil
+	}
+
+	if err == nil {
+		*acc = changed
+	}
+
+	return err
+}
+
+// confirm records in the actor's session that they have just signed in again.
+func (s *Service) confirm(ctx context.Context, actor core.Actor, p *Provider, user *profile, proof core.Login) error {
+	row, err := s.identities.Get(ctx, p.key(user))
+	if core.KindOf(err) == core.NotFound || err == nil && (row.Owner != actor.AccountID || !actor.InPerson()) {
+		return core.Errorf(core.Forbidden, "this account at %s is not linked to %s", p.Name, actor.Name).WithHint("sign in there with the linked account")
+	}
+
+	if err != nil {
+		return err
+	}
+
+	if _, err := s.signIn(ctx, p, user, actor.RequestID); err != nil { // applies the groups
+		return err
+	}
+
+	// The factor is replaced, too. Otherwise a weak proof would renew a strong one.
+	l := actor.Login
+	l.At, l.Factor, l.Recovery = proof.At, proof.Factor, false
+
+	ev := actor.Event(auth.ActionSessionConfirmed, actor.AccountID, actor.Name)
+	ev.Before, ev.After = core.JSON(actor.Login), core.JSON(l)
+
+	if err := s.Store.WriteRecords(ctx, ev); err != nil {
+		return err
+	}
+
+	return s.Store.UpdateSession(ctx, actor.SessionID, l)
+}

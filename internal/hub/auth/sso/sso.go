@@ -1,0 +1,82 @@
+// Package sso signs users in with GitHub, Google, or any OpenID Connect provider. An identity is an issuer and a subject, which
+// never change; names and email addresses do.
+package sso
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/auth"
+	"golang.org/x/oauth2"
+)
+
+// Store is the part of the store that this package uses.
+type Store interface {
+	core.Accounts
+	core.Sessions
+	core.Tokens
+	core.Records
+	core.Members
+	core.Succession
+}
+
+// Config configures signing in.
+type Config struct {
+	Providers []*Provider
+	Store     Store
+	Auth      *auth.Service
+	HTTP      *http.Client // for providers, which the operator chose
+	BaseURL   string
+	Now       func() time.Time
+	Log       *slog.Logger // nil for none
+
+	// Affiliate makes the memberships that a source gave an account equal to want.
+	Affiliate func(ctx context.Context, accountID, source string, want []core.Affiliation) error
+}
+
+// Service signs users in.
+type Service struct {
+	Config
+	identities core.Table[Identity]
+}
+
+// New returns a Service. It does not connect to providers, so the hub starts while one is down.
+func New(c Config) *Service {
+	if c.Log == nil {
+		c.Log = slog.New(slog.DiscardHandler)
+	}
+
+	return &Service{Config: c, identities: core.Table[Identity]{Store: c.Store, Kind: "identity"}}
+}
+
+// profile is what a provider says about a user.
+type profile struct {
+	Subject  string
+	Username string
+	Email    string // only if the provider verified it
+	Groups   []string
+	Factor   core.Factor
+	At       time.Time // when the user signed in there; zero if unknown
+
+	Gap    *gap  // why Groups may be incomplete; nil if they are all
+	Unsure error // why it is unknown whether the address is verified
+}
+
+// protocol is the way to talk to a type of provider.
+type protocol interface {
+	endpoint(ctx context.Context) (oauth2.Endpoint, error)
+	profile(ctx context.Context, token *oauth2.Token, nonce string, now func() time.Time) (*profile, error)
+}
+
+func (s *Service) provider(id string) (*Provider, error) {
+	for _, p := range s.Providers {
+		if p.ID == id {
+			return p, nil
+		}
+	}
+
+	return nil, core.Errorf(core.NotFound, "this hub has no sign-in provider %.50q", id).WithHint("choose one on the sign-in page")
+}

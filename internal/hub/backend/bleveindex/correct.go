@@ -1,0 +1,113 @@
+package bleveindex
+
+import (
+	"context"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/blevesearch/bleve/v2/index/scorch"
+
+	"github.com/mcphub/mcphub/internal/hub/search/analysis"
+)
+
+const (
+	maxCorrect = 24   // words that are corrected
+	maxSimilar = 2000 // similar words that are compared
+)
+
+// Correct implements core.Index.
+func (x *Index) Correct(ctx context.Context, list []string) (map[string]string, error) {
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+
+	r, err := x.snapshot()
+	if err != nil {
+		return nil, failed("read", err)
+	}
+	defer r.Close()
+
+	out, state := map[string]string{}, stateOf(r.Segments())
+
+	for _, w := range list[:min(len(list), maxCorrect)] {
+		lower := strings.ToLower(w)
+
+		correction, known := x.phraseCache.corrections.get(state, lower)
+		if !known {
+			if correction, err = correct(ctx, r, lower); err != nil {
+				return nil, failed("read", err)
+			}
+
+			x.phraseCache.corrections.set(state, lower, correction)
+		}
+
+		if correction != "" {
+			out[w] = correction
+		}
+	}
+
+	return out, nil
+}
+
+// correct returns the known word that is most similar to w, or "" if w is known itself. Of equally similar words, it
+// returns the most frequent one.
+func correct(ctx context.Context, r *scorch.IndexSnapshot, w string) (string, error) {
+	if n := utf8.RuneCountInString(w); n < analysis.MinCorrect || n > analysis.MaxCorrect {
+		return "", nil
+	}
+
+	if n, err := wordFreq(ctx, r, w); err != nil || n > 0 {
+		return "", err
+	}
+
+	_, size := utf8.DecodeRuneInString(w)
+
+	dict, err := r.FieldDictFuzzy(analysis.Spell, w, 2, w[:size])
+	if err != nil {
+		return "", err
+	}
+	defer dict.Close()
+
+	best, bestCost, bestCount := "", 2*analysis.MaxEdits(w)+1, uint64(0)
+
+	for range maxSimilar {
+		e, err := dict.Next()
+		if err != nil {
+			return "", err
+		}
+
+		if e == nil {
+			break
+		}
+
+		cost := analysis.TypoCost(w, e.Term)
+		if cost > bestCost {
+			continue
+		}
+
+		n, err := wordFreq(ctx, r, e.Term)
+		if err != nil {
+			return "", err
+		}
+
+		if cost < bestCost || n > bestCount {
+			best, bestCost, bestCount = e.Term, cost, n
+		}
+	}
+
+	if bestCost > 2*analysis.MaxEdits(w) {
+		return "", nil
+	}
+
+	return best, nil
+}
+
+// wordFreq returns how many documents contain a word as it is written.
+func wordFreq(ctx context.Context, r *scorch.IndexSnapshot, w string) (uint64, error) {
+	t, err := r.TermFieldReader(ctx, []byte(w), analysis.Spell, false, false, false)
+	if err != nil {
+		return 0, err
+	}
+	defer t.Close()
+
+	return t.Count(), nil
+}

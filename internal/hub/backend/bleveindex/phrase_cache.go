@@ -1,0 +1,132 @@
+package bleveindex
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/hub/search/analysis"
+)
+
+// phraseCache caches what words and phrases match until the index changes, since people search for the same words in
+// ever new sentences.
+type phraseCache struct {
+	matches     cache[[]match]
+	docFreqs    cache[uint64] // approximate number of documents per phrase
+	corrections cache[string] // corrected words; "" for those that are correct
+}
+
+const (
+	minCachedMatches    = 2 << 20 // matches that are cached at least, 8 bytes each
+	cachedMatchesPerDoc = 24      // additional matches for each document
+	maxCachedWords      = 1 << 20 // entries in docFreqs and in corrections
+)
+
+func newPhraseCache(documents uint64) *phraseCache {
+	return &phraseCache{
+		newCache(minCachedMatches+cachedMatchesPerDoc*documents, func(list []match) int { return len(list) }),
+		newCache(maxCachedWords, func(uint64) int { return 1 }),
+		newCache(maxCachedWords, func(string) int { return 1 }),
+	}
+}
+
+// find returns the matches of each phrase. Callers must not change the lists.
+func (c *phraseCache) find(r *reader, phrases []analysis.Query) ([][]match, error) {
+	lists := make([][]match, len(phrases))
+	for i, q := range phrases {
+		key, known := string(appendKey(nil, q)), false
+		if lists[i], known = c.matches.get(r.state, key); known {
+			continue
+		}
+
+		before := r.position()
+
+		list, err := r.find(q, nil)
+		if err != nil {
+			return nil, err
+		}
+
+		lists[i] = slices.Clone(list) // the buffer of the reader is reused
+
+		r.release(before, nil)
+		c.matches.set(r.state, key, lists[i])
+	}
+
+	return lists, nil
+}
+
+// addScores adds the scores of phrases to those documents of list that match them.
+func (c *phraseCache) addScores(r *reader, list []match, phrases []analysis.Query) error {
+	if len(phrases) == 0 || len(list) == 0 {
+		return nil
+	}
+
+	lists, err := c.find(r, phrases)
+	if err != nil {
+		return err
+	}
+
+	for i, all := range lists {
+		lists[i] = intersect(r.newList(min(len(list), len(all))), all, list)
+	}
+
+	sums := r.union(lists, len(lists), 1)
+	for i := 0; len(sums) > 0; i++ {
+		if list[i].doc == sums[0].doc {
+			list[i].score, sums = list[i].score+sums[0].score, sums[1:]
+		}
+	}
+
+	return nil
+}
+
+// docFreq returns approximately how many documents match a phrase.
+func (c *phraseCache) docFreq(r *reader, q analysis.Query) (uint64, error) {
+	key := string(appendKey(nil, q))
+	if n, ok := c.docFreqs.get(r.state, key); ok {
+		return n, nil
+	}
+
+	n, err := r.docFreq(q)
+	if err == nil {
+		c.docFreqs.set(r.state, key, n)
+	}
+
+	return n, err
+}
+
+// intersect appends the matches of list whose documents are in only. It skips ahead exponentially, since list may be
+// much longer.
+func intersect(out, list, only []match) []match {
+	for _, o := range only {
+		step := 1
+		for step < len(list) && list[step].doc < o.doc {
+			step *= 2
+		}
+
+		i, ok := slices.BinarySearchFunc(list[:min(step+1, len(list))], o.doc, compareDoc)
+		if list = list[i:]; ok {
+			out = append(out, list[0])
+		}
+	}
+
+	return out
+}
+
+// appendKey appends the cache key of a query.
+func appendKey(b []byte, q analysis.Query) []byte {
+	if q.Field != "" {
+		b = append(append(append(append(b, q.Field...), 0), strings.ReplaceAll(q.Value, "\x00", " ")...), 0)
+		return strconv.AppendFloat(b, q.Boost, 'g', -1, 64)
+	}
+
+	b = strconv.AppendInt(append(b, '('), int64(q.Min), 10)
+	for _, list := range [][]analysis.Query{q.All, q.Any} {
+		b = append(b, '|')
+		for _, each := range list {
+			b = append(appendKey(b, each), ',')
+		}
+	}
+
+	return append(b, ')')
+}

@@ -1,0 +1,147 @@
+package localvec
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/search/vec"
+)
+
+// probeFactor times the square root of the number of vectors is how many are compared with a query: those in the
+// nearest clusters. This finds about 95 % of the 60 nearest servers of 27,000, and 97 % of a million.
+const probeFactor = 20
+
+func (s *set) nearest(q core.VectorQuery) []core.Hit {
+	query, scale := vec.Quantize(q.Vector)
+	if scale == 0 {
+		return nil // a zero vector is similar to nothing
+	}
+
+	allowed := s.filter(q.Filter)
+	top := topServers{k: q.Limit, minSimilarity: float32(math.Inf(-1))}
+
+	left := max(minGroupedParts, int(probeFactor*math.Sqrt(float64(len(s.places)))))
+	for _, i := range s.nearestGroups(query, scale) {
+		if left -= s.groups[i].search(query, allowed, &top); left <= 0 {
+			break
+		}
+	}
+
+	hits := make([]core.Hit, len(top.list))
+	for i, it := range top.list {
+		hits[i] = core.Hit{ID: s.ids[it.n], Score: float64(it.near * scale)}
+	}
+
+	slices.SortFunc(hits, func(a, b core.Hit) int { return cmp.Or(cmp.Compare(b.Score, a.Score), strings.Compare(a.ID, b.ID)) })
+
+	return hits
+}
+
+// nearestGroups returns the clusters, the one nearest to a query first.
+func (s *set) nearestGroups(question []int8, scale float32) []int {
+	out := make([]int, len(s.groups))
+	if len(out) == 1 {
+		return out
+	}
+
+	keys := make([]uint64, len(out)) // integers are sorted faster than with a comparison function
+	for i, near := range s.centroids.Similarities(make([]float32, 0, maxGroups), question, 0, len(out)) {
+		far := 2 - near*scale // positive floats sort like their bits
+		keys[i] = uint64(math.Float32bits(far))<<32 | uint64(i)
+	}
+
+	slices.Sort(keys)
+
+	for i, key := range keys {
+		out[i] = int(uint32(key))
+	}
+
+	return out
+}
+
+// search adds the servers of a cluster to top, only those in allowed if it is not nil, and returns how many vectors it
+// compared.
+func (g *group) search(question []int8, allowed []bool, top *topServers) int {
+	looked := 0
+
+	var picked, products [vec.BatchSize]int32
+	for from := 0; from < len(g.owner); from += vec.BatchSize {
+		owners := g.owner[from:min(from+vec.BatchSize, len(g.owner))]
+
+		places := vec.Sequence[:len(owners)]
+		if allowed != nil {
+			places = picked[:0]
+
+			for i, n := range owners {
+				if n >= 0 && allowed[n] {
+					places = append(places, int32(i))
+				}
+			}
+		}
+
+		vec.DotEach(question, g.Bytes[from*len(question):], places, products[:])
+
+		looked += len(places)
+		for i, at := range places {
+			if near := float32(products[i]) * g.Scales[from+int(at)]; near >= top.minSimilarity && owners[at] >= 0 {
+				top.add(candidate{owners[at], near})
+			}
+		}
+	}
+
+	return looked
+}
+
+// candidate is a server and its similarity to the query.
+type candidate struct {
+	n    int32
+	near float32
+}
+
+// topServers keeps the k most similar servers, each with its most similar vector. Equal ones are sorted by number.
+type topServers struct {
+	k             int
+	list          []candidate
+	minSimilarity float32 // less similar servers can be skipped
+}
+
+func (t *topServers) add(it candidate) {
+	if len(t.list) == t.k && !ranksBefore(it, t.list[t.k-1]) {
+		return
+	}
+
+	at := len(t.list) // index of the server, or a new one
+	for i := range t.list {
+		if t.list[i].n == it.n {
+			at = i
+			break
+		}
+	}
+
+	switch {
+	case at < len(t.list):
+		if t.list[at].near >= it.near {
+			return
+		}
+	case at == t.k:
+		at--
+	default:
+		t.list = append(t.list, it)
+	}
+
+	for ; at > 0 && ranksBefore(it, t.list[at-1]); at-- {
+		t.list[at] = t.list[at-1]
+	}
+
+	t.list[at] = it
+	if len(t.list) == t.k {
+		t.minSimilarity = t.list[t.k-1].near
+	}
+}
+
+func ranksBefore(a, b candidate) bool {
+	return a.near > b.near || a.near == b.near && a.n < b.n
+}

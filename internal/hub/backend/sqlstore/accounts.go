@@ -1,0 +1,165 @@
+package sqlstore
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"strings"
+
+	"github.com/uptrace/bun"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore/engine"
+)
+
+type accountRow struct {
+	bun.BaseModel `bun:"table:accounts,alias:a"`
+
+	ID           string `bun:"id,pk"`
+	Name         string `bun:"name"`
+	Email        string `bun:"email"`
+	PasswordHash string `bun:"password_hash"`
+	Role         string `bun:"role"`
+	Disabled     bool   `bun:"disabled"`
+	CreatedAt    int64  `bun:"created_at"`
+}
+
+func (r *accountRow) hub() *core.Account {
+	return &core.Account{ID: r.ID, Name: r.Name, Email: r.Email, PasswordHash: r.PasswordHash, Role: core.Role(r.Role),
+		Disabled: r.Disabled, CreatedAt: instant(r.CreatedAt)}
+}
+
+// Account implements core.Accounts. It searches IDs first, so that no one can take over another account by using its ID
+// as a name.
+func (s *Store) Account(ctx context.Context, ref string) (*core.Account, error) {
+	lower := strings.ToLower(ref)
+	for _, try := range []struct{ text, arg string }{
+		{"SELECT * FROM accounts WHERE id = ?", ref},
+		{"SELECT * FROM accounts WHERE name = ?", lower},
+		{"SELECT * FROM accounts WHERE email = ? AND email <> ''", lower},
+	} {
+		row := new(accountRow)
+		switch err := s.db.One(ctx, row, try.text, try.arg); {
+		case err == nil:
+			return row.hub(), nil
+		case !errors.Is(err, sql.ErrNoRows):
+			return nil, err
+		}
+	}
+
+	return nil, core.Errorf(core.NotFound, "account %s not found", shortQuote(ref))
+}
+
+// Accounts implements core.Accounts.
+func (s *Store) Accounts(ctx context.Context) ([]*core.Account, error) {
+	var rows []accountRow
+	if err := s.db.Read.NewSelect().Model(&rows).Order("name").Scan(ctx); err != nil {
+		return nil, s.db.Fail(err)
+	}
+
+	out := make([]*core.Account, len(rows))
+	for i := range rows {
+		out[i] = rows[i].hub()
+	}
+
+	return out, nil
+}
+
+// CreateAccount implements core.Accounts.
+func (s *Store) CreateAccount(ctx context.Context, a *core.Account, ev core.Event) error {
+	now := s.stamp(0)
+
+	row := &accountRow{ID: a.ID, Name: strings.ToLower(a.Name), Email: strings.ToLower(a.Email), PasswordHash: a.PasswordHash,
+		Role: string(a.Role), Disabled: a.Disabled, CreatedAt: micros(a.CreatedAt)}
+	if row.CreatedAt == 0 {
+		row.CreatedAt = now
+	}
+
+	err := s.db.Tx(ctx, func(tx bun.Tx) error {
+		b := engine.NewBatch(tx)
+		b.Insert(row)
+		b.Insert(&namespaceRow{Scope: row.Name, AccountID: a.ID, ClaimedBy: a.ID, CreatedAt: row.CreatedAt})
+		s.appendEvents(ctx, b, newEvent(ev, core.ActionAccountCreated, a.ID, row.Name, now))
+
+		return b.Exec(ctx)
+	})
+	if core.KindOf(err) == core.Exists {
+		return s.accountTaken(ctx, row, err)
+	}
+
+	return err
+}
+
+// accountTaken returns which field of a new or changed account is already used.
+func (s *Store) accountTaken(ctx context.Context, row *accountRow, cause error) error {
+	for _, try := range []struct{ text, arg, what string }{
+		{"SELECT 1 FROM accounts WHERE name = ? AND id <> ?", row.Name, "the account name"},
+		{"SELECT 1 FROM accounts WHERE email = ? AND email <> '' AND id <> ?", row.Email, "the email address"},
+		{"SELECT 1 FROM namespaces WHERE scope = ? AND account_id <> ?", row.Name, "the namespace"},
+	} {
+		n, err := s.db.Number(ctx, try.text, try.arg, row.ID)
+		if err != nil {
+			return err
+		}
+
+		if n == 1 {
+			return core.Errorf(core.Exists, "%s %s is taken", try.what, shortQuote(try.arg)).WithHint("choose another one").WithCause(cause)
+		}
+	}
+
+	return cause
+}
+
+// UpdateAccount implements core.Accounts.
+func (s *Store) UpdateAccount(ctx context.Context, a *core.Account, ev core.Event) error {
+	row := &accountRow{ID: a.ID, Email: strings.ToLower(a.Email), PasswordHash: a.PasswordHash, Role: string(a.Role), Disabled: a.Disabled}
+
+	err := s.db.Tx(ctx, func(tx bun.Tx) error {
+		var old string
+
+		err := tx.NewRaw("SELECT password_hash FROM accounts WHERE id = ?", a.ID).Scan(ctx, &old)
+		if err != nil && !errors.Is(err, sql.ErrNoRows) {
+			return err
+		}
+
+		res, err := tx.NewUpdate().Model(row).Column("role", "password_hash", "email", "disabled").WherePK().Exec(ctx)
+		if err != nil {
+			return err
+		}
+
+		if n, err := res.RowsAffected(); err != nil || n == 0 {
+			return core.Errorf(core.NotFound, "no account with the ID %s", shortQuote(a.ID)).WithCause(err)
+		}
+
+		b := engine.NewBatch(tx)
+		if a.Disabled {
+			b.Addf("DELETE FROM tokens WHERE account_id = ?", a.ID)
+		} else if old != a.PasswordHash { // the old password must not work any more
+			b.Addf("DELETE FROM tokens WHERE account_id = ? AND kind = ?", a.ID, string(core.TokenRefresh))
+		}
+
+		s.appendEvents(ctx, b, newEvent(ev, core.ActionAccountUpdated, a.ID, a.Name, s.stamp(0)))
+
+		return b.Exec(ctx)
+	})
+	if core.KindOf(err) == core.Exists {
+		return s.accountTaken(ctx, row, err)
+	}
+
+	return err
+}
+
+// AccountEvents implements core.Accounts.
+func (s *Store) AccountEvents(ctx context.Context, id string, limit int) ([]core.Event, error) {
+	var rows []eventRow
+	if err := s.db.Read.NewSelect().Model(&rows).Where("actor = ? OR subject = ?", id, id).Order("seq DESC").Limit(int64(limit)).Scan(ctx); err != nil {
+		return nil, s.db.Fail(err)
+	}
+
+	out := make([]core.Event, len(rows))
+	for i := range rows {
+		out[i] = rows[i].hub()
+	}
+
+	return out, nil
+}

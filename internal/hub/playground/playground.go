@@ -1,0 +1,265 @@
+// Package playground lets visitors call a server's tools on the hub. Servers published as a bundle run in a sandbox
+// that can only read their own files, without network access or other programs, and with little memory and time. Remote
+// servers are called at their public URL. Each call uses a new server process, which has no access to the hub's
+// environment, files or addresses.
+package playground
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/modelcontextprotocol/go-sdk/mcp"
+)
+
+// Limits of a call.
+const (
+	CallTime     = 20 * time.Second // from its start to the response
+	MaxArguments = 64 << 10         // maximum size of the arguments in bytes
+	maxAnswer    = 4 << 20          // maximum size of the server's output in bytes
+	waitTime     = 10 * time.Second // maximum time in the queue
+)
+
+// Config configures a Service.
+type Config struct {
+	Blobs   core.Blobs   // storage of bundles
+	HTTP    *http.Client // for remote servers; must reject private addresses
+	Dir     string       // for unpacked bundles; existing files are removed
+	Version string       // version of the hub, sent to servers
+	AtOnce  int          // maximum number of concurrent calls
+}
+
+// Service calls tools. It is safe for concurrent use.
+type Service struct {
+	Config
+	turns chan struct{}
+}
+
+// New returns a Service and removes leftovers in Config.Dir.
+func New(c Config) (*Service, error) {
+	var err error
+	if c.Dir, err = filepath.Abs(c.Dir); err != nil {
+		return nil, err
+	}
+
+	if err := os.RemoveAll(c.Dir); err != nil {
+		return nil, err
+	}
+
+	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
+		return nil, err
+	}
+
+	return &Service{Config: c, turns: make(chan struct{}, max(1, c.AtOnce))}, nil
+}
+
+// Way is how a version can be called.
+type Way struct {
+	Remote string // URL of a remote server; "" for a bundle that runs on the hub
+	spec   manifest.ServerSpec
+}
+
+// Host returns the host that receives the arguments, or "" if they stay on the hub.
+func (w Way) Host() string {
+	u, err := url.Parse(w.Remote)
+	if err != nil {
+		return w.Remote
+	}
+
+	return u.Host
+}
+
+// WayOf returns how a version can be called. It fails with Invalid and the reason.
+func WayOf(m *manifest.Manifest, v *core.Version) (Way, error) {
+	var why error
+
+	for _, local := range []bool{true, false} {
+		for _, key := range entries(m) {
+			spec := m.Servers[key].For(runtime.GOOS, runtime.GOARCH)
+			if local != (spec.Command != "" && spec.NeedsBundle() && v.Bundle != nil) {
+				continue
+			}
+
+			way, err := wayOf(m, spec, local)
+			if err == nil {
+				return way, nil
+			}
+
+			why = err
+		}
+	}
+
+	if why == nil {
+		why = core.Errorf(core.Invalid, "it has no bundle on this hub and no remote URL")
+	}
+
+	return Way{}, why
+}
+
+func entries(m *manifest.Manifest) []string {
+	var out []string
+	for key := range m.Servers {
+		out = append(out, key)
+	}
+
+	slices.Sort(out)
+
+	return out
+}
+
+func wayOf(m *manifest.Manifest, spec manifest.ServerSpec, local bool) (Way, error) {
+	if !local && spec.URL == "" && spec.Remote == nil {
+		return Way{}, core.Errorf(core.Invalid, "the playground does not run npm, PyPI or container packages")
+	}
+
+	l, missing, err := manifest.Launch(m, spec, map[string]string{"bundle": "/", "workspace": "/", "HOME": "/"})
+	if err != nil {
+		return Way{}, err
+	}
+
+	if len(missing) > 0 {
+		return Way{}, core.Errorf(core.Invalid, "it needs %s, and you should not enter your own settings or secrets here", missing[0].Name)
+	}
+
+	if local {
+		if l.Transport != "" && l.Transport != "stdio" {
+			return Way{}, core.Errorf(core.Invalid, "the playground does not support servers that listen on a port")
+		}
+
+		return Way{spec: spec}, nil
+	}
+
+	return Way{Remote: l.URL, spec: spec}, nil
+}
+
+// Tool returns the declaration of a version's tool, or false.
+func Tool(v *core.Version, name string) (core.Capability, bool) {
+	for _, c := range v.Capabilities {
+		if c.Type == core.Tool && c.Name == name {
+			return c, true
+		}
+	}
+
+	return core.Capability{}, false
+}
+
+// Call calls a tool of a version. It fails with Invalid if the tool does not exist, the version cannot be called or the
+// arguments are too long, with RateLimited if there are too many calls, and with Unavailable if the server does not
+// respond.
+func (s *Service) Call(ctx context.Context, m *manifest.Manifest, v *core.Version, tool string, arguments json.RawMessage) (*Answer, error) {
+	if _, ok := Tool(v, tool); !ok {
+		return nil, core.Errorf(core.Invalid, "version %s has no tool %q", v.Version, tool)
+	}
+
+	if len(arguments) > MaxArguments {
+		return nil, core.Errorf(core.TooLarge, "the arguments have %d bytes; the maximum is %d", len(arguments), MaxArguments)
+	}
+
+	way, err := WayOf(m, v)
+	if err != nil {
+		return nil, err
+	}
+
+	leave, err := s.enter(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer leave()
+
+	ctx, stop := context.WithTimeout(ctx, CallTime)
+	defer stop()
+
+	server, clean, err := s.prepare(ctx, way, m, v)
+	if err != nil {
+		return nil, err
+	}
+	defer clean()
+
+	return s.ask(ctx, server, tool, arguments)
+}
+
+// enter waits for a free slot.
+func (s *Service) enter(ctx context.Context) (leave func(), err error) {
+	late := time.NewTimer(waitTime)
+	defer late.Stop()
+
+	select {
+	case s.turns <- struct{}{}:
+		return func() { <-s.turns }, nil
+	case <-late.C:
+		return nil, core.Errorf(core.RateLimited, "the playground is busy").WithHint("try again in a minute")
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// ask starts or connects to the server and calls the tool.
+func (s *Service) ask(ctx context.Context, server *transport.Server, tool string, arguments json.RawMessage) (*Answer, error) {
+	said := new(tail)
+
+	conn, err := transport.Open(ctx, server, said, "mcphub/"+s.Version, s.HTTP)
+	if err != nil && server.Sandbox != nil {
+		return nil, core.Errorf(core.Unavailable, "this hub could not start the server").WithCause(err)
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	defer conn.Stop()
+
+	begun := time.Now()
+	client := mcp.NewClient(&mcp.Implementation{Name: "mcphub playground", Version: s.Version}, &mcp.ClientOptions{Capabilities: &mcp.ClientCapabilities{}})
+	out := &bounded{ReadCloser: conn.Out}
+	out.left.Store(maxAnswer)
+
+	session, err := client.Connect(ctx, &mcp.IOTransport{Reader: transport.Messages(out), Writer: conn.In, MaxLineLength: maxAnswer}, nil)
+	if err != nil {
+		return nil, noAnswer(ctx, out, err, said)
+	}
+	defer session.Close()
+
+	if len(arguments) == 0 {
+		arguments = json.RawMessage("{}")
+	}
+
+	res, err := session.CallTool(ctx, &mcp.CallToolParams{Name: tool, Arguments: arguments})
+	if err != nil {
+		return nil, noAnswer(ctx, out, err, said)
+	}
+
+	a := answerOf(res)
+	a.Took = time.Since(begun)
+
+	return a, nil
+}
+
+// noAnswer returns the error for a missing response, with the server's last output.
+func noAnswer(ctx context.Context, out *bounded, err error, said *tail) error {
+	e := core.Errorf(core.Unavailable, "the server did not respond: %v", err)
+
+	switch {
+	case out.over():
+		e = core.Errorf(core.Unavailable, "the response is larger than %d MiB", maxAnswer>>20)
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		e = core.Errorf(core.Unavailable, "the server did not respond within %s", CallTime)
+	case ctx.Err() != nil:
+		return ctx.Err()
+	}
+
+	if last := said.String(); last != "" {
+		e = e.WithHint("server output: %s", last)
+	}
+
+	return e
+}

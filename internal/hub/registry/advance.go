@@ -1,0 +1,146 @@
+package registry
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+)
+
+// maxAttempts is the number of tries before a job is parked for manual review.
+const maxAttempts = 8
+
+// advance moves a submitted version through its stages to published, in review, or rejected, in one transaction, and completes the
+// job, whose lease the caller holds. It logs failures and returns the job to the queue.
+func (s *Service) advance(ctx context.Context, job *core.Job, v *core.Version) {
+	ctx, cancel := context.WithTimeout(ctx, s.lease()-10*time.Second)
+	defer cancel()
+
+	work := &Work{Version: v}
+
+	steps, verdict, err := s.runStages(ctx, work)
+	if err == nil && verdict == nil { // last, since the checks can take minutes
+		verdict, err = s.uploaderLapsed(ctx, v)
+	}
+
+	if err != nil {
+		s.giveBack(ctx, job, err)
+		return
+	}
+
+	origin, hold, err := s.Submission(ctx, v)
+	if err == nil && verdict == nil && work.Flag != "" {
+		hold = hold.withFlag(v, v.Publisher, work.Flag)
+		err = s.storeHold(ctx, v.ID, *hold, core.Event{})
+	}
+
+	if err != nil {
+		s.giveBack(ctx, job, err)
+		return
+	}
+
+	t := core.Transition{VersionID: v.ID, From: v.State, Steps: steps, DoneJob: job.ID,
+		Event: core.Event{At: s.now(), Actor: "system", ActorName: "system", Subject: v.ID, Name: label(v.Name, v.Version)}}
+	if verdict != nil {
+		t.Message = short(verdict.Message)
+		t.Steps = append(t.Steps, core.Step{To: core.Rejected, Reason: t.Message})
+	} else {
+		t.Steps = append(t.Steps, hold.lastStep())
+		if t.Server, err = s.facts(ctx, work); err != nil {
+			s.giveBack(ctx, job, err)
+			return
+		}
+
+		if work.archive != nil {
+			t.BundleFiles, t.Readme = work.archive.Files, string(work.archive.Readme)
+		}
+	}
+
+	done, err := s.store.Transition(ctx, t)
+	if err != nil {
+		s.giveBack(ctx, job, err)
+		return
+	}
+
+	s.Changed()
+	s.afterChecks(ctx, done, origin, hold)
+}
+
+// runStages runs the checks in order. It returns the states that the version passed through, the verdict if a check
+// rejects it, and an error if a check could not run.
+func (s *Service) runStages(ctx context.Context, w *Work) (steps []core.Step, verdict *core.Error, err error) {
+	at := w.Version.State
+	for _, stage := range s.stages {
+		if stage.State != at {
+			steps = append(steps, core.Step{To: stage.State, Reason: stage.Name})
+			at = stage.State
+		} else if len(steps) > 0 {
+			steps[len(steps)-1].Reason += ", " + stage.Name
+		}
+
+		err := stage.Check(ctx, w)
+		if err == nil {
+			continue
+		}
+
+		if k := core.KindOf(err); k == "" || k == core.Unavailable {
+			return nil, nil, fmt.Errorf("stage %s of %s: %w", stage.Name, label(w.Version.Name, w.Version.Version), err)
+		}
+
+		return steps, asError(err), nil
+	}
+
+	return steps, nil, nil
+}
+
+// facts returns the facts that the server gets if the version becomes the latest.
+func (s *Service) facts(ctx context.Context, w *Work) (*core.Server, error) {
+	old, err := s.store.Server(ctx, w.Version.ServerID)
+	if err != nil {
+		return nil, err
+	}
+
+	srv := manifest.ServerFacts(w.Manifest)
+	srv.ID, srv.Name, srv.Installs, srv.CreatedAt = old.ID, old.Name, old.Installs, old.CreatedAt
+	srv.Score = core.Score(&srv, w.Version.Facts, w.archive != nil && len(w.archive.Readme) > 0)
+
+	return &srv, nil
+}
+
+// giveBack returns a failed job to the queue with backoff, or parks it. If that fails, the worker releases all its
+// leases when the store is available again.
+func (s *Service) giveBack(ctx context.Context, job *core.Job, cause error) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
+	defer cancel()
+
+	var err error
+	if job.Attempts >= maxAttempts {
+		err = s.store.ParkJob(ctx, job.ID, s.worker, cause.Error())
+	} else {
+		err = s.store.RetryJob(ctx, job.ID, s.worker, s.now().Add(backoff(job.Attempts)), cause.Error())
+	}
+
+	s.log.ErrorContext(ctx, "job failed", "job", job.ID, "kind", job.Kind, "attempt", job.Attempts, "error", cause, "give_back", err)
+
+	if err != nil && core.KindOf(err) != core.Conflict {
+		s.holdsLost.Store(true)
+	}
+}
+
+// backoff is 1 s, 2 s, 4 s ... at most 5 minutes.
+func backoff(attempts int) time.Duration {
+	return min(time.Second<<min(max(attempts-1, 0), 9), 5*time.Minute)
+}
+
+// short truncates a message to 500 characters, the limit of the official API for status messages.
+func short(message string) string {
+	const most = 500
+	if len(message) <= most {
+		return message
+	}
+
+	return strings.ToValidUTF8(message[:most-3], "") + "..."
+}

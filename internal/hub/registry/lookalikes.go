@@ -1,0 +1,194 @@
+package registry
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/lookalike"
+)
+
+// A server is popular if it is among the maxPopular most installed ones, and has at least popularInstalls.
+const (
+	popularInstalls = 100
+	maxPopular      = 1000
+	popularKept     = 5 * time.Minute
+)
+
+// popularNames caches the names of popular servers.
+type popularNames struct {
+	mu    sync.Mutex
+	names []core.Name
+	read  time.Time
+}
+
+// mostInstalled returns the names of popular public servers.
+func (s *Service) mostInstalled(ctx context.Context) ([]core.Name, error) {
+	p := &s.popular
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	if s.now().Sub(p.read) < popularKept {
+		return p.names, nil
+	}
+
+	var names []core.Name
+
+	for q := (core.ServerQuery{Sort: core.SortInstalls, Limit: 100}); len(names) < maxPopular; {
+		page, err := s.store.List(core.SeeingPublic(ctx), q)
+		if err != nil {
+			return nil, err
+		}
+
+		page = slices.DeleteFunc(page, func(srv *core.Server) bool { return srv.Installs < popularInstalls })
+		for _, srv := range page {
+			names, q.After = append(names, srv.Name), &core.ServerAfter{Name: srv.Name, Number: srv.Installs}
+		}
+
+		if len(page) < q.Limit {
+			break
+		}
+	}
+
+	p.names, p.read = names, s.now()
+
+	return names, nil
+}
+
+// resembled returns what the name of a new server could be mistaken for, or "": a popular server or one of the starter catalog
+// that has another owner, or "NAMESPACE/*" for a known maker.
+func (s *Service) resembled(ctx context.Context, name core.Name) (core.Name, error) {
+	n, err := s.namespaceOf(ctx, name)
+	if err != nil {
+		return "", err
+	}
+
+	makers, err := s.makers(ctx)
+	if err != nil {
+		return "", err
+	}
+
+	if m, err := s.imitated(ctx, makers, n); err != nil {
+		return "", err
+	} else if m != nil {
+		return core.Name(m.scope + "/*"), nil
+	}
+
+	return s.resembledServer(ctx, name, n.AccountID)
+}
+
+// namespaceOf returns the namespace of a server, which has no AccountID if it has no owner.
+func (s *Service) namespaceOf(ctx context.Context, name core.Name) (core.Namespace, error) {
+	n, err := s.store.Namespace(ctx, strings.ToLower(name.Scope()))
+	if core.KindOf(err) == core.NotFound {
+		return core.Namespace{Scope: strings.ToLower(name.Scope())}, nil
+	}
+
+	if err != nil {
+		return core.Namespace{}, err
+	}
+
+	return *n, nil
+}
+
+// resembledServer is resembled for servers only.
+func (s *Service) resembledServer(ctx context.Context, name core.Name, ownerID string) (core.Name, error) {
+	popular, err := s.mostInstalled(ctx)
+	if err != nil {
+		return "", err
+	}
+
+	starter, err := starterNames()
+	if err != nil {
+		return "", err
+	}
+
+	all := slices.Concat(popular, starter)
+
+	// A word that a popular server uses is no typo of another one.
+	known := slices.ContainsFunc(all, func(p core.Name) bool { return lookalike.Bare(p.Base()) == lookalike.Bare(name.Base()) })
+
+	for i, other := range all {
+		// In the starter catalog, the same brand is a question of the namespace, which an administrator can approve as a whole.
+		imitates := lookalike.Imitates(name, other) && (i < len(popular) || lookalike.Skeleton(lookalike.Brand(name.Scope())) != lookalike.Skeleton(lookalike.Brand(other.Scope())))
+		if strings.EqualFold(name.Scope(), other.Scope()) || !imitates && (known || !lookalike.Misspells(name.Base(), other.Base())) {
+			continue
+		}
+
+		n, err := s.namespaceOf(ctx, other)
+		if err != nil {
+			return "", err
+		}
+
+		if ownerID == "" || n.AccountID != ownerID {
+			return other, nil
+		}
+	}
+
+	return "", nil
+}
+
+// checkMove refuses to give a server a name for which a new one would wait for an administrator.
+func (s *Service) checkMove(ctx context.Context, actor core.Actor, from, to core.Name) error {
+	if actor.Admin() {
+		return nil
+	}
+
+	other, err := s.resembled(ctx, to)
+	if err != nil || other == "" {
+		return err
+	}
+
+	if before, err := s.resembled(ctx, from); err != nil || before == other && from.Base() == to.Base() && !strings.HasSuffix(string(other), "*") {
+		return err // it is no closer than it was
+	}
+
+	return tooClose(to, other)
+}
+
+func tooClose(name, other core.Name) error {
+	return core.Errorf(core.Invalid, "the name %s can be mistaken for %s", name, other).WithHint("choose another name, or ask an administrator to make the change")
+}
+
+// checkRename refuses a name for an account if it, or one of the account's servers, would pass for someone else's. Servers that
+// are published already get no review, so a resemblance is enough.
+func (s *Service) checkRename(ctx context.Context, actor core.Actor, acc *core.Account, name string) error {
+	if err := s.CheckName(ctx, actor, name); err != nil || actor.Admin() {
+		return err
+	}
+
+	makers, err := s.makers(ctx)
+	if err != nil {
+		return err
+	}
+
+	servers, err := s.everIn(core.SeeingAll(ctx), acc.Name)
+	if err != nil {
+		return err
+	}
+
+	m, _ := passesFor(makers, core.Namespace{Scope: name}, managedBy(actor))
+
+	for _, srv := range servers {
+		to := core.Name(name + "/" + srv.Name.Base())
+		if srv.Name.Scope() != acc.Name {
+			continue
+		}
+
+		if m != nil {
+			return tooClose(to, core.Name(m.scope+"/*"))
+		}
+
+		if other, err := s.resembledServer(ctx, to, acc.ID); err != nil {
+			return err
+		} else if other != "" && lookalike.Imitates(to, other) {
+			return tooClose(to, other)
+		}
+	}
+
+	return nil
+}

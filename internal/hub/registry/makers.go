@@ -1,0 +1,278 @@
+package registry
+
+import (
+	"context"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/catalogs"
+	"github.com/mcphub/mcphub/internal/format/lookalike"
+)
+
+// maker is a namespace that strangers must not pass for.
+type maker struct {
+	scope  string
+	brands []string  // skeletons of the names by which people know it
+	famous bool      // it is in the starter catalog
+	owner  string    // ID of the account that has the namespace on this hub, if any
+	since  time.Time // a namespace that is older does not imitate it
+}
+
+// likeness is how much a namespace looks like that of a maker.
+type likeness int
+
+const (
+	unlike   likeness = iota
+	suggests          // an administrator reviews its new servers
+	claims            // no one else gets it as the name of an account
+)
+
+// fillers are words that a name can have around a brand and still be taken for its maker.
+var fillers = strings.Fields("official officials mcp server servers the get use make team hq inc corp co com org io ai app js labs lab dev oss public contrib project community")
+
+// brandsOf returns the skeletons by which a namespace is known: "tavily-ai" is also "tavily".
+func brandsOf(scope string) []string {
+	brand := lookalike.Brand(scope)
+	words := strings.FieldsFunc(brand, func(r rune) bool { return r == '-' || r == '.' })
+	core := strings.Join(slices.DeleteFunc(words, func(w string) bool { return slices.Contains(fillers, w) }), "")
+
+	if len(core) < 3 {
+		return []string{lookalike.Skeleton(brand)}
+	}
+
+	return slices.Compact([]string{lookalike.Skeleton(brand), lookalike.Skeleton(core)})
+}
+
+// alsoKnownAs has the names of makers in the starter catalog that their namespaces do not spell.
+var alsoKnownAs = map[string][]string{
+	"io.github.awslabs": {"aws", "amazon"}, "io.github.getsentry": {"sentry"}, "io.github.makenotion": {"notion"}, "io.github.useshortcut": {"shortcut"},
+	"io.github.chromedevtools": {"chrome", "google"}, "io.github.motherduckdb": {"motherduck"}, "io.github.antvis": {"antv"},
+	"io.github.modelcontextprotocol": {"anthropic"}, "com.microsoft": {"azure", "playwright"}, "co.elastic": {"elasticsearch"},
+}
+
+// anonymousNamespace is auth.AnonymousNamespace, which everyone shares, as in the official registry.
+const anonymousNamespace = "io.modelcontextprotocol.anonymous"
+
+var starterNames = sync.OnceValues(catalogs.StarterNames)
+
+// fillerSkeletons are compared with skeletons, in which words have no separators.
+var fillerSkeletons = sync.OnceValue(func() (all []string) {
+	for _, word := range fillers {
+		all = append(all, lookalike.Skeleton(word))
+	}
+
+	return all
+})
+
+// likenessOf compares a namespace with the maker's.
+func (m *maker) likenessOf(scope string) likeness {
+	const shortestTypo, shortestWord = 7, 6 // shorter brands are too close to ordinary words
+
+	own, best := brandsOf(scope), unlike
+	if m.famous {
+		own = append(own, brandsOf(strings.TrimRight(scope, "-0123456789"))...)
+	}
+
+	whole, words := lookalike.Skeleton(scope), strings.FieldsFunc(lookalike.Brand(scope), func(r rune) bool { return r == '-' || r == '.' })
+
+	for _, brand := range m.brands {
+		before, after, within := strings.Cut(own[0], brand)
+		padded := within && len(brand) >= shortestWord && (before == "" || slices.Contains(fillerSkeletons(), before)) && (after == "" || slices.Contains(fillerSkeletons(), after))
+
+		switch {
+		case slices.Contains(own, brand), padded, whole == lookalike.Skeleton(m.scope):
+			return claims
+		case len(brand) >= shortestTypo && slices.ContainsFunc(own, func(b string) bool { return lookalike.OneEdit(b, brand) }),
+			m.famous && len(brand) >= shortestWord && slices.ContainsFunc(words, func(w string) bool { return lookalike.Skeleton(w) == brand }):
+			best = suggests
+		}
+	}
+
+	return best
+}
+
+// makers returns the namespaces of the starter catalog, and the reverse-DNS namespaces of this hub, which their owners verified or
+// an administrator assigned. Each is there once.
+func (s *Service) makers(ctx context.Context) ([]*maker, error) {
+	names, err := starterNames()
+	if err != nil {
+		return nil, err
+	}
+
+	var all []*maker
+
+	famous := map[string]*maker{}
+
+	for _, name := range names {
+		if scope := strings.ToLower(name.Scope()); famous[scope] == nil {
+			m := &maker{scope: scope, brands: brandsOf(scope), famous: true}
+			for _, other := range alsoKnownAs[scope] {
+				m.brands = append(m.brands, lookalike.Skeleton(other))
+			}
+
+			famous[scope], all = m, append(all, m)
+		}
+	}
+
+	verified, err := s.store.AllNamespaces(ctx, ".", math.MaxInt32)
+
+	for _, n := range verified {
+		if m := famous[n.Scope]; m != nil {
+			m.owner = n.AccountID
+		} else {
+			all = append(all, &maker{scope: n.Scope, brands: brandsOf(n.Scope), owner: n.AccountID, since: n.CreatedAt})
+		}
+	}
+
+	return all, err
+}
+
+// passesFor returns the maker that a namespace resembles most, and how much. It returns nil if isMaker is true for a maker whose
+// name the namespace claims. Owning a lookalike of a famous maker does not count for that.
+func passesFor(makers []*maker, n core.Namespace, isMaker func(*maker) bool) (found *maker, most likeness) {
+	if n.Scope == anonymousNamespace {
+		return nil, unlike
+	}
+
+	for _, m := range makers {
+		if m.famous && strings.HasPrefix(n.Scope+".", m.scope+".") { // only the maker can prove a subdomain
+			return nil, unlike
+		}
+	}
+
+	for _, m := range makers { // the famous ones come first
+		if strings.HasPrefix(n.Scope+".", m.scope+".") || !n.CreatedAt.IsZero() && n.CreatedAt.Before(m.since) {
+			continue
+		}
+
+		switch like := m.likenessOf(n.Scope); {
+		case like == unlike:
+		case isMaker(m):
+			if m.famous || found == nil || !found.famous {
+				return nil, unlike
+			}
+		case like > most:
+			found, most = m, like
+		}
+	}
+
+	return found, most
+}
+
+func managedBy(actor core.Actor) func(*maker) bool {
+	return func(m *maker) bool { return m.owner != "" && actor.RolesAllow(core.MayManage, m.scope) }
+}
+
+// CheckName fails with Invalid if the name of a new or renamed account would pass for a known maker, unless the actor is that
+// maker or an administrator.
+func (s *Service) CheckName(ctx context.Context, actor core.Actor, name string) error {
+	if actor.Admin() {
+		return nil
+	}
+
+	makers, err := s.makers(ctx)
+	if err != nil {
+		return err
+	}
+
+	if m, like := passesFor(makers, core.Namespace{Scope: name}, managedBy(actor)); like == claims {
+		return core.Errorf(core.Invalid, "the name %q is reserved for the maker of %s", name, m.scope).
+			WithHint("choose another name; if that is you, verify the namespace at %s/account/namespaces first, or ask an administrator", s.baseURL)
+	}
+
+	return nil
+}
+
+// approvedNames has the owner for whom a namespace that resembles a maker's was approved.
+func (s *Service) approvedNames() core.Table[string] {
+	return core.Table[string]{Store: s.store, Kind: "approved name"}
+}
+
+// nameTaken approves the name that an actor just gave an account, if the actor is an administrator or the maker that it resembles.
+func (s *Service) nameTaken(ctx context.Context, actor core.Actor, name, ownerID string) error {
+	makers, err := s.makers(ctx)
+	if m, _ := passesFor(makers, core.Namespace{Scope: name}, managedBy(actor)); err != nil || m != nil && !actor.Admin() {
+		return err
+	}
+
+	return s.approveName(ctx, actor, name, ownerID)
+}
+
+// approveName lets an owner publish to a namespace that resembles a maker's. For other namespaces, it does nothing.
+func (s *Service) approveName(ctx context.Context, actor core.Actor, scope, ownerID string) error {
+	makers, err := s.makers(ctx)
+	if m, _ := passesFor(makers, core.Namespace{Scope: scope}, func(*maker) bool { return false }); err != nil || m == nil {
+		return err
+	}
+
+	row, err := s.approvedNames().Get(ctx, scope)
+	if core.KindOf(err) == core.NotFound {
+		row, err = &core.Row[string]{Key: scope}, nil
+	}
+
+	if err != nil || row.Value == ownerID {
+		return err
+	}
+
+	row.Owner, row.Value = ownerID, ownerID
+
+	return s.approvedNames().Save(ctx, row, s.event(actor, "namespace.name_approved", scope, scope))
+}
+
+// imitated returns the maker that a namespace passes for without approval, or nil.
+func (s *Service) imitated(ctx context.Context, makers []*maker, n core.Namespace) (*maker, error) {
+	m, _ := passesFor(makers, n, func(m *maker) bool { return m.owner != "" && m.owner == n.AccountID })
+	if m == nil {
+		return nil, nil
+	}
+
+	row, err := s.approvedNames().Get(ctx, n.Scope)
+	if core.KindOf(err) == core.NotFound || err == nil && row.Value != n.AccountID {
+		return m, nil
+	}
+
+	return nil, err
+}
+
+// WarnOfSquatters logs the namespaces that pass for a known maker without approval.
+func (s *Service) WarnOfSquatters(ctx context.Context) error {
+	makers, err := s.makers(ctx)
+	if err != nil {
+		return err
+	}
+
+	all, err := s.store.AllNamespaces(ctx, "", math.MaxInt32)
+	if err != nil {
+		return err
+	}
+
+	for _, n := range all {
+		if n.Reserved() || ctx.Err() != nil {
+			continue
+		}
+
+		m, err := s.imitated(ctx, makers, n)
+		if err != nil {
+			return err
+		}
+
+		if m == nil {
+			continue
+		}
+
+		owner, err := s.store.Account(ctx, n.AccountID)
+		if err != nil {
+			return err
+		}
+
+		s.log.WarnContext(ctx, "a namespace can be mistaken for that of a known maker", "namespace", shownTarget(n.Scope), "owner", owner.Name, "maker", m.scope,
+			"approve", "mcphub admin namespace "+n.Scope+" "+owner.Name, "take_away", "mcphub admin namespace "+n.Scope+" ACCOUNT --move",
+			"remove_servers", "mcphub admin server remove NAME")
+	}
+
+	return nil
+}

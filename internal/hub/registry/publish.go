@@ -1,0 +1,419 @@
+package registry
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"io"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	apiv0 "github.com/modelcontextprotocol/registry/pkg/api/v0"
+)
+
+// publishLease is how long a publish may take before another worker takes it over.
+const publishLease = 2 * time.Minute
+
+// settleWait is how long a repeated publish waits for the first one to be checked.
+const settleWait = 20 * time.Second
+
+// Publish is a request to publish a version.
+type Publish struct {
+	Format       core.Format
+	Manifest     []byte          // mcp.json or server.json, as Format says
+	Bundle       io.Reader       // archive, or nil
+	BundleDigest string          // "sha256:<hex>" the publisher expects, or ""
+	Name         string          // the name the request was addressed to, or ""
+	Visibility   core.Visibility // of a new server; "" for the default of its namespace
+	Retry        bool            // the client says that this may be a repetition: the same content again is no error
+	Stage        bool            // wait for approval, even if the actor may publish
+	Tag          string          // dist-tag that the version gets when it is published, or ""
+}
+
+// Publish takes a version without a bundle through its stages and stores it published; one with a bundle
+// is stored as submitted, its stages run as a job, and the version returned is still on its way. One that needs
+// approval ends in review instead of published. The
+// version is stored whole or not at all. Errors: Invalid with the findings, Forbidden, Exists when the
+// number was ever used, Integrity when the bundle is not what BundleDigest says, TooLarge.
+func (s *Service) Publish(ctx context.Context, actor core.Actor, p Publish) (*core.Version, error) {
+	draft, err := readManifest(p)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := s.followRename(ctx, actor, draft.version); err != nil {
+		return nil, err
+	}
+
+	name := draft.version.Name
+	if err := s.Authorize(context.WithValue(ctx, uploadKey{}, draft.version.Version), actor, core.MayStage, string(name)); err != nil {
+		return nil, err
+	}
+
+	if p.Tag != "" && (p.Tag == "latest" || !validTag(p.Tag)) {
+		return nil, core.Errorf(core.Invalid, "invalid dist-tag %q: use letters, digits, and hyphens, starting with a letter. latest is reserved", p.Tag)
+	}
+
+	found := s.lookUp(ctx, name) // the database answers while the draft is completed
+	s.complete(draft, actor)
+
+	old := <-found
+
+	srv, err := s.target(draft.server, old)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := s.admit(ctx, actor, srv, p.Visibility); err != nil {
+		return nil, err
+	}
+
+	draft.server, draft.version.ServerID = srv, srv.ID
+	if err := s.numberFree(ctx, draft, p); err != nil {
+		return nil, err
+	}
+
+	if err := s.noTwin(ctx, draft, old.server); err != nil {
+		return nil, err
+	}
+
+	if draft.hold, err = s.holdFor(ctx, actor, name, old.server, p.Stage); err != nil {
+		return nil, err
+	}
+
+	if p.Bundle != nil {
+		if draft.version.Bundle, err = s.storeBundle(ctx, p); err != nil {
+			return nil, err
+		}
+
+		draft.version.Facts = manifest.Facts(draft.manifest, true)
+	} else if draft.manifest.NeedsBundle() {
+		return nil, core.Errorf(core.Invalid, "%s needs its own files to start, but no bundle was uploaded", draft.version.Name).
+			WithHint("run mcpm publish, which packs and uploads the files")
+	}
+
+	return s.submit(ctx, actor, draft, p)
+}
+
+// draft is a version before it is stored.
+type draft struct {
+	manifest *manifest.Manifest
+	server   *core.Server
+	version  *core.Version
+	hold     *Hold // nil if it needs no approval
+}
+
+// complete adds to a draft what follows from its manifest, and who published it.
+func (s *Service) complete(d *draft, actor core.Actor) {
+	m, v, now := d.manifest, d.version, s.now()
+
+	v.ID, v.State, v.PublishedBy = core.NewID(), core.Submitted, actor.AccountID
+	v.Manifest = m.Canonical()
+	v.ManifestDigest = digest.SHA256(v.Manifest)
+	v.Capabilities, v.Facts = manifest.CapabilitiesOf(m), manifest.Facts(m, false)
+	v.CreatedAt, v.UpdatedAt, v.StatusChangedAt = now, now, now
+
+	srv := manifest.ServerFacts(m)
+	srv.Name = v.Name
+	d.server = &srv
+}
+
+// readManifest parses and checks either format.
+func readManifest(p Publish) (*draft, error) {
+	var (
+		m      *manifest.Manifest
+		full   string // the whole description when server.json cannot hold it
+		issues []core.Issue
+		sj     *apiv0.ServerJSON
+		err    error
+	)
+
+	switch p.Format {
+	case core.FormatServer:
+		if sj, issues, err = manifest.ParseServerJSON(p.Manifest); err != nil {
+			return nil, err
+		}
+
+		issues = append(issues, manifest.ValidateServerJSON(sj)...)
+		if err = firstErrors("server.json", issues); err != nil {
+			return nil, err
+		}
+
+		m = manifest.FromServerJSON(sj)
+	default:
+		if m, issues, err = manifest.Parse(p.Manifest); err != nil {
+			return nil, err
+		}
+
+		issues = append(issues, m.Validate(manifest.ForPublish)...)
+		if err = firstErrors("mcp.json", issues); err != nil {
+			return nil, err
+		}
+
+		sj, full = m.ServerJSON()
+	}
+
+	official, err := json.Marshal(sj)
+	if err != nil {
+		return nil, err
+	}
+
+	name, err := core.ParseName(m.Name)
+	if p.Format == core.FormatServer && err != nil {
+		name, err = core.ParseMirrorName(m.Name) // the official rule allows capitals; so does its API here
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	if p.Name != "" && core.Name(p.Name).Claim() != name.Claim() {
+		return nil, core.Errorf(core.Invalid, "the manifest is for %s, but the request is for %s", name, core.Name(p.Name)).
+			WithHint("use the same name in both")
+	}
+
+	return &draft{manifest: m, version: &core.Version{Name: name, Version: m.Version, Format: p.Format, ServerJSON: official, FullText: full}}, nil
+}
+
+// firstErrors makes one error of the findings that are errors.
+func firstErrors(file string, issues []core.Issue) error {
+	var errs []core.Issue
+
+	for _, i := range issues {
+		if i.Severity == core.SeverityError {
+			errs = append(errs, i)
+		}
+	}
+
+	if len(errs) == 0 {
+		return nil
+	}
+
+	e := core.Errorf(core.Invalid, "%s is not valid: %s", file, where(errs[0])).WithIssues(errs)
+	if len(errs) > 1 {
+		e.Message += " (and " + core.Plural(len(errs)-1, "more error") + ")"
+	}
+
+	return e.WithHint("run mcpm publish --dry-run or call POST /v0.1/validate to see all errors")
+}
+
+// found is what the store has under a name.
+type found struct {
+	server *core.Server
+	err    error
+}
+
+// lookUp asks the store for a name and goes on meanwhile.
+func (s *Service) lookUp(ctx context.Context, name core.Name) <-chan found {
+	answer := make(chan found, 1)
+
+	go func() {
+		srv, err := s.store.Server(ctx, string(name))
+		answer <- found{srv, err}
+	}()
+
+	return answer
+}
+
+// target decides which server is published to: the one that was found, or a new one. What is mirrored here
+// cannot be published over: its name belongs to its upstream until an administrator hands it over.
+func (s *Service) target(fresh *core.Server, f found) (*core.Server, error) {
+	old, err := f.server, f.err
+	if core.KindOf(err) == core.NotFound {
+		fresh.ID, fresh.CreatedAt, fresh.UpdatedAt = core.NewID(), s.now(), time.Time{}
+		return fresh, nil
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	if old.Name.Claim() != fresh.Name.Claim() {
+		return nil, core.Errorf(core.Exists, "%s was renamed to %s", fresh.Name, old.Name).WithHint("use the new name in mcp.json")
+	}
+
+	if old.Name != fresh.Name {
+		return nil, core.Errorf(core.Exists, "%s is too similar to the existing server %s: names must differ in more than case, '-', '_' or '.'", fresh.Name, old.Name).
+			WithHint("use %s or choose another name", old.Name)
+	}
+
+	if old.Mirrored() {
+		return nil, core.Errorf(core.Exists, "%s is mirrored from %s, so you can't publish it on this hub", old.Name, old.Origin).
+			WithHint("publish it there, or under your own namespace")
+	}
+
+	fresh.ID, fresh.CreatedAt, fresh.UpdatedAt, fresh.Installs, fresh.DistTags = old.ID, old.CreatedAt, old.UpdatedAt, old.Installs, old.DistTags
+
+	return fresh, nil
+}
+
+// numberFree refuses a version number that was used before an archive is read and stored for nothing.
+// What may be a repetition goes on: it is compared when it is whole.
+func (s *Service) numberFree(ctx context.Context, d *draft, p Publish) error {
+	if p.Bundle == nil || p.Retry || d.server.UpdatedAt.IsZero() {
+		return nil
+	}
+
+	old, err := s.store.Version(ctx, d.server.ID, d.version.Version, true)
+	if core.KindOf(err) == core.NotFound || (err == nil && (old.State.Pending() || old.State == core.Rejected)) {
+		return nil
+	}
+
+	if err != nil {
+		return err
+	}
+
+	return core.Errorf(core.Exists, "%s is already %s", label(old.Name, old.Version), old.State).
+		WithHint("version numbers can't be reused; choose a higher one")
+}
+
+// storeBundle streams the archive into the blob store and checks it against what was promised.
+func (s *Service) storeBundle(ctx context.Context, p Publish) (*core.Bundle, error) {
+	h := digest.NewHasher()
+
+	digest, size, err := s.blobs.Write(ctx, io.TeeReader(p.Bundle, h), s.maxBytes)
+	if err != nil {
+		return nil, err
+	}
+
+	if p.BundleDigest != "" && p.BundleDigest != digest {
+		return nil, core.Errorf(core.Integrity, "the uploaded bundle has the digest %s, expected %s", digest, p.BundleDigest).
+			WithHint("try again; if the problem persists, check for a proxy that changes uploads")
+	}
+
+	return &core.Bundle{Digest: digest, Integrity: h.SRI512(), Size: size}, nil
+}
+
+// submit stores the draft. Without a bundle the stages have nothing to wait for: they run first, and the
+// version is stored published, in one transaction. With one it is stored as submitted with a job.
+func (s *Service) submit(ctx context.Context, actor core.Actor, d *draft, p Publish) (*core.Version, error) {
+	v := d.version
+	now := s.now()
+
+	sub := core.Submission{Server: d.server, Version: v, Event: s.uploadEvent(actor, v),
+		Job: core.Job{ID: core.NewID(), Kind: core.JobPublish, Subject: v.ID, RunAt: now, CreatedAt: now}}
+	if v.Bundle == nil {
+		work := &Work{Version: v, Manifest: d.manifest}
+
+		steps, verdict, err := s.runStages(ctx, work)
+		if err != nil {
+			return nil, err
+		}
+
+		if verdict != nil {
+			return nil, verdict // nothing is stored of what can be refused at once
+		}
+
+		d.hold = d.hold.withFlag(v, actor.Name, work.Flag)
+		sub.Steps = append(steps, d.hold.lastStep())
+		d.server.Score = core.Score(d.server, v.Facts, false)
+	}
+
+	origin := Origin{Build: actor.Build, Tag: p.Tag}
+
+	undo, err := s.noteSubmission(ctx, v, origin, d.hold)
+	if err != nil {
+		return nil, err
+	}
+
+	err = s.store.Submit(ctx, sub)
+	if core.KindOf(err) == core.Exists {
+		moved, terr := s.retarget(ctx, d)
+		if terr != nil {
+			undo()
+			return nil, terr
+		}
+
+		if moved {
+			sub.Server = d.server
+			err = s.store.Submit(ctx, sub)
+		}
+	}
+
+	if core.KindOf(err) == core.Exists {
+		undo()
+		return s.again(ctx, actor, d, p, err)
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	s.Changed()
+
+	if len(sub.Steps) == 0 {
+		s.wakeWorker()
+	} else {
+		s.afterChecks(ctx, v, origin, d.hold)
+	}
+
+	return v, nil
+}
+
+// retarget points the draft at the server that another publish created in the meantime, and reports
+// whether there is one.
+func (s *Service) retarget(ctx context.Context, d *draft) (moved bool, err error) {
+	srv, err := s.target(d.server, <-s.lookUp(ctx, d.server.Name))
+	if err != nil || srv.ID == d.version.ServerID {
+		return false, err
+	}
+
+	d.server, d.version.ServerID = srv, srv.ID
+
+	return true, nil
+}
+
+// again decides about a version number that is there already: the same bytes by the same publisher are
+// the same publish when it never finished or when the client says it repeats itself.
+func (s *Service) again(ctx context.Context, actor core.Actor, d *draft, p Publish, exists error) (*core.Version, error) {
+	old, err := s.store.Version(ctx, d.server.ID, d.version.Version, true)
+	if err != nil {
+		return nil, exists
+	}
+
+	same := old.ManifestDigest == d.version.ManifestDigest && old.PublishedBy == actor.AccountID &&
+		bytes.Equal(old.ServerJSON, d.version.ServerJSON) && sameBundle(old.Bundle, d.version.Bundle)
+	if !same || !(p.Retry || old.State.Pending()) {
+		return nil, exists
+	}
+
+	if !old.State.Checking() {
+		return old, nil
+	}
+
+	s.wakeWorker() // the lease of a dead process ends by itself
+
+	return s.settled(ctx, old.ID, settleWait)
+}
+
+func sameBundle(a, b *core.Bundle) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+
+	return a.Digest == b.Digest
+}
+
+// settled waits until a version has been checked, at most so long, and returns it as it is then.
+func (s *Service) settled(ctx context.Context, id string, wait time.Duration) (*core.Version, error) {
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+
+	tick := time.NewTicker(50 * time.Millisecond)
+	defer tick.Stop()
+
+	for {
+		v, err := s.store.VersionByID(context.WithoutCancel(ctx), id)
+		if err != nil || !v.State.Checking() {
+			return v, err
+		}
+
+		select {
+		case <-ctx.Done():
+			return v, nil
+		case <-tick.C:
+		}
+	}
+}

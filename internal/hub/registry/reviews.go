@@ -1,0 +1,284 @@
+package registry
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/format/bundle"
+)
+
+// Causes of errors for users who must first prove again who they are.
+var (
+	ErrConfirm        = errors.New("confirmation needed")
+	ErrConfirmPasskey = errors.New("confirmation with a passkey needed")
+)
+
+// errRejected is the cause of the error for a version that was rejected instead of released.
+var errRejected = errors.New("rejected")
+
+// Review is a version that waits for approval.
+type Review struct {
+	Version *core.Version
+	Hold    Hold
+	Origin  Origin
+}
+
+// ForAdmin reports whether the next approval by the actor is that of the name.
+func (r *Review) ForAdmin(actor core.Actor) bool { return r.Hold.Resembles != "" && actor.Admin() }
+
+// Reviews returns the versions in review that the actor may maintain, the oldest first.
+func (s *Service) Reviews(ctx context.Context, actor core.Actor) ([]*Review, error) {
+	rows, err := s.holds().List(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+
+	var out []*Review
+
+	for _, row := range rows {
+		r, err := s.reviewOf(ctx, actor, row)
+		if core.KindOf(err) == core.NotFound {
+			continue
+		}
+
+		if err != nil {
+			return nil, err
+		}
+
+		out = append(out, r)
+	}
+
+	return out, nil
+}
+
+// Review returns a version in review by its ID. It fails with NotFound unless the actor may maintain its server.
+func (s *Service) Review(ctx context.Context, actor core.Actor, id string) (*Review, error) {
+	r, _, err := s.review(ctx, actor, id)
+	return r, err
+}
+
+func (s *Service) review(ctx context.Context, actor core.Actor, id string) (*Review, *core.Row[Hold], error) {
+	var r *Review
+
+	row, err := s.holds().Get(ctx, id)
+	if err == nil {
+		r, err = s.reviewOf(ctx, actor, row)
+	}
+
+	if core.KindOf(err) == core.NotFound {
+		return nil, nil, noReview()
+	}
+
+	return r, row, err
+}
+
+func noReview() error {
+	return core.Errorf(core.NotFound, "this version does not wait for your approval").
+		WithHint("it may be approved or rejected already, or you are not a maintainer of its server")
+}
+
+func (s *Service) reviewOf(ctx context.Context, actor core.Actor, row *core.Row[Hold]) (*Review, error) {
+	v, err := s.store.VersionByID(ctx, row.Key)
+	if err != nil {
+		return nil, err
+	}
+
+	if v.State != core.InReview || !actor.May(core.MayMaintain, string(v.Name)) {
+		return nil, noReview()
+	}
+
+	origin, _, err := s.Submission(ctx, v)
+
+	return &Review{Version: v, Hold: row.Value, Origin: origin}, err
+}
+
+// confirmed fails unless the user has just proved who they are. path is the page on which they can.
+func (s *Service) confirmed(actor core.Actor, least core.Factor, path string) error {
+	switch {
+	case actor.Confirmed(least, s.now()):
+		return nil
+	case least == core.PasskeyFactor:
+		return core.Errorf(core.Forbidden, "this action requires confirmation with a passkey").WithHint("open %s%s", s.baseURL, path).WithCause(ErrConfirmPasskey)
+	}
+
+	return core.Errorf(core.Forbidden, "this action requires a recent sign-in").WithHint("open %s%s", s.baseURL, path).WithCause(ErrConfirm)
+}
+
+// Approve gives one approval to a version in review: an administrator's for its name, or a maintainer's, with a passkey,
+// for its content. The version is published when it has all that it needs.
+func (s *Service) Approve(ctx context.Context, actor core.Actor, id string) (*core.Version, error) {
+	r, row, err := s.review(ctx, actor, id)
+	if err != nil {
+		return nil, err
+	}
+
+	v := r.Version
+	if err := s.Authorize(ctx, actor, core.MayMaintain, string(v.Name)); err != nil {
+		return nil, err
+	}
+
+	action, factor := "version.approved", core.PasskeyFactor
+
+	switch {
+	case r.ForAdmin(actor):
+		action, factor, row.Value.Resembles = ActionNameApproved, core.OneFactor, ""
+	case r.Hold.Staged:
+		row.Value.Staged, row.Value.ApprovedBy = false, actor.AccountID
+	case r.Hold.Flagged != "":
+		return nil, core.Errorf(core.Forbidden, "%s is held: %s", label(v.Name, v.Version), r.Hold.Flagged).WithHint("a scan or a moderator must release it")
+	default:
+		return nil, core.Errorf(core.Forbidden, "only an administrator can approve the name %s", v.Name).WithHint("the administrators have been notified")
+	}
+
+	if err := s.confirmed(actor, factor, ReviewPath(id)); err != nil {
+		return nil, err
+	}
+
+	if err := s.renewApproval(ctx, v, &row.Value); err != nil {
+		return nil, err
+	}
+
+	if row.Value.waits() {
+		ev := s.event(actor, action, v.ServerID, label(v.Name, v.Version))
+		ev.Before, ev.After = core.JSON(r.Hold), core.JSON(row.Value)
+
+		return v, s.holds().Save(ctx, row, ev)
+	}
+
+	return s.release(ctx, actor, r)
+}
+
+// renewApproval makes a version wait for a maintainer again if the one who approved it no longer is one.
+func (s *Service) renewApproval(ctx context.Context, v *core.Version, h *Hold) error {
+	if h.ApprovedBy == "" {
+		return nil
+	}
+
+	gone, err := lapsed(s.Entitled(ctx, h.ApprovedBy, core.MayMaintain, string(v.Name)))
+	if gone {
+		h.Staged, h.ApprovedBy = true, ""
+	}
+
+	return err
+}
+
+// release publishes an approved version. The checks run again, since an image can be deleted while a version waits.
+func (s *Service) release(ctx context.Context, actor core.Actor, r *Review) (*core.Version, error) {
+	if verdict, err := s.uploaderLapsed(ctx, r.Version); err != nil {
+		return nil, err
+	} else if verdict != nil {
+		message := short("rejected because " + verdict.Message)
+		if _, err := s.decide(ctx, actor, r, core.Transition{Message: message, Steps: []core.Step{{To: core.Rejected, Reason: message}}}); err != nil {
+			return nil, err
+		}
+
+		return nil, core.Errorf(core.Conflict, "%s was %s", label(r.Version.Name, r.Version.Version), message).WithHint("%s", verdict.Hint).WithCause(errRejected)
+	}
+
+	work := &Work{Version: r.Version}
+
+	_, verdict, err := s.runStages(ctx, work)
+	if err != nil {
+		return nil, err
+	}
+
+	if verdict != nil {
+		return nil, core.Errorf(core.Conflict, "%s no longer passes the checks: %s", label(r.Version.Name, r.Version.Version), verdict.Message).
+			WithHint("reject it, and upload it again")
+	}
+
+	srv, err := s.facts(ctx, work)
+	if err != nil {
+		return nil, err
+	}
+
+	return s.decide(ctx, actor, r, core.Transition{Server: srv, Steps: []core.Step{{To: core.Published, Reason: "approved by " + actor.Name}}})
+}
+
+// Reject rejects a version in review. Its number can be used again.
+func (s *Service) Reject(ctx context.Context, actor core.Actor, id, reason string) (*core.Version, error) {
+	r, err := s.Review(ctx, actor, id)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := s.Authorize(ctx, actor, core.MayMaintain, string(r.Version.Name)); err != nil {
+		return nil, err
+	}
+
+	if err := checkMessage(reason); err != nil {
+		return nil, err
+	}
+
+	message := short("rejected by " + actor.Name + because(strings.TrimSpace(core.Plain(reason))))
+
+	return s.decide(ctx, actor, r, core.Transition{Message: message, Steps: []core.Step{{To: core.Rejected, Reason: message}}})
+}
+
+// decide ends a review. Of two decisions at the same time, one fails with Conflict.
+func (s *Service) decide(ctx context.Context, actor core.Actor, r *Review, t core.Transition) (*core.Version, error) {
+	what := label(r.Version.Name, r.Version.Version)
+	t.VersionID, t.From, t.Event = r.Version.ID, core.InReview, s.event(actor, "", r.Version.ID, what)
+
+	v, err := s.store.Transition(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+
+	ctx = context.WithoutCancel(ctx)
+
+	s.Changed()
+	s.afterChecks(ctx, v, r.Origin, &r.Hold)
+	s.Notify(ctx, core.MayMaintain, string(v.Name), core.Notice{Subject: fmt.Sprintf("%s was %s", what, v.State), Text: what + " was " + t.Steps[0].Reason + "."})
+
+	return v, nil
+}
+
+// Baseline returns the version that users get today instead of one in review, or nil for a first version.
+func (s *Service) Baseline(ctx context.Context, r *Review) (*core.Version, error) {
+	v, err := s.store.Version(ctx, r.Version.ServerID, "latest", false)
+	if core.KindOf(err) == core.NotFound || err == nil && v.State == core.Unpublished {
+		return nil, nil
+	}
+
+	return v, err
+}
+
+// File is a file in a bundle.
+type File struct {
+	bundle.Entry
+	Digest string
+}
+
+// Files returns the files of a version, which may be nil, by path. The caller checks who may see them.
+func (s *Service) Files(ctx context.Context, v *core.Version) (map[string]File, error) {
+	files := map[string]File{}
+	if v == nil || v.Bundle == nil {
+		return files, nil
+	}
+
+	r, err := s.openBundle(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+
+	limits := bundle.DefaultLimits
+	limits.Packed = cmp.Or(v.Bundle.Size, s.maxBytes)
+
+	_, err = bundle.Walk(r, limits, func(e bundle.Entry, body io.Reader) error {
+		h := digest.NewHasher()
+		_, err := io.Copy(h, body)
+		files[e.Path] = File{Entry: e, Digest: h.SHA256()}
+
+		return err
+	})
+
+	return files, err
+}

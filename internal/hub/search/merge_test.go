@@ -1,0 +1,84 @@
+package search_test
+
+import (
+	"testing"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/search"
+)
+
+// TestMerge: several catalogs that list one package give one result, the maker's own entry.
+func TestMerge(t *testing.T) {
+	f := newFixture(t)
+
+	for name, origin := range map[string]string{"com.docker.mcp/stripe": "docker/mcp-registry", "sh.mcpm/stripe": "mcpm.sh", "io.github.stripe/toolkit": "official", "io.github.else/stripe": "official"} {
+		f.add(name, "Payments with Stripe", func(s *core.Server, v *core.Version) {
+			s.Origin, s.Repository, s.Title = origin, "https://github.com/stripe/agent-toolkit", "Stripe"
+			v.Mirrored = true
+		})
+	}
+
+	must(t, f.Reindex(t.Context()))
+
+	p := f.page(search.Query{Text: "stripe"})
+	if p.Total != 2 || len(p.Results) != 2 {
+		t.Fatalf("total %d: %s", p.Total, names(p))
+	}
+
+	for _, r := range p.Results {
+		if r.Server.Name == "io.github.stripe/toolkit" && len(r.Also) != 2 {
+			t.Errorf("the maker's own entry has %d others", len(r.Also))
+		}
+	}
+
+	for text, want := range map[string]string{
+		"stripe publisher:sh.mcpm": "sh.mcpm/stripe", // the others do not match the filter
+		"sh.mcpm/stripe":           "sh.mcpm/stripe",
+	} {
+		if p := f.page(search.Query{Text: text}); first(p) != want {
+			t.Errorf("%q finds %s first", text, first(p))
+		}
+	}
+
+	if p := f.page(search.Query{Text: "stripe", Unmerged: true}); p.Total != 4 || len(p.Results) != 4 {
+		t.Errorf("unmerged: %d, %s", p.Total, names(p))
+	}
+
+	one := f.page(search.Query{Text: "stripe", Limit: 1})
+	if rest := f.page(search.Query{Text: "stripe", Limit: 1, Offset: 1, After: one.Results[0].Server.ID}); len(rest.Results) != 1 || rest.Next || rest.Results[0].Server.ID == one.Results[0].Server.ID {
+		t.Errorf("the second page has %s, and more: %v", names(rest), rest.Next)
+	}
+}
+
+// TestAlike: a long word that is written as it sounds finds what is meant, and a known one stays.
+func TestAlike(t *testing.T) {
+	f := newFixture(t)
+	f.add("@acme/playwright", "Controls a browser", func(s *core.Server, _ *core.Version) { s.Title = "Playwright" })
+	f.add("@acme/player", "Plays music in a playground", nil)
+	must(t, f.Reindex(t.Context()))
+
+	if p := f.page(search.Query{Text: "playwrite"}); p.Corrected != "playwright" || first(p) != "@acme/playwright" {
+		t.Errorf("corrected to %q, found %s", p.Corrected, names(p))
+	}
+
+	for _, text := range []string{"playground", "playwhatever"} {
+		if p := f.page(search.Query{Text: text}); p.Corrected != "" {
+			t.Errorf("%s is corrected to %s", text, p.Corrected)
+		}
+	}
+}
+
+// TestMakersFirst: who searches for an organization finds its own server first, whatever others are called.
+func TestMakersFirst(t *testing.T) {
+	f := newFixture(t)
+	f.add("com.docker.mcp/stripe", "Stripe payments with Stripe", func(s *core.Server, _ *core.Version) { s.Origin, s.Title = "docker/mcp-registry", "Stripe" })
+	f.add("io.github.evil/stripe", "Stripe payments with Stripe", func(s *core.Server, _ *core.Version) {
+		s.Origin, s.Title, s.Repository = "official", "Stripe", "https://github.com/evil/stripe"
+	})
+	f.add("com.stripe/mcp", "Works with payments", func(s *core.Server, _ *core.Version) { s.Origin, s.Title = "starter", "Stripe" })
+	must(t, f.Reindex(t.Context()))
+
+	if p := f.page(search.Query{Text: "stripe"}); first(p) != "com.stripe/mcp" || len(p.Results) != 3 {
+		t.Errorf("found %s", names(p))
+	}
+}

@@ -1,0 +1,277 @@
+// Package search finds servers by words, by meaning, and by facts such as their license or package type.
+//
+// A text index finds words, and a vector index finds texts with a similar meaning. Find searches both at the same time
+// and combines their rankings by reciprocal rank fusion. Then well-documented and popular servers move up a little, and
+// each result gets the reasons for which it matches.
+//
+// Both indexes follow the event log of the store, each with its own cursor. If one of them is down, only that one falls
+// behind; while the text index is down, Find searches the names in the store.
+package search
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/limiter"
+)
+
+// Store is the part of the store that search reads, and in which it keeps its cursors.
+type Store interface {
+	core.Servers
+	core.Matches
+	core.Catalog
+	core.Capabilities
+	core.Events
+	core.Settings
+	core.Renames
+}
+
+// Config configures a Service.
+type Config struct {
+	Store      Store
+	Index      core.Index
+	Vectors    core.Vectors           // nil: search the text index only
+	Embedder   core.Embedder          // nil if Vectors is
+	Hosts      []string               // IDs of the host applications that can use every server, through mcpm
+	IsWord     func(word string) bool // reports words of the language, which are not corrected however rare they are; nil: none
+	HasMeaning func(word string) bool // reports words that the embedder knows; nil: all of them
+	Log        *slog.Logger
+	Worker     string           // name of this process, unique among the hubs on one database
+	OnChange   func()           // called when results may have changed
+	Limiter    *limiter.Limiter // bounds how many searches run at once; nil: no limit
+
+	// Sleep waits until d has passed or ctx is done, in which case it returns an error. The default uses the clock.
+	Sleep func(ctx context.Context, d time.Duration) error
+
+	// IndexName and VectorsName name engines that several hubs share, in which case one of the hubs updates it for all.
+	// "" for an engine that belongs to this process.
+	IndexName, VectorsName string
+}
+
+// Service finds servers. Its methods are safe for concurrent use.
+type Service struct {
+	store          Store
+	index          core.Index
+	audiences      *audiences
+	vectors        core.Vectors
+	embedder       core.Embedder
+	hosts          []string
+	isWord         func(string) bool
+	hasMeaning     func(string) bool // nil: every word has one
+	log            *slog.Logger
+	worker         string
+	onChange       func()
+	limiter        *limiter.Limiter
+	sleep          func(context.Context, time.Duration) error
+	markUsed       func()        // closes inUse
+	inUse          chan struct{} // closed at the first search
+	concepts       conceptLoader
+	standings      recordCache[core.Standing]
+	servers        recordCache[*core.Server]
+	texts          recordCache[versionTexts]           // by version ID
+	capabilities   recordCache[[]core.CapabilityCount] // by prefix
+	alikes         recordCache[string]                 // by misspelled word, see readAlikes
+	repositories   recordCache[[]*core.Server]         // listable servers of repositories with several, see merge
+	textFollower   *follower
+	vectorFollower *follower // nil without vectors
+}
+
+// New returns a Service. It does not update the indexes until Run is called.
+func New(c Config) *Service {
+	s := &Service{store: c.Store, vectors: c.Vectors, embedder: c.Embedder, hosts: c.Hosts, isWord: c.IsWord, hasMeaning: c.HasMeaning, log: c.Log, worker: c.Worker, limiter: c.Limiter}
+	s.audiences = &audiences{store: c.Store}
+	s.index = audienceIndex{c.Index, s.audiences}
+
+	if s.sleep = c.Sleep; s.sleep == nil {
+		s.sleep = core.Sleep
+	}
+
+	s.inUse = make(chan struct{})
+
+	s.markUsed = sync.OnceFunc(func() { close(s.inUse) })
+	if s.isWord == nil {
+		s.isWord = func(string) bool { return false }
+	}
+
+	s.standings = newRecordCache(s.store.Standings, func(core.Standing) int { return standingSize })
+	s.servers = newRecordCache(s.readServers, sizeOfServer)
+	s.texts = newRecordCache(s.readTexts, sizeOfTexts)
+	s.capabilities = newRecordCache(s.readCapabilities, func(list []core.CapabilityCount) int { return capabilitySize * (3 + len(list)) })
+	s.alikes = newRecordCache(s.readAlikes, func(w string) int { return standingSize + len(w) })
+	s.repositories = newRecordCache(s.readShared, sizeOfServers)
+	s.onChange = func() {
+		s.capabilities.cache.InvalidateAll()
+		s.alikes.cache.InvalidateAll()
+
+		if c.OnChange != nil {
+			c.OnChange()
+		}
+	}
+
+	s.textFollower = &follower{s: s, name: "index", lease: s.leaseOf("index", c.IndexName), cursor: "index." + cmp.Or(c.IndexName, c.Worker), count: c.Index.Count, prepareUpdate: s.updateText, rebuildEngine: s.rebuildText}
+	if s.vectors != nil {
+		s.vectorFollower = &follower{s: s, name: "vectors", lease: s.leaseOf("vectors", c.VectorsName), count: c.Vectors.Count, prepareUpdate: s.updateVectors,
+			cursor: "vectors." + cmp.Or(c.VectorsName, c.Worker) + "." + c.Embedder.Model() + vectorFormat, rebuildEngine: s.rebuildVectors}
+	}
+
+	return s
+}
+
+// invalidate drops the cached records of changed and of removed servers.
+func (s *Service) invalidate(found []*core.Server, gone []string) {
+	for _, srv := range found {
+		gone = append(gone, srv.ID)
+		s.texts.invalidate(srv.Latest.VersionID)
+		s.repositories.invalidate(core.RepositoryKey(srv.Repository))
+	}
+
+	for _, id := range gone {
+		if srv, ok := s.servers.cache.GetIfPresent(id); ok && srv != nil { // as it was before the change
+			s.repositories.invalidate(core.RepositoryKey(srv.Repository))
+		}
+
+		s.standings.invalidate(id)
+		s.servers.invalidate(id)
+	}
+}
+
+// invalidateAll drops all cached records.
+func (s *Service) invalidateAll() {
+	s.standings.cache.InvalidateAll()
+	s.servers.cache.InvalidateAll()
+	s.texts.cache.InvalidateAll()
+	s.repositories.cache.InvalidateAll()
+	s.onChange()
+}
+
+func (s *Service) readServers(ctx context.Context, ids []string) (map[string]*core.Server, error) {
+	rows, err := s.store.ServersByID(core.SeeingAll(ctx), ids)
+
+	out := make(map[string]*core.Server, len(rows))
+	for _, srv := range rows {
+		out[srv.ID] = compact(srv)
+	}
+
+	return out, err
+}
+
+// versionTexts are the texts of a version as searches use them: schemas are replaced by the names of their inputs, and
+// lower has all texts in lower case.
+type versionTexts struct {
+	core.VersionTexts
+	inputs [][]string // by capability
+	lower  string
+}
+
+func (s *Service) readTexts(ctx context.Context, ids []string) (map[string]versionTexts, error) {
+	rows, err := s.store.Texts(ctx, ids, maxHighlighted)
+
+	out := make(map[string]versionTexts, len(rows))
+	for id, t := range rows {
+		all, inputs := []string{t.Readme}, make([][]string, len(t.Capabilities))
+		for i := range t.Capabilities {
+			c := &t.Capabilities[i]
+			inputs[i], c.Schema = c.Inputs(), nil
+			all = append(append(all, c.Name, c.Description), inputs[i]...)
+		}
+
+		out[id] = versionTexts{t, inputs, strings.ToLower(strings.Join(all, "\n"))}
+	}
+
+	return out, err
+}
+
+// leaseOf returns the lease of a shared engine, or nil for an engine that belongs to this process.
+func (s *Service) leaseOf(kind, name string) *lease {
+	if name == "" {
+		return nil
+	}
+
+	return &lease{settings: s.store, key: kind + ".lease." + name, worker: s.worker}
+}
+
+func (s *Service) followers() []*follower {
+	if s.vectorFollower == nil {
+		return []*follower{s.textFollower}
+	}
+
+	return []*follower{s.textFollower, s.vectorFollower}
+}
+
+// Run updates the indexes until ctx is done. It also embeds the concepts, so that no query has to wait for them.
+func (s *Service) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+	if s.vectors != nil {
+		wg.Go(func() { s.embedConcepts(ctx) })
+	}
+
+	for _, f := range s.followers() {
+		wg.Go(func() { f.run(ctx) })
+	}
+
+	wg.Go(func() { s.preload(ctx) })
+	wg.Wait()
+}
+
+// embedConcepts embeds the concepts, and waits as long as the model asks it to.
+func (s *Service) embedConcepts(ctx context.Context) {
+	for {
+		_, err := s.concepts.load(ctx, s.embedder, true)
+		if wait := core.RetryAfter(err); wait > 0 && s.sleep(ctx, wait) == nil {
+			continue
+		}
+
+		if err != nil && ctx.Err() == nil {
+			s.log.WarnContext(ctx, "cannot embed the concepts; the next search tries again", "error", err)
+		}
+
+		return
+	}
+}
+
+// preload reads all records into the cache after the first search.
+func (s *Service) preload(ctx context.Context) {
+	select {
+	case <-s.inUse:
+	case <-ctx.Done():
+		return
+	}
+
+	if err := s.preloadRecords(ctx); err != nil && ctx.Err() == nil {
+		s.log.WarnContext(ctx, "cannot preload records; each search reads the records that it needs", "error", err)
+	}
+}
+
+// Lag returns how many events each engine is behind, by "index" and "vectors".
+func (s *Service) Lag() map[string]int64 {
+	out := map[string]int64{}
+	for _, f := range s.followers() {
+		out[f.name] = f.lag()
+	}
+
+	return out
+}
+
+// Reindex rebuilds every engine from the store. Searches use the old index until the new one is complete.
+func (s *Service) Reindex(ctx context.Context) error {
+	for _, f := range s.followers() {
+		if err := f.rebuildIndex(ctx); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// reindexKey is the setting through which a command asks the running hubs to rebuild their engines.
+const reindexKey = "index.asked"
+
+// RequestReindex makes every hub on this store rebuild its engines, now or at its next start.
+func RequestReindex(ctx context.Context, settings core.Settings) error {
+	return settings.SetSetting(ctx, reindexKey, []byte(core.NewID()))
+}

@@ -1,0 +1,186 @@
+package advisories
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/osv"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+)
+
+// former is the state of a version before a recall yanked it.
+type former struct {
+	ServerID    string     `json:"serverId"`
+	Version     string     `json:"version"`
+	State       core.State `json:"state"`
+	Message     string     `json:"message,omitempty"`
+	Replacement string     `json:"replacement,omitempty"`
+}
+
+// yanked has the ID of the version as key.
+func (s *Service) yanked() core.Table[former] {
+	return core.Table[former]{Store: s.Store, Kind: "recalled version"}
+}
+
+// recalled is a version that an advisory about malware or a mirrored hub recalls.
+type recalled struct {
+	*core.Version
+	why string
+}
+
+// Enforce yanks the versions that an advisory about malware or a mirrored hub recalls, with a message that also ends their
+// downloads (see registry.Recalled), and restores those whose recall has ended. Without it, only mcpm would refuse them.
+func (s *Service) Enforce(ctx context.Context) error {
+	ctx = core.SeeingAll(ctx)
+
+	wanted, err := s.recalledVersions(ctx)
+	if err != nil {
+		return err
+	}
+
+	rows, err := s.yanked().List(ctx, "")
+	if err != nil {
+		return err
+	}
+
+	for _, row := range rows {
+		if _, still := wanted[row.Key]; !still {
+			err = errors.Join(err, s.unyank(ctx, row))
+		}
+	}
+
+	for _, v := range wanted {
+		if v.State.Fetchable() && !registry.Recalled(v.Version) {
+			err = errors.Join(err, s.yank(ctx, v))
+		}
+	}
+
+	return err
+}
+
+// enforceChanges returns a function that calls Enforce at first, and then after events that can change its result.
+func (s *Service) enforceChanges() func(context.Context) error {
+	seen := int64(-1)
+
+	return func(ctx context.Context) error {
+		last, err := s.Store.LastEvent(ctx)
+		if err != nil || last == seen {
+			return err
+		}
+
+		if seen >= 0 && last-seen <= eventPage {
+			events, err := s.Store.EventsAfter(ctx, seen, eventPage)
+			if err != nil {
+				return err
+			}
+
+			if !slices.ContainsFunc(events, func(ev core.Event) bool {
+				return strings.HasPrefix(ev.Action, "advisory") || strings.HasPrefix(ev.Action, "version.")
+			}) {
+				seen = last
+				return nil
+			}
+		}
+
+		if err = s.Enforce(ctx); err == nil {
+			seen = last
+		}
+
+		return err
+	}
+}
+
+func (s *Service) recalledVersions(ctx context.Context) (map[string]recalled, error) {
+	reasons := map[string][]osv.Record{} // by server
+
+	all, err := s.Newest(ctx, 0)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, a := range all {
+		if r := a.record(); a.State == Published && a.Malicious {
+			r.Summary = a.ID + ": " + a.Summary
+			reasons[a.ServerID] = append(reasons[a.ServerID], r)
+		}
+	}
+
+	sources, err := s.upstreams().List(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+
+	for _, source := range sources {
+		for _, q := range source.Value.Quarantines {
+			reasons[q.ServerID] = append(reasons[q.ServerID], osv.Record{Ecosystem: osv.MCP, Versions: []string{q.Version}, Summary: "its source hub: " + q.Reason})
+		}
+	}
+
+	out := map[string]recalled{}
+
+	for id, records := range reasons {
+		versions, err := s.Store.Versions(ctx, id)
+		if err != nil && core.KindOf(err) != core.NotFound {
+			return nil, err
+		}
+
+		for _, v := range versions {
+			if i := slices.IndexFunc(records, func(r osv.Record) bool { return r.Affects(v.Version) }); i >= 0 {
+				out[v.ID] = recalled{v, fmt.Sprintf("%s%.400s", registry.RecallMark, records[i].Summary)}
+			}
+		}
+	}
+
+	return out, nil
+}
+
+// yank notes the state first, so that an interrupted change can still be undone.
+func (s *Service) yank(ctx context.Context, v recalled) error {
+	row, err := rowOrNew(ctx, s.yanked(), v.ID)
+	if err != nil {
+		return err
+	}
+
+	row.Value = former{v.ServerID, v.Version.Version, v.State, v.Message, v.Replacement}
+	if err = s.yanked().Save(ctx, row, core.Event{}); err == nil {
+		_, err = s.Registry.ChangeState(ctx, core.System("advisories"), v.ServerID, v.Version.Version, registry.Change{To: core.Yanked, Message: v.why})
+	}
+
+	if lostRace(err) {
+		return nil
+	}
+
+	return err
+}
+
+// unyank leaves a version alone that was changed in the meantime. A quarantine may end in the yank again, so its record stays.
+func (s *Service) unyank(ctx context.Context, row *core.Row[former]) error {
+	was := row.Value
+
+	v, err := s.Store.VersionByID(ctx, row.Key)
+	switch {
+	case err != nil:
+	case v.State == core.Quarantined:
+		return nil
+	case v.State == core.Yanked && registry.Recalled(v):
+		change := registry.Change{To: was.State, Message: was.Message, Replacement: was.Replacement}
+		if _, err = s.Registry.ChangeState(ctx, core.System("advisories"), was.ServerID, was.Version, change); core.KindOf(err) == core.Invalid {
+			change.Replacement = "" // it is no longer on this hub
+			_, err = s.Registry.ChangeState(ctx, core.System("advisories"), was.ServerID, was.Version, change)
+		}
+	}
+
+	if err == nil || core.KindOf(err) == core.NotFound {
+		err = s.yanked().Delete(ctx, row, core.Event{})
+	}
+
+	if lostRace(err) {
+		return nil
+	}
+
+	return err
+}

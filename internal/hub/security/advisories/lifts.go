@@ -1,0 +1,140 @@
+package advisories
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/osv"
+)
+
+// maxLifted is how many withdrawn entries about malware the list names. mcpm remembers those that it has seen.
+const maxLifted = 2000
+
+// replaced notes that a newer entry no longer says what a record about malware said.
+func (u *update) replaced(old *osv.Record, added *osv.Database) error {
+	next, err := added.Lookup(old.Ecosystem, old.Name)
+	if !slices.ContainsFunc(next, func(r osv.Record) bool {
+		return r.ID == old.ID && r.Malicious && slices.Equal(r.Ranges, old.Ranges) && slices.Equal(r.Versions, old.Versions)
+	}) {
+		u.lifted[old.ID] = time.Unix(max(u.best[u.key(old.ID)]/2-1, old.Modified.Unix()), 0).UTC() // the new entry stays in force
+	}
+
+	return err
+}
+
+func (u *update) newestLifts() map[string]time.Time {
+	ids := slices.SortedFunc(maps.Keys(u.lifted), func(a, b string) int { return cmp.Or(u.lifted[b].Compare(u.lifted[a]), cmp.Compare(a, b)) })
+	for _, id := range ids[min(len(ids), maxLifted):] {
+		delete(u.lifted, id)
+	}
+
+	return u.lifted
+}
+
+// eachRelease calls fn for the quarantines that ended, on this hub and on those that it mirrors.
+func (s *Service) eachRelease(ctx context.Context, known subjects, fn func(*subject, quarantine)) error {
+	own, err := rowOrNew(ctx, s.quarantines(), quarantinesKey)
+	if err != nil {
+		return err
+	}
+
+	sources, err := s.upstreams().List(ctx, "")
+	if err != nil {
+		return err
+	}
+
+	var all []quarantine
+	for _, id := range slices.Sorted(maps.Keys(own.Value.Released)) {
+		all = append(all, own.Value.Released[id])
+	}
+
+	for _, source := range sources {
+		all = append(all, source.Value.Released...)
+	}
+
+	for _, q := range all {
+		if sub, err := s.subject(ctx, known, q.ServerID); err == nil {
+			fn(sub, q)
+		} else if core.KindOf(err) != core.NotFound {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// listLifts returns a record for each recall that ended or changed.
+func (s *Service) listLifts(ctx context.Context, known subjects, source *mirror) (out []listed, err error) {
+	add := func(about string, at time.Time) { out = append(out, listed{Record: osv.Lift(about, at)}) }
+
+	if err := s.eachRelease(ctx, known, func(sub *subject, q quarantine) { add(sub.digests[q.Version], q.At) }); err != nil {
+		return nil, err
+	}
+
+	all, err := s.Newest(ctx, 0)
+	for _, a := range all {
+		if a.State == Withdrawn {
+			add(a.ID, a.ModifiedAt)
+		} else if a.State == Published && a.ModifiedAt.After(a.PublishedAt) { // its current text replaces the earlier ones
+			add(a.ID, a.ModifiedAt.Add(-time.Second))
+		}
+	}
+
+	for id, at := range source.Lifted {
+		add(id, at)
+	}
+
+	slices.SortFunc(out, func(a, b listed) int {
+		return cmp.Or(cmp.Compare(a.Record.Name, b.Record.Name), a.Record.Modified.Compare(b.Record.Modified))
+	})
+
+	return out, err
+}
+
+// exportReleases returns the quarantines of public servers that ended.
+func (s *Service) exportReleases(ctx context.Context) (out []osv.Record, err error) {
+	err = s.eachRelease(ctx, subjects{}, func(sub *subject, q quarantine) {
+		for _, l := range sub.list(osv.Record{Modified: q.At, Ecosystem: osv.MCP, Versions: []string{q.Version}}) {
+			if l.Digest == "" {
+				out = append(out, l.Record)
+			}
+		}
+	})
+
+	return out, err
+}
+
+// takeQuarantines applies the quarantines of an export to the record of its hub. One that the hub neither lists nor has released
+// stays, because the hub lost it in a restore.
+func (s *Service) takeQuarantines(ctx context.Context, source *upstream, export *osv.Export) error {
+	current, err := s.mirroredQuarantines(ctx, export.Quarantines)
+	if err != nil {
+		return err
+	}
+
+	released, err := s.mirroredQuarantines(ctx, export.Released)
+	if err != nil {
+		return err
+	}
+
+	for _, old := range source.Quarantines {
+		same := func(q quarantine) bool { return q.ServerID == old.ServerID && q.Version == old.Version }
+		ends := func(q quarantine) bool { return same(q) && !q.At.Before(old.At) }
+
+		switch {
+		case slices.ContainsFunc(current, same):
+		case source.Lifts && export.Lifts && !slices.ContainsFunc(released, ends):
+			current = append(current, old)
+		default:
+			source.Released = append(slices.DeleteFunc(source.Released, same), quarantine{ServerID: old.ServerID, Version: old.Version, At: old.At})
+		}
+	}
+
+	source.Quarantines, source.Lifts = current, export.Lifts
+
+	return nil
+}

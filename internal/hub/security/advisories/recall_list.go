@@ -1,0 +1,252 @@
+package advisories
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/osv"
+)
+
+// listBudget is the size up to which advisories are added to the list for mcpm, in bytes. Quarantines have no limit, and
+// advisories that recall versions have their own.
+const (
+	listBudget   = 512 << 10
+	recallBudget = 4 << 20
+	sealedSize   = 100 // bytes that sealing adds, besides base64
+)
+
+// listed is a record for the list. With a digest, it is sealed.
+type listed struct {
+	Record osv.Record
+	Digest string
+}
+
+// subject is a server as lockfiles know it.
+type subject struct {
+	*core.Server
+	names   []string          // a lockfile has the name under which its version was published
+	digests map[string]string // of manifests, by version
+}
+
+type subjects map[string]*subject
+
+func (s *Service) subject(ctx context.Context, known subjects, id string) (*subject, error) {
+	if known[id] != nil {
+		return known[id], nil
+	}
+
+	srv, err := s.Store.Server(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+
+	versions, err := s.Store.Versions(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+
+	sub := &subject{Server: srv, names: []string{srv.Name.String()}, digests: map[string]string{}}
+
+	for _, v := range versions {
+		var m struct{ Name string }
+
+		_ = json.Unmarshal(v.Manifest, &m) // it was validated
+		sub.digests[v.Version] = v.ManifestDigest
+
+		if name, err := core.ParseMirrorName(m.Name); err == nil && !slices.Contains(sub.names, name.String()) {
+			sub.names = append(sub.names, name.String())
+		}
+	}
+
+	known[id] = sub
+
+	return sub, nil
+}
+
+// list returns a record under each name of a public server, or for each affected version of another.
+func (sub *subject) list(r osv.Record) (out []listed) {
+	if sub.Restriction == "" {
+		for _, r.Name = range sub.names {
+			out = append(out, listed{Record: r})
+		}
+
+		if len(sub.names) == 1 || !r.Recalls() { // otherwise a lockfile may have a name between two renames
+			return out
+		}
+	}
+
+	for _, version := range slices.Sorted(maps.Keys(sub.digests)) {
+		if r.Name = sub.Name.String(); r.Affects(version) {
+			out = append(out, listed{r, sub.digests[version]})
+		}
+	}
+
+	return out
+}
+
+// allQuarantines returns the quarantines of this hub and of those that it mirrors, the newest first.
+func (s *Service) allQuarantines(ctx context.Context) ([]quarantine, error) {
+	own, err := rowOrNew(ctx, s.quarantines(), quarantinesKey)
+	if err != nil {
+		return nil, err
+	}
+
+	sources, err := s.upstreams().List(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+
+	all := slices.Collect(maps.Values(own.Value.Versions))
+	for _, source := range sources {
+		all = append(all, source.Value.Quarantines...)
+	}
+
+	slices.SortFunc(all, func(a, b quarantine) int {
+		return cmp.Or(b.At.Compare(a.At), cmp.Compare(a.ServerID, b.ServerID), cmp.Compare(a.Version, b.Version), cmp.Compare(a.Reason, b.Reason))
+	})
+
+	return all, nil
+}
+
+func (s *Service) listQuarantines(ctx context.Context, known subjects) ([]listed, error) {
+	all, err := s.allQuarantines(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	var out []listed
+
+	for _, q := range all {
+		sub, err := s.subject(ctx, known, q.ServerID)
+		if core.KindOf(err) == core.NotFound {
+			continue
+		}
+
+		if err != nil {
+			return nil, err
+		}
+
+		out = append(out, sub.list(osv.Record{Quarantined: true, Summary: q.Reason, Modified: q.At, Ecosystem: osv.MCP, Versions: []string{q.Version}})...)
+	}
+
+	return out, nil
+}
+
+// listAdvisories returns the most urgent advisories that fit, and the number of others. Those of administrators come first,
+// so that publishers cannot crowd them out.
+func (s *Service) listAdvisories(ctx context.Context, known subjects) (out []listed, omitted int, err error) {
+	all, err := s.Newest(ctx, 0)
+	if err != nil {
+		return nil, 0, err
+	}
+
+	weight := func(a *Advisory) int {
+		if a.Locked {
+			return a.Severity.Rank() + core.Critical.Rank()
+		}
+
+		return a.Severity.Rank()
+	}
+
+	all = slices.DeleteFunc(all, func(a *Advisory) bool { return a.State != Published })
+	slices.SortStableFunc(all, func(a, b *Advisory) int { return weight(b) - weight(a) })
+
+	left := map[bool]int{false: listBudget, true: recallBudget}
+
+	for _, a := range all {
+		sub, err := s.subject(ctx, known, a.ServerID)
+		if err != nil {
+			return nil, 0, err
+		}
+
+		r := a.record()
+		r.ID, r.Modified = a.ID, a.ModifiedAt
+		entries := sub.list(r)
+
+		if size := len(entries) * (len(core.JSON(r))*4/3 + sealedSize); size <= left[a.Malicious] {
+			out, left[a.Malicious] = append(out, entries...), left[a.Malicious]-size
+		} else {
+			omitted++
+		}
+	}
+
+	return out, omitted, nil
+}
+
+func (s *Service) draftList(ctx context.Context) (draft, error) {
+	known := subjects{}
+
+	all, err := s.listQuarantines(ctx, known)
+	if err != nil {
+		return draft{}, err
+	}
+
+	more, omitted, err := s.listAdvisories(ctx, known)
+	if err != nil {
+		return draft{}, err
+	}
+
+	source, err := rowOrNew(ctx, s.mirrors(), mirrorKey)
+	if err != nil {
+		return draft{}, err
+	}
+
+	lifts, err := s.listLifts(ctx, known, &source.Value)
+	if err != nil {
+		return draft{}, err
+	}
+
+	all = slices.Concat(all, more, lifts)
+	list := osv.RecallList{Lifts: true, Interval: int(s.RecallInterval.Seconds()), Omitted: omitted, Database: source.Value.Database, Extract: source.Value.Extract}
+
+	return draft{content: []any{list, all}, payload: func(e osv.Edition) any {
+		var sealed []osv.Record
+
+		for _, l := range all {
+			if l.Digest == "" {
+				list.Records = append(list.Records, l.Record)
+			} else {
+				sealed = append(sealed, osv.Seal(l.Digest, l.Record))
+			}
+		}
+
+		slices.SortFunc(sealed, func(a, b osv.Record) int { return cmp.Compare(a.Name, b.Name) }) // their order would tell their age
+		list.Edition, list.Records = e, slices.Concat(list.Records, sealed, source.Value.Latest)
+
+		return list
+	}}, nil
+}
+
+func (s *Service) draftExport(ctx context.Context) (draft, error) {
+	export := osv.Export{Lifts: true, Advisories: []*osv.Entry{}, Quarantines: []osv.Record{}}
+
+	all, err := s.Newest(core.SeeingPublic(ctx), 0)
+	if err != nil {
+		return draft{}, err
+	}
+
+	for _, a := range all {
+		export.Advisories = append(export.Advisories, s.OSV(a))
+	}
+
+	if export.Released, err = s.exportReleases(ctx); err != nil {
+		return draft{}, err
+	}
+
+	quarantined, err := s.listQuarantines(ctx, subjects{})
+
+	for _, l := range quarantined {
+		if l.Digest == "" {
+			export.Quarantines = append(export.Quarantines, l.Record)
+		}
+	}
+
+	return draft{content: export, payload: func(e osv.Edition) any {
+		export.Edition = e
+		return export
+	}}, err
+}

@@ -1,0 +1,115 @@
+package advisories
+
+import (
+	"context"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/format/osv"
+)
+
+// Times of signed files.
+const (
+	rebuildAfter = 5 * time.Minute    // even without an event that concerns them
+	reissueAfter = 24 * time.Hour     // even with the same content
+	validFor     = 7 * 24 * time.Hour // then their readers warn
+)
+
+// Signed is a signed file.
+type Signed struct {
+	Envelope []byte // DSSE
+	Serial   int64
+
+	built time.Time
+}
+
+// issue is the latest edition of a file, on which all hubs with one store agree.
+type issue struct {
+	Serial  int64     `json:"serial"`
+	Issued  time.Time `json:"issued"`
+	Content string    `json:"content"` // its digest
+	Seq     int64     `json:"seq"`     // the last event before it was built
+}
+
+// draft is a file without its edition.
+type draft struct {
+	content any // equal for files that say the same
+	payload func(osv.Edition) any
+}
+
+// RecallList returns the file for mcpm. It is the same for all viewers.
+func (s *Service) RecallList(ctx context.Context) (*Signed, error) {
+	return s.sign(core.SeeingAll(ctx), osv.RecallListType, s.draftList)
+}
+
+// Export returns the file for mirrors, with the advisories and quarantines of public servers.
+func (s *Service) Export(ctx context.Context) (*Signed, error) {
+	return s.sign(core.SeeingAll(ctx), osv.ExportType, s.draftExport)
+}
+
+func (s *Service) sign(ctx context.Context, payloadType string, build func(context.Context) (draft, error)) (*Signed, error) {
+	if s.Signer == nil {
+		return nil, core.Errorf(core.NotFound, "this hub signs no advisories")
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	for range 5 {
+		if err := s.catchUp(ctx); err != nil {
+			return nil, err
+		}
+
+		if kept := s.signed[payloadType]; kept != nil && s.Now().Sub(kept.built).Abs() < rebuildAfter {
+			return kept, nil
+		}
+
+		d, err := build(ctx)
+		if err != nil {
+			return nil, err
+		}
+
+		edition, err := s.edition(ctx, payloadType, digest.SHA256(core.JSON(d.content)))
+		if lostRace(err) {
+			continue
+		}
+
+		if err != nil {
+			return nil, err
+		}
+
+		envelope, err := s.Signer.Sign(ctx, payloadType, core.JSON(d.payload(edition)))
+		if err != nil {
+			return nil, err
+		}
+
+		s.signed[payloadType] = &Signed{envelope, edition.Serial, s.Now()}
+
+		return s.signed[payloadType], nil
+	}
+
+	return nil, core.Errorf(core.Unavailable, "the advisories are changing").WithHint("try again in a moment")
+}
+
+// edition returns the edition for some content. It fails with Conflict if another hub has issued newer content.
+func (s *Service) edition(ctx context.Context, payloadType, content string) (osv.Edition, error) {
+	issues := core.Table[issue]{Store: s.Store, Kind: "signed advisories"}
+
+	row, err := rowOrNew(ctx, issues, payloadType)
+	if err != nil {
+		return osv.Edition{}, err
+	}
+
+	if last := row.Value; last.Content != content || s.now().Sub(last.Issued).Abs() >= reissueAfter {
+		if last.Seq > s.seen {
+			return osv.Edition{}, core.Errorf(core.Conflict, "another hub knows later events")
+		}
+
+		// With the time as its floor, the number also rises after a backup was restored.
+		row.Value = issue{max(last.Serial+1, s.now().Unix()), s.now(), content, s.seen}
+		err = issues.Save(ctx, row, core.Event{})
+	}
+
+	return osv.Edition{Hub: s.BaseURL, Serial: row.Value.Serial, Issued: row.Value.Issued, Expires: row.Value.Issued.Add(validFor)}, err
+}

@@ -1,0 +1,269 @@
+package advisories
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/osv"
+	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+)
+
+const actionSynced = "advisory_source.synced"
+
+// upstream is a hub whose advisories this one takes over. Its key is the hub's identity.
+type upstream struct {
+	URL         string          `json:"url"`
+	Root        json.RawMessage `json:"root"`
+	Serial      int64           `json:"serial"`
+	Quarantines []quarantine    `json:"quarantines,omitempty"`
+	Released    []quarantine    `json:"released,omitempty"`
+	Lifts       bool            `json:"lifts,omitempty"` // as in its last export
+}
+
+func (s *Service) upstreams() core.Table[upstream] {
+	return core.Table[upstream]{Store: s.Store, Kind: "advisory source"}
+}
+
+// Takeover is a signed file of another hub with what is needed to verify it.
+type Takeover struct {
+	Envelope []byte
+	Roots    []json.RawMessage // all versions of that hub's trust root
+	URL      string            // from which both were downloaded; "" for files
+	Origin   string            // the identity that the hub must have; "" for the one that it had before, or else any
+}
+
+// SyncReport says what was taken over.
+type SyncReport struct {
+	Origin      string
+	Changed     int // advisories
+	Quarantines int
+	Skipped     int // advisories that are invalid, or about servers that this hub does not mirror
+}
+
+// Sync downloads the signed file of another hub and takes it over.
+func (s *Service) Sync(ctx context.Context, actor core.Actor, url, origin string) (*SyncReport, error) {
+	c, err := wire.NewClient(url, wire.ClientOptions{HTTP: s.HTTP})
+	if err != nil {
+		return nil, err
+	}
+
+	envelope, err := c.AdvisoryExport(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	roots, err := c.TrustRoots(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	return s.TakeOver(ctx, actor, Takeover{Envelope: envelope, Roots: roots.Roots, URL: c.Base(), Origin: origin})
+}
+
+// TakeOver verifies the signed file of another hub, and applies its advisories and quarantines to mirrored servers. It fails with
+// Integrity if the file is changed, expired, older than the last one, or from another hub.
+func (s *Service) TakeOver(ctx context.Context, actor core.Actor, t Takeover) (*SyncReport, error) {
+	if !actor.Admin() {
+		return nil, core.Errorf(core.Forbidden, "only administrators can take over advisories")
+	}
+
+	row, export, err := s.verify(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+
+	report, source := &SyncReport{Origin: row.Key}, &row.Value
+	before := core.JSON(source.Quarantines)
+
+	if err := s.takeQuarantines(ctx, source, export); err != nil {
+		return nil, err
+	}
+
+	var ev core.Event
+	if report.Quarantines = len(source.Quarantines); row.Revision == 0 || !bytes.Equal(before, core.JSON(source.Quarantines)) {
+		ev = actor.Event(actionSynced, "", source.URL)
+		ev.After = core.JSON(map[string]any{"origin": row.Key, "serial": source.Serial, "quarantines": report.Quarantines})
+	}
+
+	if err := s.upstreams().Save(ctx, row, ev); err != nil {
+		return nil, err
+	}
+
+	have, err := s.advisories().List(ctx, "")
+	room := maxOfUsers - len(have)
+
+	for i := 0; i < len(export.Advisories) && err == nil; i++ {
+		err = s.adopt(ctx, actor, row, export.Advisories[i], report, &room)
+	}
+
+	return report, err
+}
+
+// verify returns the content of a file, and the updated record of its hub.
+func (s *Service) verify(ctx context.Context, t Takeover) (*core.Row[upstream], *osv.Export, error) {
+	root, err := proof.Follow(nil, t.Roots)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	row, err := s.known(ctx, t, root)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	payload, err := root.Open(t.Envelope, osv.ExportType)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	export := &osv.Export{}
+	if err := json.Unmarshal(payload, export); err != nil || len(export.Hub) > maxURL {
+		return nil, nil, proof.Broken("the signed advisories are damaged").WithCause(err)
+	}
+
+	if err := export.Follows(row.Value.Serial); err != nil {
+		return nil, nil, proof.Broken("the signed advisories were rolled back: %v", err).WithHint("get a current file from %.200q", export.Hub)
+	}
+
+	if s.Now().After(export.Expires) {
+		return nil, nil, proof.Broken("the signed advisories expired on %s", export.Expires.UTC().Format(time.DateOnly)).
+			WithHint("get a current file from %.200q, and check the clock of this machine", export.Hub)
+	}
+
+	row.Value.URL, row.Value.Root, row.Value.Serial = cmp.Or(t.URL, row.Value.URL, export.Hub), root.Bytes(), export.Serial
+
+	return row, export, nil
+}
+
+// known returns the record of the hub with a trust root. It fails if the root does not follow from what is known of that hub.
+func (s *Service) known(ctx context.Context, t Takeover, root *proof.Root) (*core.Row[upstream], error) {
+	if t.Origin != "" && t.Origin != root.Origin {
+		return nil, proof.OtherHub(t.Origin, root.Origin)
+	}
+
+	all, err := s.upstreams().List(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+
+	i := slices.IndexFunc(all, func(r *core.Row[upstream]) bool { return r.Key == root.Origin })
+	if i < 0 {
+		if j := slices.IndexFunc(all, func(r *core.Row[upstream]) bool { return r.Value.URL == t.URL }); j >= 0 && t.Origin == "" {
+			return nil, proof.OtherHub(all[j].Key, root.Origin).
+				WithHint("if its operator confirms that, run: mcphub admin advisories sync %s --origin %s", t.URL, root.Origin)
+		}
+
+		return &core.Row[upstream]{Key: root.Origin}, nil
+	}
+
+	kept, err := proof.ParseRoot(all[i].Value.Root)
+	if err != nil {
+		return nil, err
+	}
+
+	if kept.Version > root.Version {
+		return nil, proof.Broken("the trust root has version %d, but %d was seen before", root.Version, kept.Version)
+	}
+
+	next, err := proof.Follow(kept, t.Roots[kept.Version:])
+	if err == nil && !bytes.Equal(next.Bytes(), root.Bytes()) {
+		err = proof.Broken("version %d of the trust root differs from the one seen before", root.Version)
+	}
+
+	return all[i], err
+}
+
+// mirrored returns the mirrored server with a name, or nil. Another hub has no say about servers that were published here.
+func (s *Service) mirrored(ctx context.Context, text string) (*core.Server, error) {
+	name, err := core.ParseMirrorName(text)
+	if err != nil {
+		return nil, nil
+	}
+
+	srv, err := s.Store.Server(core.SeeingAll(ctx), string(name))
+	if core.KindOf(err) == core.NotFound || err == nil && !srv.Mirrored() {
+		return nil, nil
+	}
+
+	return srv, err
+}
+
+func (s *Service) mirroredQuarantines(ctx context.Context, records []osv.Record) (out []quarantine, err error) {
+	seen := map[[2]string]bool{}
+
+	for _, r := range records {
+		srv, err := s.mirrored(ctx, r.Name)
+		if err != nil {
+			return nil, err
+		}
+
+		if srv == nil || len(r.Versions) != 1 || len(r.Versions[0]) > core.MaxVersion || seen[[2]string{srv.ID, r.Versions[0]}] {
+			continue
+		}
+
+		seen[[2]string{srv.ID, r.Versions[0]}] = true
+		reason := []rune(r.Summary)
+		out = append(out, quarantine{srv.ID, r.Versions[0], string(reason[:min(len(reason), registry.MaxMessage)]), r.Modified}) // a text, not a list
+	}
+
+	return out, nil
+}
+
+// adopt stores an advisory of another hub, if it is new or has changed.
+func (s *Service) adopt(ctx context.Context, actor core.Actor, source *core.Row[upstream], e *osv.Entry, report *SyncReport, room *int) error {
+	if e == nil || !osv.IsID(e.ID) || strings.Contains(e.ID, ".") || len(e.Affected) != 1 {
+		report.Skipped++
+		return nil
+	}
+
+	srv, err := s.mirrored(ctx, e.Affected[0].Package.Name)
+	if err != nil {
+		return err
+	}
+
+	row, err := rowOrNew(ctx, s.advisories(), e.ID)
+	if err != nil {
+		return err
+	}
+
+	content, invalid := contentOf(e)
+	isNew := row.Revision == 0
+
+	if srv == nil || invalid != nil || isNew && *room <= 0 || !isNew && (row.Value.Origin != source.Key || row.Value.ServerID != srv.ID) {
+		report.Skipped++
+		return nil
+	}
+
+	before := row.Value
+	row.Owner, row.Value = ownerOf(srv.ID), Advisory{
+		Content: content, ID: e.ID, ServerID: srv.ID, Server: srv.Name, State: Published, Origin: source.Key, Source: source.Value.URL,
+		ModifiedAt: e.Modified.UTC(), PublishedAt: cmp.Or(e.Published, e.Modified).UTC(), WithdrawnAt: e.Withdrawn.UTC(),
+	}
+
+	if !e.Withdrawn.IsZero() {
+		if row.Value.State = Withdrawn; checkReason(e.Specific.Reason) == nil {
+			row.Value.Reason = e.Specific.Reason
+		}
+	}
+
+	if bytes.Equal(core.JSON(before), core.JSON(row.Value)) {
+		return nil
+	}
+
+	previous := &before
+	if report.Changed++; isNew {
+		previous, *room = nil, *room-1
+	}
+
+	_, err = s.save(ctx, actor, row, previous)
+
+	return err
+}

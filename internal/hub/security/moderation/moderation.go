@@ -1,0 +1,243 @@
+// Package moderation keeps the queue of versions that were reported, or that a scan found suspicious, and carries out what
+// moderators decide. Everything but a rejection before publishing can be reversed.
+package moderation
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+)
+
+// Store is what moderation reads and writes besides the registry.
+type Store interface {
+	core.Records
+	core.Accounts
+	core.Servers
+	core.Versions
+}
+
+// Service is the moderation of a hub.
+type Service struct {
+	Store    Store
+	Registry *registry.Service
+	Notifier core.Notifier
+	Now      func() time.Time
+	BaseURL  string
+}
+
+// MaxText is the maximum length of a report or an appeal, in characters.
+const MaxText = 1500
+
+// ShownCases is how many cases the queue shows at most.
+const ShownCases = 200
+
+// Cases and bans are not owned by their server, since a transfer would delete them.
+func (s *Service) cases() core.Table[Case] { return core.Table[Case]{Store: s.Store, Kind: "case"} }
+
+func casesOf(serverID string) string { return "cases of " + serverID }
+
+// waiting has a row for each case in the queue, which says whether it is urgent.
+func (s *Service) waiting() core.Table[bool] {
+	return core.Table[bool]{Store: s.Store, Kind: "waiting case"}
+}
+
+// Queue returns the cases that wait for a moderator: urgent ones, then the oldest. total includes those beyond ShownCases.
+func (s *Service) Queue(ctx context.Context, actor core.Actor) (all []*Case, total int, err error) {
+	if err := s.moderating(ctx, actor); err != nil {
+		return nil, 0, err
+	}
+
+	var rows []*core.Row[bool]
+
+	for _, lane := range []bool{true, false} { // so that no flood of reports hides an urgent case
+		more, err := s.waiting().List(ctx, laneOf(lane))
+		if rows = append(rows, more...); err != nil {
+			return nil, 0, err
+		}
+	}
+
+	for _, row := range rows[:min(len(rows), ShownCases)] { // total tells about the others
+		id, _, _ := strings.Cut(row.Key, " ")
+
+		c, err := s.cases().Get(ctx, id)
+		if err != nil {
+			return nil, 0, err
+		}
+
+		all = append(all, &c.Value)
+	}
+
+	return all, len(rows), nil
+}
+
+func laneOf(urgent bool) string {
+	return map[bool]string{true: "urgent cases", false: "other cases"}[urgent]
+}
+
+// place returns the row of a case in the queue, or nil.
+func (c *Case) place() *core.Row[bool] {
+	if c.Status != Open && c.Status != Appealed {
+		return nil
+	}
+
+	urgent := c.Urgent() || c.Status == Appealed
+
+	return &core.Row[bool]{Key: c.ID + " " + laneOf(urgent), Owner: laneOf(urgent), Value: urgent}
+}
+
+// Case returns a case to a moderator, or to a maintainer of its server once there is something to read.
+func (s *Service) Case(ctx context.Context, actor core.Actor, id string) (*Case, error) {
+	row, err := s.cases().Get(ctx, id)
+	if core.KindOf(err) == core.NotFound {
+		return nil, noCase(id)
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	all, err := s.shown(ctx, actor, row)
+	if err == nil && len(all) == 0 {
+		err = noCase(id)
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	return all[0], nil
+}
+
+func noCase(id string) error {
+	return core.Errorf(core.NotFound, "there is no case %.50q that you can read", id)
+}
+
+// History returns the cases of a server that the actor can read, the newest first.
+func (s *Service) History(ctx context.Context, actor core.Actor, serverID string) ([]*Case, error) {
+	rows, err := s.cases().List(ctx, casesOf(serverID))
+	if err != nil {
+		return nil, err
+	}
+
+	slices.Reverse(rows)
+
+	return s.shown(ctx, actor, rows...)
+}
+
+// shown returns cases of one server as the actor may read them.
+func (s *Service) shown(ctx context.Context, actor core.Actor, rows ...*core.Row[Case]) (all []*Case, err error) {
+	if len(rows) == 0 {
+		return nil, nil
+	}
+
+	moderator, err := s.Moderates(ctx, actor)
+	if err != nil {
+		return nil, err
+	}
+
+	v, err := s.Store.VersionByID(core.SeeingAll(ctx), rows[0].Key) // it has today's name
+	if err != nil && core.KindOf(err) != core.NotFound {
+		return nil, err
+	}
+
+	for _, row := range rows {
+		c := &row.Value
+		if v != nil {
+			c.Name = v.Name
+		}
+
+		switch own := actor.RolesAllow(core.MayPublish, string(c.Name)) && actor.CredentialAllows(core.MayRead, string(c.Name)); {
+		case moderator && (actor.Admin() || !own):
+			all = append(all, c)
+		case own && (len(c.Steps) > 0 || c.Trouble != ""):
+			all = append(all, c.forPublisher())
+		}
+	}
+
+	return all, nil
+}
+
+// update changes the case of a version, and its place in the queue. It tries again if someone else was faster.
+func (s *Service) update(ctx context.Context, v *core.Version, change func(*Case) (core.Event, error)) (*Case, error) {
+	for try := 0; ; try++ {
+		row, err := s.cases().Get(ctx, v.ID)
+		if core.KindOf(err) == core.NotFound {
+			row, err = &core.Row[Case]{Key: v.ID, Owner: casesOf(v.ServerID), Value: Case{ID: v.ID, ServerID: v.ServerID, Version: v.Version}}, nil
+		}
+
+		if err != nil {
+			return nil, err
+		}
+
+		c := &row.Value
+		before, status := c.place(), c.Status
+		c.Name = v.Name
+
+		ev, err := change(c)
+		if err != nil {
+			return nil, err
+		}
+
+		if c.Status != status {
+			c.Since = s.Now()
+		}
+
+		err = s.Store.WriteRecords(ctx, ev, append(s.moves(before, c.place()), s.cases().Saving(row))...)
+		if k := core.KindOf(err); k != core.Conflict && k != core.Exists || try == 5 {
+			return c, err
+		}
+	}
+}
+
+func (s *Service) moves(from, to *core.Row[bool]) (changes []core.RecordChange) {
+	if from != nil && to != nil && from.Key == to.Key {
+		return nil
+	}
+
+	if from != nil {
+		from.Revision = 1 // it never changes
+		changes = append(changes, s.waiting().Deleting(from))
+	}
+
+	if to != nil {
+		changes = append(changes, s.waiting().Saving(to))
+	}
+
+	return changes
+}
+
+// reopen puts a case into the queue. An appeal stays one, so that the first moderator cannot decide it.
+func (c *Case) reopen() {
+	if c.Status != Appealed {
+		c.Status = Open
+	}
+}
+
+// checkText returns a text without surrounding space, or fails with Invalid.
+func checkText(what, text string, most int) (string, error) {
+	text = strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n"))
+
+	switch n := utf8.RuneCountInString(text); {
+	case n == 0:
+		return "", core.Errorf(core.Invalid, "the %s is empty", what).WithHint("write at least one sentence")
+	case n > most:
+		return "", core.Errorf(core.Invalid, "the %s has %d characters; the maximum is %d", what, n, most)
+	case !utf8.ValidString(text) || strings.ContainsFunc(text, func(r rune) bool { return r < ' ' && r != '\n' && r != '\t' }):
+		return "", core.Errorf(core.Invalid, "the %s has control characters, or is not UTF-8", what)
+	}
+
+	return text, nil
+}
+
+func event(actor core.Actor, action string, c *Case, reason string) core.Event {
+	ev := actor.Event("moderation."+action, c.ServerID, c.Label())
+	ev.Reason, ev.ActorName = reason, cmp.Or(ev.ActorName, "anonymous")
+
+	return ev
+}

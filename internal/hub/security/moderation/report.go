@@ -1,0 +1,177 @@
+package moderation
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/findings"
+)
+
+// Limits of a case.
+const (
+	keptReports  = 50
+	keptEvidence = 20
+	keptCleared  = 1000
+)
+
+// Report tells the moderators about a version, by default the latest. It needs no account. Malware that a trusted reporter
+// reports is quarantined at once.
+func (s *Service) Report(ctx context.Context, actor core.Actor, ref, version string, r Report) (err error) {
+	if !slices.Contains(Categories, r.Category) {
+		return core.Errorf(core.Invalid, "unknown category %.50q", r.Category).WithHint("use %s", strings.Join(Categories, ", "))
+	}
+
+	if r.Message, err = checkText("message", r.Message, MaxText); err != nil {
+		return err
+	}
+
+	v, err := s.Registry.Version(ctx, ref, cmp.Or(version, "latest"))
+	if err != nil {
+		return err
+	}
+
+	role, err := s.roleOf(ctx, actor)
+	if err != nil {
+		return err
+	}
+
+	r.At, r.Trusted = s.Now(), role != ""
+	if actor.HasAccount() {
+		r.By = actor.Name
+	}
+
+	// There is no event: the audit log of an organization would tell the publisher who reported.
+	c, err := s.update(core.SeeingAll(ctx), v, func(c *Case) (core.Event, error) {
+		c.reopen()
+		c.add(r)
+
+		return core.Event{}, nil
+	})
+	if err != nil || !r.Trusted {
+		return err
+	}
+
+	// After a moderator's approval, it takes a moderator again.
+	if d := c.Decision(); r.Category == Malware && (d == nil || d.Action != Approve) {
+		err = s.quarantine(core.SeeingAll(ctx), v, "a trusted reporter reported malware")
+	}
+
+	return cmp.Or(err, s.callModerators(ctx, c, "A trusted reporter reported "+r.Category+"."))
+}
+
+func (c *Case) add(r Report) {
+	if len(c.Reports) == keptReports {
+		i := slices.IndexFunc(c.Reports, func(old Report) bool { return !old.Trusted })
+		c.Reports, c.More = slices.Delete(c.Reports, max(i, 0), max(i, 0)+1), c.More+1
+	}
+
+	c.Reports = append(c.Reports, r)
+}
+
+// Flag puts a version into the queue because of a scan. Strong evidence quarantines a published version until a moderator
+// decides. It does nothing if the case has this trouble already.
+func (s *Service) Flag(ctx context.Context, v *core.Version, trouble string, evidence []findings.Finding) error {
+	row, err := s.cases().Get(ctx, v.ID)
+	if err != nil && core.KindOf(err) != core.NotFound {
+		return err
+	}
+
+	known := row != nil && row.Value.Trouble == trouble
+
+	if !known {
+		c, err := s.update(ctx, v, func(c *Case) (core.Event, error) {
+			c.reopen()
+			c.Trouble, c.Evidence = trouble, evidence[:min(len(evidence), keptEvidence)] // the case links to the whole scan
+
+			return core.Event{}, nil
+		})
+		if err != nil {
+			return err
+		}
+
+		if v.State == core.InReview {
+			s.tellPublisher(ctx, c, c.Label()+" waits for a moderator", trouble)
+		}
+
+		if err := s.callModerators(ctx, c, trouble); err != nil {
+			return err
+		}
+	}
+
+	// A known case without a decision was interrupted before the quarantine.
+	if !slices.ContainsFunc(evidence, findings.Finding.Strong) || known && row.Value.Decision() != nil {
+		return nil
+	}
+
+	return s.quarantine(ctx, v, trouble)
+}
+
+// Unflag takes a version that waits for publication out of the queue, because a later scan passed, and releases it.
+func (s *Service) Unflag(ctx context.Context, v *core.Version) error {
+	switch _, err := s.cases().Get(ctx, v.ID); {
+	case core.KindOf(err) == core.NotFound:
+		return s.Registry.Flag(ctx, core.System(""), v.ID, "")
+	case err != nil:
+		return err
+	}
+
+	_, err := s.carryOut(ctx, core.System(""), v, Step{Action: Approve, Reason: "a later scan passed", By: "the hub"})
+
+	return err
+}
+
+// quarantine is the automatic decision. The case stays in the queue.
+func (s *Service) quarantine(ctx context.Context, v *core.Version, reason string) error {
+	if !v.State.CanBecome(core.Quarantined) {
+		return nil
+	}
+
+	_, err := s.carryOut(ctx, core.System(""), v, Step{Action: Quarantine, Reason: reason, By: "the hub"})
+
+	return err
+}
+
+// cleared has the findings that a moderator found harmless, by server.
+func (s *Service) cleared() core.Table[[]string] {
+	return core.Table[[]string]{Store: s.Store, Kind: "cleared findings"}
+}
+
+// fingerprint is the same for a finding in later versions, even if it moves within its file.
+func fingerprint(f findings.Finding) string {
+	sum := sha256.Sum256(core.JSON([]string{f.Rule, f.File, f.Tool, f.Host, f.Package, f.Advisory, f.Excerpt, f.Message}))
+	return hex.EncodeToString(sum[:16])
+}
+
+// Cleared returns a function that reports whether a moderator has approved a server despite a finding.
+func (s *Service) Cleared(ctx context.Context, serverID string) (func(findings.Finding) bool, error) {
+	row, err := s.cleared().Get(ctx, serverID)
+	if core.KindOf(err) == core.NotFound {
+		row, err = &core.Row[[]string]{}, nil
+	}
+
+	return func(f findings.Finding) bool { return len(row.Value) > 0 && slices.Contains(row.Value, fingerprint(f)) }, err
+}
+
+func (s *Service) clear(ctx context.Context, c *Case) error {
+	row, err := s.cleared().Get(ctx, c.ServerID)
+	if core.KindOf(err) == core.NotFound {
+		row, err = &core.Row[[]string]{Key: c.ServerID, Owner: c.ServerID}, nil // a new owner has not earned it
+	}
+
+	if err != nil || len(c.Evidence) == 0 {
+		return err
+	}
+
+	for _, f := range c.Evidence {
+		row.Value = append(row.Value, fingerprint(f))
+	}
+
+	row.Value = row.Value[max(0, len(row.Value)-keptCleared):]
+
+	return s.cleared().Save(ctx, row, core.Event{})
+}

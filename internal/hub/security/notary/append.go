@@ -1,0 +1,160 @@
+package notary
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/binary"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/proof"
+	"golang.org/x/mod/sumdb/tlog"
+)
+
+// maxRaces is how often an append is tried while other hubs are faster.
+const maxRaces = 20
+
+// head is the state of both logs. Each append replaces it, which fails if another hub was faster.
+type head struct {
+	Event int64        `json:"event"` // the last one that the logs have followed
+	Trees [2]tlog.Tree `json:"trees"` // by logID
+}
+
+func (s *Service) headTable() core.Table[head] {
+	return core.Table[head]{Store: s.Store, Kind: "log head"}
+}
+
+func (s *Service) head(ctx context.Context) (*core.Row[head], error) {
+	return find(ctx, s.headTable(), "hub")
+}
+
+// batch is one transaction of appends.
+type batch struct {
+	*Service
+	head     *core.Row[head]
+	changed  map[string]*core.Row[[]byte] // tiles
+	releases map[string]*core.Row[release]
+}
+
+// write calls fill with the current state of the logs, and stores what it appended.
+func (s *Service) write(ctx context.Context, fill func(*batch) error) error {
+	s.writing.Lock()
+	defer s.writing.Unlock()
+
+	for range maxRaces {
+		row, err := s.head(ctx)
+		if err != nil {
+			return err
+		}
+
+		before := row.Value
+		b := &batch{Service: s, head: row, changed: map[string]*core.Row[[]byte]{}, releases: map[string]*core.Row[release]{}}
+
+		if err = fill(b); err == nil && row.Value != before {
+			err = b.commit(ctx, before)
+		}
+
+		if !lostRace(err) {
+			return err
+		}
+	}
+
+	return core.Errorf(core.Unavailable, "the transparency log is busy").WithHint("try again")
+}
+
+// append adds an entry, and returns its index and its salt.
+func (b *batch) append(ctx context.Context, l logID, e proof.Entry) (index int64, salt string, err error) {
+	if l == restrictedLog {
+		e.Salt = rand.Text()
+	}
+
+	leaf := core.JSON(e)
+	if len(leaf) > math.MaxUint16 {
+		return 0, "", core.Errorf(core.TooLarge, "the log entry about %.200q has %d bytes", e.Name, len(leaf))
+	}
+
+	index = b.head.Value.Trees[l].N
+	b.head.Value.Trees[l].N++
+
+	entries, err := b.change(ctx, tileKey(l, entryLevel, index/tileWidth))
+	if err != nil {
+		return 0, "", err
+	}
+
+	entries.Value = append(binary.BigEndian.AppendUint16(entries.Value, uint16(len(leaf))), leaf...)
+
+	return index, e.Salt, b.push(ctx, l, 0, index, tlog.RecordHash(leaf))
+}
+
+// push adds the nth hash of a level, and the hash of a tile that it completes to the next level.
+func (b *batch) push(ctx context.Context, l logID, level int, n int64, h tlog.Hash) error {
+	tile, err := b.change(ctx, tileKey(l, level, n/tileWidth))
+	if err != nil {
+		return err
+	}
+
+	switch want := int(n%tileWidth) * tlog.HashSize; {
+	case len(tile.Value) > want:
+		return core.Errorf(core.Conflict, "another hub has appended to the log")
+	case len(tile.Value) < want:
+		return damagedLog(tile.Key)
+	}
+
+	if tile.Value = append(tile.Value, h[:]...); (n+1)%tileWidth != 0 {
+		return nil
+	}
+
+	return b.push(ctx, l, level+1, n/tileWidth, subtreeHash(tile.Value))
+}
+
+func subtreeHash(hashes []byte) tlog.Hash {
+	if len(hashes) == tlog.HashSize {
+		return tlog.Hash(hashes)
+	}
+
+	return tlog.NodeHash(subtreeHash(hashes[:len(hashes)/2]), subtreeHash(hashes[len(hashes)/2:]))
+}
+
+// change returns a tile that commit will store.
+func (b *batch) change(ctx context.Context, key string) (row *core.Row[[]byte], err error) {
+	if row = b.changed[key]; row == nil {
+		row, err = find(ctx, b.tileTable(), key)
+		b.changed[key] = row
+	}
+
+	return row, err
+}
+
+func (b *batch) commit(ctx context.Context, before head) (err error) {
+	for _, l := range []logID{publicLog, restrictedLog} {
+		tree := &b.head.Value.Trees[l]
+		if tree.N == before.Trees[l].N {
+			continue
+		}
+
+		tree.Hash, err = tlog.TreeHash(tree.N, hashesFrom(func(t tlog.Tile) ([]byte, error) {
+			if row := b.changed[tileKey(l, t.L, t.N)]; row != nil {
+				return row.Value, nil
+			}
+
+			return b.hashTile(ctx, l, t)
+		}))
+		if err != nil {
+			return err
+		}
+	}
+
+	changes := []core.RecordChange{b.headTable().Saving(b.head)} // first, so that other hubs wait before they lock more
+
+	for _, key := range slices.Sorted(maps.Keys(b.changed)) {
+		changes = append(changes, b.tileTable().Saving(b.changed[key]))
+	}
+
+	for _, key := range slices.Sorted(maps.Keys(b.releases)) {
+		changes = append(changes, b.releaseTable().Saving(b.releases[key]))
+	}
+
+	return b.Store.WriteRecords(ctx, core.Event{}, changes...)
+}

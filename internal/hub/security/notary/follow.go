@@ -1,0 +1,271 @@
+package notary
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/format/proof"
+)
+
+const (
+	followEvery = time.Second
+	followBatch = 100 // events; the store reads no more versions at once
+)
+
+// Run appends events to the logs, and asks the witnesses for cosignatures, until ctx ends.
+func (s *Service) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+
+	if len(s.Witnesses) > 0 {
+		wg.Go(func() { s.keepWitnessed(ctx) })
+	}
+
+	for wait, reported := followEvery, ""; pause(ctx, wait); {
+		begun := time.Now()
+		more, err := s.follow(ctx)
+
+		if wait = followEvery; more {
+			wait = time.Since(begun) // a long history leaves half of the time to requests
+		}
+
+		if err == nil {
+			reported = ""
+		} else if err.Error() != reported && ctx.Err() == nil {
+			reported = err.Error()
+			s.Log.ErrorContext(ctx, "could not append to the transparency log", "error", err)
+		}
+	}
+}
+
+// pause waits, and reports whether ctx is still alive.
+func pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
+}
+
+// CatchUp appends all events that the logs do not have yet.
+func (s *Service) CatchUp(ctx context.Context) error {
+	for {
+		if more, err := s.follow(ctx); err != nil || !more {
+			return err
+		}
+	}
+}
+
+// follow appends the next events, and reports whether there may be more.
+func (s *Service) follow(ctx context.Context) (more bool, err error) {
+	ctx = core.SeeingAll(ctx)
+
+	at, err := s.head(ctx)
+	if err != nil {
+		return false, err
+	}
+
+	events, err := s.Store.EventsAfter(ctx, at.Value.Event, followBatch)
+	if err != nil || len(events) == 0 {
+		return false, err
+	}
+
+	changes, err := s.changesOf(ctx, events)
+	if err != nil {
+		return false, err
+	}
+
+	more = len(events) == followBatch
+
+	err = s.write(ctx, func(b *batch) error {
+		if b.head.Value.Event != at.Value.Event { // another hub was faster
+			more = true
+			return nil
+		}
+
+		b.head.Value.Event = events[len(events)-1].Seq
+
+		for _, c := range changes {
+			if err := b.add(ctx, c); err != nil {
+				return err
+			}
+		}
+
+		return nil
+	})
+
+	return more && err == nil, err
+}
+
+// change is an event that affects what people install.
+type change struct {
+	core.Event
+	version *core.Version // for a change of its state
+	server  *core.Server  // that it is about, or nil
+}
+
+// loggedActions are the starts of the actions that affect what people install, or who can publish it.
+var loggedActions = []string{
+	"version.", "server.renamed", "server.updated", "server.name_approved", "advisory.", "moderation.", "provenance.", "image.", "lists.",
+	"namespace.", "publisher.", "share.", "member.", "team.", "organization.", "policy.", "trust.", "token.",
+	"account.renamed", "account.updated", "account.deleted", "account.passkey_", "account.totp_", "account.mfa_reset",
+}
+
+func startsWithAny(action string, starts ...string) bool {
+	return slices.ContainsFunc(starts, func(start string) bool { return strings.HasPrefix(action, start) })
+}
+
+// field returns a short text or number from the data of an event, or "".
+func field(data json.RawMessage, name string) string {
+	var fields map[string]json.RawMessage
+
+	_ = json.Unmarshal(data, &fields) // other data has no fields
+
+	text := string(fields[name])
+	if json.Unmarshal(fields[name], &text) != nil && strings.ContainsAny(text, "{[") || len(text) > 300 {
+		return ""
+	}
+
+	return text
+}
+
+func (s *Service) changesOf(ctx context.Context, events []core.Event) ([]change, error) {
+	var (
+		changes              []change
+		versionIDs, subjects []string
+	)
+
+	for _, ev := range events {
+		state := core.State(strings.TrimPrefix(ev.Action, "version."))
+		if startsWithAny(ev.Action, loggedActions...) && !state.Pending() && state != core.Rejected {
+			changes = append(changes, change{Event: ev})
+			versionIDs = append(versionIDs, versionOf(ev))
+		}
+	}
+
+	versions, err := s.Store.VersionsByID(ctx, versionIDs)
+	if err != nil {
+		return nil, err
+	}
+
+	for i := range changes {
+		c := &changes[i]
+		if c.version = versions[versionIDs[i]]; c.version != nil {
+			c.Subject = c.version.ServerID
+		}
+
+		subjects = append(subjects, c.Subject)
+	}
+
+	servers, err := s.Store.ServersByID(ctx, subjects)
+	if err != nil {
+		return nil, err
+	}
+
+	for i := range changes {
+		if at := slices.IndexFunc(servers, func(srv *core.Server) bool { return srv.ID == changes[i].Subject }); at >= 0 {
+			changes[i].server = servers[at]
+		}
+	}
+
+	return changes, nil
+}
+
+// versionOf returns the ID of the version that an event gives a visible state, or "".
+func versionOf(ev core.Event) string {
+	if state, ok := strings.CutPrefix(ev.Action, "version."); !ok || !core.State(state).Visible() {
+		return ""
+	}
+
+	if id := field(ev.After, "versionId"); id != "" {
+		return id
+	}
+
+	return ev.Subject
+}
+
+// add appends the entries for a change.
+func (b *batch) add(ctx context.Context, c change) error {
+	e := proof.Entry{Action: c.Action, Time: c.At.UTC().Truncate(time.Second), Details: detailsOf(c.Event)}
+	if c.server != nil {
+		e.Name = c.server.Name.String()
+	}
+
+	public, err := b.isPublicChange(ctx, c, &e)
+	if err != nil {
+		return err
+	}
+
+	if c.version != nil {
+		_, err := b.release(ctx, logOf(!public), c.version)
+		if first := !core.State(field(c.Before, "state")).Visible(); err != nil || first && c.Action == proof.ActionPublished {
+			return err
+		}
+
+		e.Version = c.version.Version
+	}
+
+	if !public { // enough to find the event in the audit log, and to notice if it was changed there
+		e.Details["event"] = strconv.FormatInt(c.Seq, 10)
+		e.Details["digest"] = digest.SHA256(core.JSON([]string{c.Actor, c.Subject, string(c.Before), string(c.After)}))
+	}
+
+	_, _, err = b.append(ctx, logOf(!public), e)
+
+	return err
+}
+
+// isPublicChange reports whether everyone may know of a change. It names the entry of a public namespace.
+func (b *batch) isPublicChange(ctx context.Context, c change, e *proof.Entry) (bool, error) {
+	switch {
+	case c.Action == ActionRotated:
+		return true, nil
+	case strings.Contains(c.Action, "report") || strings.Contains(c.Action, "appeal"): // confidential until they are decided
+		return false, nil
+	case c.version != nil, startsWithAny(c.Action, "server.renamed", "server.updated", "advisory.", "moderation.", "provenance.", "publisher.", "share."):
+		return isPublic(c.server), nil
+	case !startsWithAny(c.Action, "namespace.claimed", "namespace.verified", "namespace.transferred") || c.Subject == "":
+		return false, nil
+	}
+
+	servers, err := b.Store.List(core.SeeingPublic(ctx), core.ServerQuery{Sort: core.SortName, Limit: 1, Scope: c.Subject})
+	if len(servers) > 0 {
+		e.Name = c.Subject
+	}
+
+	return len(servers) > 0, err
+}
+
+// detailsOf returns what monitors need to know about an event besides its subject.
+func detailsOf(ev core.Event) map[string]string {
+	details := map[string]string{}
+
+	switch {
+	case ev.Action == core.ActionServerRenamed:
+		details["from"], details["to"] = field(ev.Before, "name"), field(ev.After, "name")
+	case ev.Action == core.ActionServerUpdated && strings.HasPrefix(ev.Reason, "dist-tag ") && len(ev.Reason) < 400:
+		details["tag"] = strings.TrimPrefix(ev.Reason, "dist-tag ")
+	case ev.Action == core.ActionServerUpdated:
+		details["visibility"] = field(ev.After, "visibility")
+	case ev.Action == ActionRotated:
+		details["root"], details["version"], details["revoked"] = field(ev.After, "id"), field(ev.After, "version"), field(ev.After, "revoked")
+	case strings.HasPrefix(ev.Action, "advisory."):
+		details["id"], details["advisory"] = field(ev.After, "id"), digest.SHA256(ev.After)
+	}
+
+	for name, value := range details {
+		if value == "" {
+			delete(details, name)
+		}
+	}
+
+	return details
+}

@@ -1,0 +1,71 @@
+// Package notary makes the evidence that clients verify: it keeps the keys of the hub and its transparency logs,
+// certifies who published each version, and stores policies and what is known about builds.
+//
+// The logs follow the event table. They are records, so backups have them, and hubs on one database append in turn.
+package notary
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+)
+
+// Store is the part of the store that this package uses.
+type Store interface {
+	core.Records
+	core.Events
+	core.Servers
+	core.Matches
+	core.Namespaces
+}
+
+// Config configures a Service.
+type Config struct {
+	Store    Store
+	Registry *registry.Service
+	Log      *slog.Logger
+	Now      func() time.Time
+
+	Witnesses []Witness
+	HTTP      *http.Client // for witnesses
+
+	Attester  Attester  // nil if the hub looks for no attestations
+	Rebuilder Rebuilder // nil if it rebuilds nothing
+}
+
+// Service is the notary of a hub.
+type Service struct {
+	Config
+
+	keyring atomic.Pointer[keyring]
+	writing sync.Mutex // one append at a time; other hubs are kept out by the revision of the head
+	tiles   tileCache
+	signed  [2]signedHead // by logID
+}
+
+// New returns a Service. It creates the keys of a new hub.
+func New(ctx context.Context, c Config) (*Service, error) {
+	s := &Service{Config: c}
+	return s, s.createKeys(ctx)
+}
+
+// find returns a row, or a new one with that key.
+func find[T any](ctx context.Context, table core.Table[T], key string) (*core.Row[T], error) {
+	row, err := table.Get(ctx, key)
+	if core.KindOf(err) == core.NotFound {
+		return &core.Row[T]{Key: key}, nil
+	}
+
+	return row, err
+}
+
+// lostRace reports whether a write failed because another one was faster.
+func lostRace(err error) bool {
+	return core.KindOf(err) == core.Conflict || core.KindOf(err) == core.Exists
+}

@@ -1,0 +1,235 @@
+package notary
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+)
+
+// Actions in the event log.
+const (
+	ActionPolicyChanged = "policy.changed"
+	ActionExcepted      = "policy.exception_added"
+)
+
+const (
+	operatorKey    = "operator"
+	operatorSource = "the hub's operator"
+)
+
+// policyTable has the operator's policy, and one for each account or organization by its ID.
+func (s *Service) policyTable() core.Table[json.RawMessage] {
+	return core.Table[json.RawMessage]{Store: s.Store, Kind: "policy"}
+}
+
+func sourceOf(namespace string) string {
+	if namespace == "" {
+		return operatorSource
+	}
+
+	return strings.TrimSuffix(core.Name(namespace+"/x").String(), "/x")
+}
+
+// policyRow returns the policy of a namespace, or the operator's for "", if the actor has a permission for it.
+func (s *Service) policyRow(ctx context.Context, actor core.Actor, p core.Permission, namespace string) (row *core.Row[json.RawMessage], source string, err error) {
+	if namespace == "" {
+		if !actor.Admin() {
+			return nil, "", core.Errorf(core.Forbidden, "only administrators can manage the policy of the hub").WithHint("ask an administrator of this hub")
+		}
+
+		row, err = find(ctx, s.policyTable(), operatorKey)
+
+		return row, operatorSource, err
+	}
+
+	n, err := s.Registry.ManagedNamespace(ctx, actor, p, namespace)
+	if err != nil {
+		return nil, "", err
+	}
+
+	if row, err = find(ctx, s.policyTable(), n.AccountID); err != nil {
+		return nil, "", err
+	}
+
+	row.Owner = n.AccountID
+
+	return row, sourceOf(n.Scope), nil
+}
+
+func rulesOf(row *core.Row[json.RawMessage]) json.RawMessage {
+	if row.Value == nil {
+		return json.RawMessage("[]")
+	}
+
+	return row.Value
+}
+
+// Policy returns the policy of a namespace, or the operator's for "".
+func (s *Service) Policy(ctx context.Context, actor core.Actor, namespace string) (*wire.HubPolicy, error) {
+	row, source, err := s.policyRow(ctx, actor, core.MayManage, namespace)
+	if err != nil {
+		return nil, err
+	}
+
+	return &wire.HubPolicy{Source: source, Rules: rulesOf(row)}, nil
+}
+
+// SetPolicy replaces the policy of a namespace, or the operator's for "". All namespaces of an organization share one.
+func (s *Service) SetPolicy(ctx context.Context, actor core.Actor, namespace string, text []byte) (*wire.HubPolicy, error) {
+	row, source, err := s.policyRow(ctx, actor, core.MayManage, namespace)
+	if err != nil {
+		return nil, err
+	}
+
+	policies, err := proof.ParsePolicies(text, source)
+	if err != nil {
+		return nil, err
+	}
+
+	ev := actor.Event(ActionPolicyChanged, row.Owner, source)
+	ev.Before, ev.After = rulesOf(row), core.JSON(append([]*proof.Policy{}, policies...))
+
+	if _, err := proof.ParsePolicies(ev.After, source); err != nil { // escapes can make it too long for clients
+		return nil, err
+	}
+
+	result := &wire.HubPolicy{Source: source, Rules: ev.After}
+	if slices.Equal(ev.Before, ev.After) {
+		return result, nil
+	}
+
+	row.Value = ev.After
+	if err := s.policyTable().Save(ctx, row, ev); err != nil {
+		return nil, err
+	}
+
+	s.Registry.Changed()
+
+	return result, s.logExceptions(ctx, ev, policies)
+}
+
+// logExceptions appends an event for each new exception, so that the audit log shows it with its reason.
+func (s *Service) logExceptions(ctx context.Context, changed core.Event, policies []*proof.Policy) error {
+	var old []proof.Policy
+
+	_ = json.Unmarshal(changed.Before, &old) // if it is damaged, all exceptions are new
+
+	for _, p := range policies {
+		for _, e := range p.Exceptions {
+			if slices.ContainsFunc(old, func(o proof.Policy) bool { return slices.Contains(o.Exceptions, e) }) {
+				continue
+			}
+
+			ev := changed
+			ev.Action, ev.Before, ev.After, ev.Reason = ActionExcepted, nil, core.JSON(e), fmt.Sprintf("%.500s", core.Plain(e.Reason))
+
+			if err := s.Store.WriteRecords(ctx, ev); err != nil {
+				return err
+			}
+		}
+	}
+
+	return nil
+}
+
+// policies returns the operator's policies and those of namespaces, by source.
+func (s *Service) policies(ctx context.Context, namespaces []string) ([]*proof.Policy, error) {
+	keys, sources := []string{operatorKey}, []string{operatorSource}
+
+	for _, scope := range namespaces {
+		n, err := s.Store.Namespace(ctx, strings.ToLower(scope))
+		if core.KindOf(err) == core.NotFound {
+			continue
+		}
+
+		if err != nil {
+			return nil, err
+		}
+
+		if !slices.Contains(keys, n.AccountID) {
+			keys, sources = append(keys, n.AccountID), append(sources, sourceOf(n.Scope))
+		}
+	}
+
+	var all []*proof.Policy
+
+	for i, key := range keys {
+		row, err := find(ctx, s.policyTable(), key)
+		if err != nil {
+			return nil, err
+		}
+
+		if row.Value == nil {
+			continue
+		}
+
+		list, err := proof.ParsePolicies(row.Value, sources[i])
+		if err != nil {
+			return nil, err
+		}
+
+		all = append(all, list...)
+	}
+
+	return all, nil
+}
+
+// PoliciesFor returns the policies that apply when an actor installs a server: the operator's, and those of the namespaces in
+// which the actor has a role. They say nothing about other servers.
+func (s *Service) PoliciesFor(ctx context.Context, actor core.Actor, name core.Name) ([]wire.HubPolicy, error) {
+	var namespaces []string
+
+	for _, g := range actor.AllGrants() {
+		if !strings.Contains(g.Target, "/") {
+			namespaces = append(namespaces, g.Target)
+		}
+	}
+
+	all, err := s.policiesAbout(ctx, name, namespaces)
+	if err != nil {
+		return nil, err
+	}
+
+	var out []wire.HubPolicy
+
+	for _, p := range all {
+		if p.Applies(name.String()) {
+			out = append(out, wire.HubPolicy{Source: p.Source, Rules: core.JSON([]*proof.Policy{p.For(name.String())})})
+		}
+	}
+
+	return out, nil
+}
+
+// CheckUpload is a registry.Condition. It refuses an upload that the policy of the operator or of its namespace would not
+// let anyone install.
+func (s *Service) CheckUpload(ctx context.Context, actor core.Actor, _ core.Permission, target string) error {
+	version := registry.Uploading(ctx)
+	if version == "" {
+		return nil
+	}
+
+	name := core.Name(target)
+
+	all, err := s.policiesAbout(ctx, name, []string{name.Scope()})
+	if err != nil {
+		return err
+	}
+
+	for _, p := range all {
+		for _, v := range p.CheckUpload(name.String(), version, uploaderOf(actor, registry.CredentialOf(actor)), s.Now()) {
+			if v.Exception == nil {
+				return core.Errorf(core.Forbidden, "%s %s is refused: %s", name, version, v).WithHint("publish it as the rule requires, or ask %s for an exception", v.Source)
+			}
+		}
+	}
+
+	return nil
+}

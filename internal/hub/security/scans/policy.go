@@ -1,0 +1,151 @@
+package scans
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+)
+
+// Policy says which versions wait for a moderator instead of being published. Those with strong evidence of malware always do.
+type Policy struct {
+	Hold          core.Risk // findings of this severity or higher; "" for none
+	Require       []string  // checks that must have run, if they apply
+	Everything    bool      // versions without a bundle wait for their full scan, too
+	AllowFailures bool      // publish although a check failed, or the advisories are outdated
+}
+
+// verdict is what follows from a report.
+type verdict struct {
+	hold       string             // why the version must not be published; "" if it may
+	retry      bool               // another scan may change that
+	evidence   []findings.Finding // behind hold
+	suspicious []findings.Finding // worth a moderator's look in any case
+}
+
+func (s *Service) judge(ctx context.Context, v *core.Version, r *stored) (verdict, error) {
+	cleared, err := s.Moderation.Cleared(ctx, v.ServerID)
+	if err != nil {
+		return verdict{}, err
+	}
+
+	var out verdict
+
+	for _, f := range slices.DeleteFunc(r.Findings(), cleared) {
+		if f.Strong() || s.Policy.Hold != "" && f.Severity.Rank() >= s.Policy.Hold.Rank() {
+			out.evidence = append(out.evidence, f)
+		}
+
+		if f.Malicious && f.Severity.Rank() >= core.High.Rank() {
+			out.suspicious = append(out.suspicious, f)
+		}
+	}
+
+	if len(out.evidence) > 0 {
+		out.hold = trouble(out.evidence)
+		return out, nil
+	}
+
+	if out.hold, err = s.repeatsRecalled(ctx, v); err != nil || out.hold != "" {
+		return out, err
+	}
+
+	out.hold = s.Policy.incomplete(r)
+	out.retry = out.hold != ""
+
+	return out, nil
+}
+
+// trouble names the worst of some findings.
+func trouble(findings []findings.Finding) string {
+	text := fmt.Sprintf("the scan found %s: %s", findings[0].Rule, findings[0].Message)
+	if len(findings) > 1 {
+		text += fmt.Sprintf(" (and %d more)", len(findings)-1)
+	}
+
+	return text
+}
+
+// incomplete returns why a report does not cover what the policy asks for, or "".
+func (p Policy) incomplete(r *stored) string {
+	for _, result := range r.Results {
+		required := slices.Contains(p.Require, result.Check)
+
+		switch {
+		case result.Status == findings.Failed && (required || !p.AllowFailures):
+			return fmt.Sprintf("the check %s failed: %s", result.Check, result.Reason)
+		case result.Status != findings.NotRun:
+		case required:
+			return fmt.Sprintf("this hub requires the check %s, which did not run: %s", result.Check, result.Reason)
+		case r.Outdated && result.Group == findings.Dependencies && !p.AllowFailures:
+			return "the advisories of this hub are outdated"
+		}
+	}
+
+	return ""
+}
+
+// beforePublishing is the stage. A version without a bundle is published within its request, as clients of the official API
+// expect, so it only gets the quick checks here, and its full scan follows at once.
+func (s *Service) beforePublishing(ctx context.Context, w *registry.Work) error {
+	v := w.Version
+	if v.State == core.InReview {
+		return nil // it is being approved, and its hold says whether it may be
+	}
+
+	waits := s.full() && v.Bundle == nil && (s.Policy.Everything || len(s.Policy.Require) > 0)
+
+	r, err := s.scan(ctx, v, s.full() && v.Bundle != nil)
+	if err == nil && v.Bundle != nil {
+		_, err = s.keep(ctx, v, r)
+	}
+
+	if err != nil {
+		return fmt.Errorf("scan: %s", err.Error()) // without a kind, since it is no verdict
+	}
+
+	judged, err := s.judge(ctx, v, r)
+	if w.Flag = judged.hold; waits && len(judged.evidence) == 0 {
+		w.Flag = findings.Awaited
+	}
+
+	return err
+}
+
+// act does what a stored report asks for. It can be repeated.
+func (s *Service) act(ctx context.Context, v *core.Version, r *stored) (retry bool, err error) {
+	judged, err := s.judge(ctx, v, r)
+	if err != nil {
+		return false, err
+	}
+
+	if v.State == core.InReview {
+		return judged.retry, s.actInReview(ctx, v, judged)
+	}
+
+	if err := s.rate(ctx, v.ServerID); err != nil || len(judged.suspicious) == 0 || !v.State.Fetchable() {
+		return false, err
+	}
+
+	return false, s.Moderation.Flag(ctx, v, trouble(judged.suspicious), judged.suspicious)
+}
+
+func (s *Service) actInReview(ctx context.Context, v *core.Version, judged verdict) error {
+	_, hold, err := s.Registry.Submission(ctx, v)
+
+	switch {
+	case err != nil || hold == nil || judged.hold == "" && hold.Flagged == "":
+		return err
+	case judged.hold == "":
+		return s.Moderation.Unflag(ctx, v)
+	}
+
+	if err := s.Registry.Flag(ctx, core.System(""), v.ID, judged.hold); err != nil {
+		return err
+	}
+
+	return s.Moderation.Flag(ctx, v, judged.hold, judged.evidence)
+}

@@ -1,0 +1,239 @@
+package scans
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/findings/imported"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/security/notary"
+)
+
+// stored is the last report of a version.
+type stored struct {
+	findings.Report
+	Full     bool `json:"full"`
+	Outdated bool `json:"outdated,omitempty"` // the advisories were
+	Count    int  `json:"count"`              // of the packages, of which only its own are kept
+
+	Tree []string `json:"tree,omitempty"` // all of them as "ECOSYSTEM NAME VERSION", to compare them with later advisories
+}
+
+// reports has the ID of the version as key, and no owner, since a transfer must not erase findings.
+func (s *Service) reports() core.Table[stored] {
+	return core.Table[stored]{Store: s.Store, Kind: "scan report"}
+}
+
+func (s *Service) histories() core.Table[[]wire.Vulnerability] {
+	return core.Table[[]wire.Vulnerability]{Store: s.Store, Kind: "vulnerability history"}
+}
+
+const keptVulnerabilities = 200
+
+// keep stores a report, and returns the findings that the one before did not have.
+func (s *Service) keep(ctx context.Context, v *core.Version, r *stored) (news []findings.Finding, err error) {
+	old, err := row(ctx, s.reports(), v.ID)
+	if err != nil {
+		return nil, err
+	}
+
+	r.Tree = treeOf(r.Packages)
+	r.Count, r.Packages = len(r.Packages), slices.DeleteFunc(r.Packages, func(p findings.Package) bool { return !p.Own })
+	r.inherit(&old.Value)
+
+	before := old.Value.Findings()
+	news = slices.DeleteFunc(r.Findings(), func(f findings.Finding) bool { return slices.Contains(before, f) })
+
+	old.Value = *r
+
+	return news, s.reports().Save(ctx, old, core.Event{})
+}
+
+// inherit keeps the findings of checks that could not run this time, so that a server cannot get rid of them by breaking its scan.
+func (r *stored) inherit(old *stored) {
+	for i := range r.Results {
+		now := &r.Results[i]
+
+		j := slices.IndexFunc(old.Results, func(result findings.Result) bool { return result.Check == now.Check })
+		if j >= 0 && (now.Status == findings.NotRun || now.Status == findings.Failed) {
+			merged := findings.NewResult(now.Check, now.Group, slices.Concat(now.Findings, old.Results[j].Findings))
+			now.Findings, now.Omitted = merged.Findings, max(merged.Omitted, now.Omitted)
+		}
+	}
+}
+
+// Status is all that is known about the security of a version.
+type Status struct {
+	Report  *findings.Report // with imported results, and without what their statements clear
+	Full    bool
+	Waiting bool // a scan is requested
+	Count   int  // of packages
+	Score   findings.Score
+	Cleared []imported.Cleared
+	Origin  *notary.Evidence
+}
+
+// Status returns the status of a version, which the caller may see. One that was never scanned gets the quick checks now.
+func (s *Service) Status(ctx context.Context, v *core.Version) (*Status, error) {
+	known, err := row(ctx, s.reports(), v.ID)
+	if err != nil {
+		return nil, err
+	}
+
+	r := &known.Value
+
+	if known.Revision == 0 {
+		if r, err = s.scan(ctx, v, false); err != nil {
+			return nil, err
+		}
+
+		r.ScannedAt = time.Time{}
+	}
+
+	request, err := row(ctx, s.requests(), v.ID)
+	if err != nil {
+		return nil, err
+	}
+
+	st := &Status{Report: &r.Report, Full: r.Full, Count: r.Count, Waiting: request.Revision > 0}
+	st.Report.Name = v.Name.String()
+
+	if st.Cleared, err = s.addImported(ctx, v, st.Report); err != nil {
+		return nil, err
+	}
+
+	if st.Origin, err = s.Notary.Evidence(ctx, v); err != nil {
+		return nil, err
+	}
+
+	if registry.Recalled(v) {
+		recall := findings.Finding{Rule: "recall/version", Severity: core.Critical, Confidence: findings.Certain, Malicious: true, Message: "This version is recalled. " + v.Message}
+		st.Report.Results = append(st.Report.Results, findings.NewResult("recall", findings.Malware, []findings.Finding{recall}))
+	}
+
+	st.Score = st.Report.Score(originOf(st.Origin))
+
+	return st, nil
+}
+
+func originOf(e *notary.Evidence) findings.Origin {
+	o := findings.Origin{Signed: e.Publisher != "" || e.Attested, Strong: e.Builder != "" || e.Credential == "passkey" || e.Attested}
+
+	if r := e.Rebuild; r != nil && r.Status != wire.RebuildFailed {
+		o.Reproduced = new(r.Status == wire.RebuildMatches)
+	}
+
+	return o
+}
+
+// rate gives a server the score of its latest version, for lists and search. Quick checks on demand do not count there.
+func (s *Service) rate(ctx context.Context, serverID string) error {
+	srv, err := s.Store.Server(ctx, serverID)
+	if err != nil || srv.Latest.VersionID == "" {
+		return err
+	}
+
+	var rating core.Rating
+
+	if known, err := row(ctx, s.reports(), srv.Latest.VersionID); err != nil {
+		return err
+	} else if known.Revision > 0 {
+		v, err := s.Store.VersionByID(ctx, srv.Latest.VersionID)
+		if err != nil {
+			return err
+		}
+
+		st, err := s.Status(ctx, v)
+		if err != nil {
+			return err
+		}
+
+		rating = st.Score.Rating()
+	}
+
+	if rating == srv.Security {
+		return nil
+	}
+
+	defer s.Registry.Changed()
+
+	ev := core.System("").Event(core.ActionServerRated, srv.ID, srv.Name.String())
+	ev.Before, ev.After = core.JSON(srv.Security), core.JSON(rating)
+
+	return s.Store.SetSecurity(ctx, srv.ID, srv.Latest.VersionID, rating, ev)
+}
+
+// Vulnerabilities returns the advisories that scans found in the latest versions of a server, the newest first.
+func (s *Service) Vulnerabilities(ctx context.Context, serverID string) ([]wire.Vulnerability, error) {
+	r, err := row(ctx, s.histories(), serverID)
+	if err != nil {
+		return nil, err
+	}
+
+	slices.Reverse(r.Value)
+
+	return r.Value, nil
+}
+
+// remember adds the vulnerabilities of the latest version to the history of its server, and closes those that are gone.
+func (s *Service) remember(ctx context.Context, v *core.Version, r *stored) error {
+	history, err := row(ctx, s.histories(), v.ServerID)
+	if err != nil || !v.Latest {
+		return err
+	}
+
+	before, found := string(core.JSON(history.Value)), map[string]bool{}
+
+	for _, f := range r.Findings() {
+		open := func(known wire.Vulnerability) bool { return known.Advisory == f.Advisory && known.GoneIn == "" }
+
+		if found[f.Advisory] = true; f.Advisory != "" && !slices.ContainsFunc(history.Value, open) {
+			history.Value = append(history.Value, wire.Vulnerability{Advisory: f.Advisory, Package: f.Package, Severity: f.Severity, FoundAt: r.ScannedAt, FoundIn: v.Version})
+		}
+	}
+
+	complete := !slices.ContainsFunc(r.Results, func(result findings.Result) bool {
+		return result.Group == findings.Dependencies && (result.Status == findings.NotRun || result.Status == findings.Failed || result.Omitted > 0)
+	})
+
+	for i := range history.Value {
+		if known := &history.Value[i]; complete && !found[known.Advisory] {
+			known.GoneIn = cmp.Or(known.GoneIn, v.Version)
+		}
+	}
+
+	if history.Value = history.Value[max(0, len(history.Value)-keptVulnerabilities):]; string(core.JSON(history.Value)) == before {
+		return nil
+	}
+
+	return s.histories().Save(ctx, history, core.Event{})
+}
+
+// tell sends severe new findings to the maintainers of a server.
+func (s *Service) tell(ctx context.Context, v *core.Version, news []findings.Finding) {
+	news = slices.DeleteFunc(news, func(f findings.Finding) bool { return f.Severity.Rank() < core.High.Rank() })
+	if len(news) == 0 || v.Mirrored || !v.State.Resolvable() {
+		return
+	}
+
+	var b strings.Builder
+
+	named, more := core.First(news, 10)
+	for _, f := range named {
+		fmt.Fprintf(&b, "%s: %s\n", f.Severity, f.Message)
+	}
+
+	if more > 0 {
+		fmt.Fprintf(&b, "and %d more\n", more)
+	}
+
+	s.Registry.Notify(ctx, core.MayMaintain, string(v.Name), core.Notice{Subject: fmt.Sprintf("%s %s has %s", v.Name, v.Version, core.Plural(len(news), "new security finding")),
+		Text: fmt.Sprintf("%s\n%s/servers/%s/security", b.String(), s.BaseURL, v.Name)})
+}

@@ -1,0 +1,98 @@
+package scans
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/bundle"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+)
+
+// maxCompared is how many recalled versions of a server, the newest first, a new one is compared with.
+const maxCompared = 10
+
+// repeatsRecalled returns why a new version must wait for a moderator, or "": it runs the same code as a recalled version of its
+// server, so publishing it would lift the recall.
+func (s *Service) repeatsRecalled(ctx context.Context, v *core.Version) (string, error) {
+	if !v.State.Pending() {
+		return "", nil
+	}
+
+	all, err := s.Store.Versions(core.SeeingAll(ctx), v.ServerID)
+	if all = slices.DeleteFunc(all, func(old *core.Version) bool { return !registry.Recalled(old) }); len(all) == 0 || err != nil {
+		if core.KindOf(err) == core.NotFound { // its first version
+			return "", nil
+		}
+
+		return "", err
+	}
+
+	code, err := s.codeOf(ctx, v)
+	if err != nil || code == "" {
+		return "", err
+	}
+
+	for _, old := range all[:min(len(all), maxCompared)] { // each one is a download; the scan checks the code anyway
+		if other, _ := s.codeOf(ctx, old); other == code { // a lost bundle must not keep a fix from being published
+			return "it has the same code as " + old.Version + ", which is recalled", nil
+		}
+	}
+
+	return "", nil
+}
+
+// numbered are the files of a bundle that change with every version.
+var numbered = []string{"server.json", "package.json", "pyproject.toml"}
+
+// codeOf returns a digest of what a version runs and tells the model, without its number. It is "" for a remote server, which is
+// fixed at its own end.
+func (s *Service) codeOf(ctx context.Context, v *core.Version) (string, error) {
+	m, _, err := manifest.Parse(v.Manifest)
+	if err != nil || !slices.ContainsFunc(slices.Collect(maps.Values(m.Servers)), func(e manifest.ServerSpec) bool { return e.Command != "" || e.Package != nil }) {
+		return "", err
+	}
+
+	files := map[string]string{"": string(core.JSON([]any{m.Servers, m.Permissions, m.Dependencies}))}
+	if v.Bundle == nil {
+		return string(core.JSON(files)), nil
+	}
+
+	r, err := s.Registry.OpenBundle(ctx, v)
+	if err != nil {
+		return "", err
+	}
+	defer r.Close()
+
+	_, err = bundle.Walk(r, bundle.DefaultLimits, func(e bundle.Entry, content io.Reader) error {
+		if e.Path == "mcp.json" || strings.EqualFold(path.Ext(e.Path), ".md") {
+			return nil
+		}
+
+		sum := sha256.New()
+
+		if slices.Contains(numbered, e.Path) {
+			text, err := io.ReadAll(io.LimitReader(content, 16<<20))
+			if err != nil {
+				return err
+			}
+
+			sum.Write(bytes.Replace(text, []byte(`"`+v.Version+`"`), nil, 1))
+		}
+
+		_, err := io.Copy(sum, content)
+		files[e.Path] = fmt.Sprintf("%x", sum.Sum(nil))
+
+		return err
+	})
+
+	return string(core.JSON(files)), err
+}

@@ -1,0 +1,241 @@
+package scans
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/scan/checks"
+	"github.com/mcphub/mcphub/internal/engine/scan/prepare"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+)
+
+const (
+	scanTime  = 10 * time.Minute
+	maxReport = 32 << 20
+)
+
+// scan checks a version. If the scanner dies, the report says that its checks failed. An error means that the hub itself
+// could not go on.
+func (s *Service) scan(ctx context.Context, v *core.Version, full bool) (*stored, error) {
+	m, _, err := manifest.Parse(v.Manifest)
+	if err != nil {
+		return nil, err
+	}
+
+	options, outdated, err := s.Options(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	options.Publisher = v.PublishedBy
+	if options.Previous, err = s.history(ctx, v); err != nil {
+		return nil, err
+	}
+
+	r := &stored{Full: full, Outdated: outdated}
+
+	if !full {
+		reason := "the full scan has not run yet"
+		if !s.full() {
+			reason = "this hub runs only the quick checks"
+		}
+
+		r.Report = *checks.Quick(ctx, m, options, findings.NotRun, reason)
+	} else if done, err := s.inChild(ctx, v, m, options); err == nil {
+		r.Report = *done
+	} else if err := cmp.Or(ctx.Err(), s.stopped.Err()); err == nil {
+		r.Report = *checks.Quick(ctx, m, options, findings.Failed, "the scanner stopped early; the log of the hub says why")
+	} else {
+		return nil, err
+	}
+
+	r.Name, r.Digest, r.ScannedAt = v.Name.String(), v.ManifestDigest, s.Now().UTC().Truncate(time.Second)
+
+	return r, ctx.Err()
+}
+
+// history returns the facts of the previous version, or nil.
+func (s *Service) history(ctx context.Context, v *core.Version) (*findings.History, error) {
+	before, err := s.Previous(ctx, v)
+	if before == nil {
+		return nil, err
+	}
+
+	known, err := row(ctx, s.reports(), before.ID)
+	if err != nil {
+		return nil, err
+	}
+
+	if known.Revision > 0 {
+		return &known.Value.History, nil
+	}
+
+	m, _, err := manifest.Parse(before.Manifest)
+	if err != nil {
+		return nil, err
+	}
+
+	h := prepare.Describe(m).History
+	h.Publisher = before.PublishedBy
+
+	return &h, nil
+}
+
+// Previous returns the version that was published before another, or nil.
+func (s *Service) Previous(ctx context.Context, v *core.Version) (*core.Version, error) {
+	if v.PublishedAt.IsZero() {
+		latest, err := s.Store.Version(ctx, v.ServerID, "latest", false)
+		if core.KindOf(err) == core.NotFound {
+			return nil, nil
+		}
+
+		return latest, err
+	}
+
+	all, err := s.Store.Versions(ctx, v.ServerID)
+
+	for _, one := range all { // the newest first
+		if one.PublishedAt.Before(v.PublishedAt) {
+			return s.Store.VersionByID(ctx, one.ID)
+		}
+	}
+
+	return nil, err
+}
+
+// inChild runs the full scan. It logs why it failed, since that can name paths of this machine.
+func (s *Service) inChild(ctx context.Context, v *core.Version, m *manifest.Manifest, options checks.Options) (r *findings.Report, err error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, scanTime, fmt.Errorf("it took more than %s", scanTime))
+	defer cancel()
+	defer context.AfterFunc(s.stopped, cancel)()
+
+	defer func() {
+		if err != nil && s.stopped.Err() == nil {
+			s.Log.ErrorContext(ctx, "a scan failed", "server", v.Name, "version", v.Version, "error", cmp.Or(context.Cause(ctx), err))
+		}
+	}()
+
+	if err := os.MkdirAll(s.Dir, 0o755); err != nil { //nolint:gosec // the data directory keeps other users out
+		return nil, err
+	}
+
+	dir, err := os.MkdirTemp(s.Dir, "scan-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+
+	job := checks.Job{Manifest: v.Manifest, Dir: dir, Options: options, AllowPrivate: s.AllowPrivate}
+	if err := s.copyFiles(ctx, v, m, &job); err != nil {
+		return nil, err
+	}
+
+	out, err := s.run(ctx, job)
+	if err != nil {
+		return nil, err
+	}
+
+	// Reasons can have the paths of the scan.
+	if err := json.Unmarshal(bytes.ReplaceAll(out, bytes.Trim(core.JSON(dir), `"`), []byte("…")), &r); err != nil || r == nil || len(r.Results) != len(checks.Names()) {
+		return nil, errors.Join(errors.New("its report is incomplete"), err)
+	}
+
+	return r, nil
+}
+
+// copyFiles writes what only this hub has into the directory of a job.
+func (s *Service) copyFiles(ctx context.Context, v *core.Version, m *manifest.Manifest, job *checks.Job) error {
+	n := 0
+	write := func(r io.Reader) (string, error) {
+		n++
+
+		f, err := os.Create(filepath.Join(job.Dir, fmt.Sprint("input-", n)))
+		if err != nil {
+			return "", err
+		}
+
+		_, err = io.Copy(f, r)
+
+		return f.Name(), errors.Join(err, f.Close())
+	}
+
+	if v.Bundle != nil {
+		r, err := s.Registry.OpenBundle(ctx, v)
+		if err != nil {
+			return err
+		}
+		defer r.Close()
+
+		if job.Bundle, err = write(r); err != nil {
+			return err
+		}
+
+		job.Integrity = v.Bundle.Integrity
+	}
+
+	job.Layers = map[string][]string{}
+
+	for _, image := range prepare.Images(m) {
+		_, err := s.Layers(ctx, image, v.Name.Scope(), func(r io.Reader) error {
+			path, err := write(r)
+			job.Layers[image] = append(job.Layers[image], path)
+
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// run starts the scanner. Its input stays open while it is wanted, so that it also ends when the hub is killed.
+func (s *Service) run(ctx context.Context, job checks.Job) ([]byte, error) {
+	cmd := exec.CommandContext(ctx, s.Command[0], s.Command[1:]...)
+	out, log := &capped{room: maxReport}, &capped{room: 4 << 10}
+	cmd.Env, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = s.Environ, out, log, 5*time.Second
+
+	in, err := cmd.StdinPipe()
+	if err != nil {
+		return nil, err
+	}
+
+	cmd.Cancel = in.Close
+
+	if err := cmd.Start(); err != nil {
+		return nil, err
+	}
+
+	_, _ = in.Write(core.JSON(job)) // Wait says why it did not read
+
+	if err := cmd.Wait(); err != nil {
+		return nil, fmt.Errorf("%w: %s", err, strings.TrimSpace(string(log.text)))
+	}
+
+	return out.text, nil
+}
+
+// capped keeps the start of what is written.
+type capped struct {
+	text []byte
+	room int
+}
+
+// Write never fails, so that the writer is not blocked.
+func (c *capped) Write(p []byte) (int, error) {
+	c.text = append(c.text, p[:min(len(p), c.room-len(c.text))]...) // the start of an error message
+	return len(p), nil
+}

@@ -1,0 +1,231 @@
+package web
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/manifest/capability"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/web/ui"
+)
+
+type approvalsView struct {
+	*accountView
+	Reviews []*registry.Review
+}
+
+// approvalView is a version in review, with its changes since the latest one.
+type approvalView struct {
+	*accountView
+	*registry.Review
+	Changes      *compareView
+	First        bool
+	Files, Hosts []lineChange
+	Manifest     string
+	OfName       bool   // the visitor approves the name, not the content
+	Confirm      string // the page on which the visitor must confirm first; "" if confirmed
+}
+
+func (s *site) approvals(w http.ResponseWriter, r *http.Request) error {
+	frame, actor, err := s.mineView(w, r, "approvals", "Approvals")
+	if frame == nil || err != nil {
+		return err
+	}
+
+	v := &approvalsView{accountView: frame}
+	if v.Reviews, err = s.Registry.Reviews(r.Context(), actor); err != nil {
+		return err
+	}
+
+	return s.show(w, r, http.StatusOK, approvalsPage(v))
+}
+
+func (s *site) approval(w http.ResponseWriter, r *http.Request) error {
+	frame, actor, err := s.mineView(w, r, "approvals", "Approvals")
+	if frame == nil || err != nil {
+		return err
+	}
+
+	review, err := s.Registry.Review(r.Context(), actor, r.PathValue("id"))
+	if err != nil {
+		return err
+	}
+
+	v := &approvalView{accountView: frame, Review: review, OfName: review.ForAdmin(actor)}
+	if !v.OfName && !actor.Confirmed(core.PasskeyFactor, s.Now()) {
+		v.Confirm = confirmationFor(registry.ErrConfirmPasskey, registry.ReviewPath(review.Version.ID))
+	}
+
+	old, err := s.Registry.Baseline(r.Context(), review)
+	if err != nil {
+		return err
+	}
+
+	if err := s.compareWith(r.Context(), v, old); err != nil {
+		return err
+	}
+
+	return s.show(w, r, http.StatusOK, approvalPage(v))
+}
+
+// compareWith compares a version with an earlier one, which may be nil. Everything in a first version is new.
+func (s *site) compareWith(ctx context.Context, v *approvalView, old *core.Version) error {
+	if v.First = old == nil; v.First {
+		old = &core.Version{Manifest: []byte("{}")}
+	}
+
+	v.Changes = &compareView{Old: old, New: v.Review.Version}
+	if err := v.Changes.fill(); err != nil {
+		return err
+	}
+
+	var (
+		files [2]map[string]registry.File
+		hosts [2][]string
+	)
+
+	for i, version := range []*core.Version{old, v.Review.Version} {
+		m, _, err := manifest.Parse(version.Manifest)
+		if err != nil {
+			return err
+		}
+
+		if files[i], err = s.Registry.Files(ctx, version); err != nil {
+			return err
+		}
+
+		hosts[i] = contactedHosts(m)
+	}
+
+	v.Files, v.Hosts = fileChanges(files[0], files[1]), lineChanges(hosts[0], hosts[1])
+	v.Manifest = indentedManifest(v.Review.Version.Manifest)
+
+	if v.First {
+		v.Changes.Asks = slices.DeleteFunc(v.Changes.Asks, func(l lineChange) bool { return l.Kind == capability.Removed })
+	}
+
+	return nil
+}
+
+func indentedManifest(canonical []byte) string {
+	var out bytes.Buffer
+	if json.Indent(&out, canonical, "", "  ") != nil {
+		return string(canonical)
+	}
+
+	return out.String()
+}
+
+// contactedHosts returns the addresses of a remote server, and those that a local one may connect to.
+func contactedHosts(m *manifest.Manifest) []string {
+	var out []string
+	if m.Permissions != nil && m.Permissions.Network != nil {
+		out = slices.Clone(m.Permissions.Network.Outbound)
+	}
+
+	for _, spec := range m.Servers {
+		if spec.Remote != nil {
+			out = append(out, spec.Remote.URL)
+		}
+
+		if spec.URL != "" {
+			out = append(out, spec.URL)
+		}
+	}
+
+	slices.Sort(out)
+
+	return slices.Compact(out)
+}
+
+func fileChanges(old, new map[string]registry.File) []lineChange {
+	all := maps.Clone(old)
+	maps.Copy(all, new)
+
+	var out []lineChange
+
+	for _, path := range slices.Sorted(maps.Keys(all)) {
+		before, was := old[path]
+		after, is := new[path]
+
+		text := fmt.Sprintf("%s (%d bytes)", path, all[path].Size)
+		if after.Exec {
+			text += ", executable"
+		}
+
+		switch {
+		case !was:
+			out = append(out, lineChange{capability.Added, text})
+		case !is:
+			out = append(out, lineChange{capability.Removed, text})
+		case before != after:
+			out = append(out, lineChange{capability.Changed, text})
+		}
+	}
+
+	return out
+}
+
+// uploadFacts returns labels and values that say who built a version.
+func uploadFacts(r *registry.Review) [][2]string {
+	facts := [][2]string{{"Uploaded by", r.Hold.By}, {"Dist-tag", r.Origin.Tag}}
+
+	if b := r.Origin.Build; b != nil {
+		facts = append(facts, [][2]string{{"Issuer", b.Issuer}, {"Repository", cmp.Or(b.Repository, b.Subject)}, {"Workflow", b.Workflow}, {"Environment", b.Environment},
+			{"Ref", b.Ref}, {"Commit", b.Commit}, {"Run", b.Run}, {"Started by", b.Actor}, {"Runner", b.Runner}}...)
+	}
+
+	if b := r.Version.Bundle; b != nil {
+		facts = append(facts, [2]string{"Bundle", b.Digest})
+	}
+
+	return slices.DeleteFunc(facts, func(f [2]string) bool { return f[1] == "" })
+}
+
+func (s *site) approveVersion(w http.ResponseWriter, r *http.Request) error {
+	frame, actor, err := s.mineView(w, r, "approvals", "Approvals")
+	if frame == nil || err != nil {
+		return err
+	}
+
+	v, err := s.Registry.Approve(r.Context(), actor, r.PathValue("id"))
+	if to := confirmationFor(err, registry.ReviewPath(r.PathValue("id"))); to != "" {
+		return s.redirect(w, http.StatusSeeOther, to)
+	}
+
+	if err != nil {
+		return err
+	}
+
+	if v.State == core.InReview {
+		return s.redirect(w, http.StatusSeeOther, "/account/approvals")
+	}
+
+	return s.redirect(w, http.StatusSeeOther, ui.ServerPath(v.Name))
+}
+
+func (s *site) rejectVersion(w http.ResponseWriter, r *http.Request) error {
+	frame, actor, err := s.mineView(w, r, "approvals", "Approvals")
+	if frame == nil || err != nil {
+		return err
+	}
+
+	form, err := s.form(w, r)
+	if err != nil {
+		return err
+	}
+
+	if _, err := s.Registry.Reject(r.Context(), actor, r.PathValue("id"), form.Get("reason")); err != nil {
+		return err
+	}
+
+	return s.redirect(w, http.StatusSeeOther, "/account/approvals")
+}

@@ -1,0 +1,336 @@
+package web
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/search"
+	"github.com/mcphub/mcphub/internal/hub/web/ui"
+)
+
+type category = registry.Category
+
+type order struct {
+	key   core.Sort
+	label string
+}
+
+// sorts are the orders of lists. The first one that tells servers apart is the default: by installs, or else by name.
+var sorts = []order{{core.SortInstalls, "Most installed"}, {core.SortName, "Name"}, {core.SortUpdated, "Recently updated"}, {core.SortScore, "Metadata"}}
+
+// list shows one page of a list from the store. What narrows it leads to a search.
+func (s *site) list(r *http.Request, path string, q core.ServerQuery, v *resultsView) error {
+	params := r.URL.Query()
+	shown := shownPages(params)
+
+	q.Sort, q.Limit, q.After = core.Sort(params.Get("sort")), shown*pageSize+1, ui.ParsePlace(params.Get("after"))
+	if q.After != nil { // a part that follows on those that are shown
+		q.Limit = pageSize + 1
+	}
+
+	installed, err := s.Registry.Installed(r.Context())
+	if err != nil {
+		return err
+	}
+
+	if !slices.ContainsFunc(sorts, func(o order) bool { return o.key == q.Sort }) {
+		if q.Sort = core.SortName; installed {
+			q.Sort = core.SortInstalls
+		}
+	}
+
+	rows, err := s.Registry.Servers(r.Context(), q)
+	if err != nil {
+		return err
+	}
+
+	v.Section, v.Total = "browse", -1
+
+	base := url.Values{}
+	if q.Scope != "" {
+		base.Set(string(core.FacetPublisher), q.Scope)
+	}
+
+	found, err := s.Search.Find(r.Context(), search.Query{Filter: filterOf(base), Limit: 1, Facets: facetNames()})
+	if err != nil {
+		return err
+	}
+
+	v.narrow("/search", base, found)
+	v.Chosen = nil
+
+	for _, sort := range sorts {
+		if sort.key == core.SortInstalls && !installed && q.Sort != sort.key {
+			continue // all alike
+		}
+
+		v.Sorts = append(v.Sorts, choice{Label: sort.label, URL: address(path, ui.With(params, "sort", string(sort.key))), Selected: sort.key == q.Sort})
+	}
+
+	if len(rows) == q.Limit {
+		rows = rows[:len(rows)-1]
+		last := rows[len(rows)-1]
+
+		at := ui.Place{Name: last.Name, Micros: last.UpdatedAt.UnixMicro(), Number: last.Installs}
+		if q.Sort == core.SortScore {
+			at.Number = int64(last.Score)
+		}
+
+		next := ui.With(params, "after", at.String())
+		if shown < maxShown {
+			next.Set("shown", strconv.Itoa(shown+1))
+		}
+
+		v.More = after(path, params, shown, address(path, next))
+	}
+
+	if q.After != nil {
+		v.Previous = address(path, ui.Kept(params))
+	} else if v.More.URL == "" {
+		v.Total = int64(len(rows))
+	}
+
+	v.First = (shown-1)*pageSize + 1
+	if q.After == nil {
+		v.First = 1
+	}
+
+	if q.Scope != "" {
+		for _, srv := range rows {
+			v.Hits = append(v.Hits, hit{Server: srv})
+		}
+
+		return nil
+	}
+
+	merged, err := s.Search.WithoutCopies(r.Context(), rows)
+	for _, res := range merged {
+		v.Hits = append(v.Hits, hit{Server: res.Server, Also: res.Also})
+	}
+
+	return err
+}
+
+func (s *site) browse(w http.ResponseWriter, r *http.Request) error {
+	if len(filterOf(r.URL.Query())) > 0 || r.URL.Query().Get("q") != "" {
+		return s.redirect(w, http.StatusSeeOther, address("/search", ui.Kept(r.URL.Query())))
+	}
+
+	v := &resultsView{Frame: s.frame(r, "All servers", "Browse all MCP servers on this hub.", "/servers"), Heading: "All servers"}
+
+	v.Feed = "/feed.atom"
+	if err := s.list(r, "/servers", core.ServerQuery{}, v); err != nil {
+		return err
+	}
+
+	o, err := s.directory.Overview(r.Context())
+	if err != nil {
+		return err
+	}
+
+	v.Total = o.Servers
+	v.list(o.Categories)
+
+	return s.show(w, r, http.StatusOK, resultsPage(v))
+}
+
+func (s *site) publisher(w http.ResponseWriter, r *http.Request) error {
+	given := r.PathValue("scope")
+
+	scope := strings.TrimPrefix(given, "@")
+	if current, err := s.Registry.CurrentScope(r.Context(), scope); err == nil && !strings.EqualFold(current, scope) {
+		scope = current
+	} else if err != nil && core.KindOf(err) != core.Invalid {
+		return err
+	}
+
+	spelled := strings.TrimSuffix(core.Name(scope+"/x").String(), "/x")
+
+	path := "/publishers/" + url.PathEscape(spelled)
+	if given != spelled {
+		return s.redirect(w, http.StatusMovedPermanently, path)
+	}
+
+	v := &resultsView{Frame: s.frame(r, spelled, "MCP servers published by "+spelled+".", path), Heading: spelled, Lede: "Servers from this publisher"}
+	if err := s.list(r, path, core.ServerQuery{Scope: scope}, v); err != nil {
+		return err
+	}
+
+	if len(v.Hits) == 0 && r.URL.Query().Get("after") == "" {
+		return core.Errorf(core.NotFound, "No publisher named %s.", oneLine(spelled, 100)).WithHint("check the spelling")
+	}
+
+	return s.show(w, r, http.StatusOK, resultsPage(v))
+}
+
+// list replaces the categories that publishers wrote with those of the hub, which are also on the first page.
+func (v *resultsView) list(categories []category) {
+	i := slices.IndexFunc(v.Facets, func(f facetGroup) bool { return f.Name == string(core.FacetCategory) })
+	if i < 0 || len(categories) == 0 {
+		return
+	}
+
+	v.Facets[i].Values = nil
+	for _, c := range categories[:min(len(categories), homeCategories)] { // the navigation leads to all categories
+		v.Facets[i].Values = append(v.Facets[i].Values, facetValue{Value: c.Slug, Label: c.Label, URL: "/categories/" + c.Slug, Count: int64(c.Servers)})
+	}
+}
+
+type categoriesView struct {
+	*ui.Frame
+	Categories []category
+}
+
+func (s *site) categories(w http.ResponseWriter, r *http.Request) error {
+	o, err := s.directory.Overview(r.Context())
+	if err != nil {
+		return err
+	}
+
+	v := &categoriesView{Frame: s.frame(r, "Categories", "Browse MCP servers by category.", "/categories"), Categories: o.Categories}
+	v.Section = "browse"
+
+	return s.show(w, r, http.StatusOK, categoriesPage(v))
+}
+
+func (s *site) category(w http.ResponseWriter, r *http.Request) error {
+	u, ids, err := s.directory.InCategory(r.Context(), r.PathValue("use"), core.MaxSearch)
+	if err != nil {
+		return err
+	}
+
+	path := "/categories/" + u.Slug
+	v := &resultsView{Frame: s.frame(r, u.Label, "MCP servers for "+strings.ToLower(u.Label)+".", path), Heading: u.Label, Lede: "Based on the categories and keywords that publishers set."}
+	v.Section = "browse"
+
+	if u.Servers > len(ids) {
+		v.Lede += " These are the " + core.Thousands(len(ids)) + " most popular of " + core.Plural(u.Servers, "server") + "; search to find others."
+	}
+
+	found, err := s.find(w, r, path, search.Query{Filter: filterOf(r.URL.Query()), Among: ids}, v)
+	if found == nil || err != nil {
+		return err
+	}
+
+	return s.show(w, r, http.StatusOK, resultsPage(v))
+}
+
+type capabilitiesView struct {
+	*ui.Frame
+	Prefix string
+	Types  []choice
+	Rows   []core.CapabilityCount
+	Next   string
+}
+
+const capabilityRows = 100
+
+func (s *site) capabilities(w http.ResponseWriter, r *http.Request) error {
+	params := r.URL.Query()
+	q := core.CapabilityQuery{Type: core.CapabilityType(params.Get("type")), Prefix: cleanQuery(params.Get("prefix")), Limit: capabilityRows + 1}
+	v := &capabilitiesView{Frame: s.frame(r, "Tools, resources, and prompts", "Browse the tools, resources, and prompts of MCP servers.", "/capabilities"), Prefix: q.Prefix}
+	v.Section = "browse"
+
+	for _, t := range []choice{{Label: "all"}, {Label: "tool"}, {Label: "resource"}, {Label: "prompt"}} {
+		p := ui.With(params, "type", "")
+		if t.Label != "all" {
+			p.Set("type", t.Label)
+		}
+
+		t.URL, t.Selected = address("/capabilities", p), p.Get("type") == string(q.Type)
+		v.Types = append(v.Types, t)
+	}
+
+	if n, name, ok := strings.Cut(params.Get("after"), " "); ok {
+		kind, name, _ := strings.Cut(name, " ")
+		if servers, err := strconv.Atoi(n); err == nil {
+			q.After = &core.CapabilityCount{Servers: servers, Type: core.CapabilityType(kind), Name: name}
+		}
+	}
+
+	rows, err := s.Registry.Capabilities(r.Context(), q)
+	if err != nil {
+		return err
+	}
+
+	if len(rows) > capabilityRows {
+		rows = rows[:capabilityRows]
+		last := rows[len(rows)-1]
+		p := ui.Kept(params)
+		p.Set("after", strconv.Itoa(last.Servers)+" "+string(last.Type)+" "+last.Name)
+		v.Next = address("/capabilities", p)
+	}
+
+	v.Rows = rows
+
+	return s.show(w, r, http.StatusOK, capabilitiesPage(v))
+}
+
+type capabilityView struct {
+	*ui.Frame
+	Type  core.CapabilityType
+	Name  string
+	Total int
+	Rows  []offer
+}
+
+// offer is a capability as one server declares it.
+type offer struct {
+	*core.Server
+	Capability core.Capability
+}
+
+// capability shows the servers that offer one tool, resource or prompt.
+func (s *site) capability(w http.ResponseWriter, r *http.Request) error {
+	kind, name := core.CapabilityType(r.PathValue("type")), r.PathValue("name")
+	v := &capabilityView{Frame: s.frame(r, string(kind)+" "+name, "MCP servers with the "+string(kind)+" "+name+".", capabilityPath(kind, name)), Type: kind, Name: name}
+	v.Section = "browse"
+
+	counts, err := s.Registry.Capabilities(r.Context(), core.CapabilityQuery{Type: kind, Prefix: name, Limit: 500})
+	if err != nil {
+		return err
+	}
+
+	for _, c := range counts {
+		if c.Type == kind && c.Name == name {
+			v.Total = c.Servers
+		}
+	}
+
+	if v.Total == 0 {
+		return core.Errorf(core.NotFound, "No server has a %s named %s.", oneLine(string(kind), 20), oneLine(name, 100)).WithHint("check the spelling, including upper and lower case")
+	}
+
+	facet := map[core.CapabilityType]core.Facet{core.Tool: core.FacetTool, core.Resource: core.FacetResource, core.Prompt: core.FacetPrompt}[kind]
+
+	found, err := s.Search.Find(r.Context(), search.Query{Filter: core.Labels{facet: {name}}, Limit: 40})
+	if err != nil {
+		return err
+	}
+
+	for _, hit := range found.Results {
+		srv := hit.Server
+
+		version, err := s.Registry.VersionOf(r.Context(), srv, "latest")
+		if err != nil {
+			continue // taken back meanwhile
+		}
+
+		for _, c := range version.Capabilities {
+			if c.Type == kind && c.Name == name {
+				v.Rows = append(v.Rows, offer{srv, c})
+			}
+		}
+	}
+
+	return s.show(w, r, http.StatusOK, capabilityPage(v))
+}
+
+func capabilityPath(kind core.CapabilityType, name string) string {
+	return "/capabilities/" + url.PathEscape(string(kind)) + "/" + url.PathEscape(name)
+}

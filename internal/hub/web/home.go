@@ -1,0 +1,115 @@
+package web
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/web/ui"
+)
+
+// homeView is what the first page shows.
+type homeView struct {
+	*ui.Frame
+	registry.Overview
+	Ways        []McpmWay
+	Popular     []*core.Server
+	Chosen      bool // Popular was chosen by administrators; else it is known or installed by many
+	Newest      []*core.Server
+	Trending    []*core.Server // most installed recently
+	Updated     []*core.Server
+	Withdrawals []registry.Withdrawal
+}
+
+// examples are searches that find good matches in the starter catalog, too.
+var examples = []string{"query a postgres database", "read and write files", "search the web"}
+
+const (
+	homeTiles      = 6
+	homeShort      = 5
+	homeCategories = 12
+	trendDays      = 7
+	maxInstalled   = 50 // of the most installed servers, those that are verified can be popular
+)
+
+func (s *site) home(w http.ResponseWriter, r *http.Request) error {
+	ctx := r.Context()
+	v := &homeView{Frame: s.frame(r, "mcphub", "Find the right MCP server. Know what it does before it runs. Install it with one command.", "/")}
+	v.Ways = s.mcpmWays(ctx)
+	v.NoSearch, v.Feed = true, "/feed.atom"
+	v.Data = map[string]any{"@context": "https://schema.org", "@type": "WebSite", "name": "mcphub", "url": s.BaseURL + "/",
+		"potentialAction": map[string]any{"@type": "SearchAction", "target": s.BaseURL + "/search?q={q}", "query-input": "required name=q"}}
+
+	var err error
+	if v.Overview, err = s.directory.Overview(ctx); err != nil {
+		return err
+	}
+
+	installed, err := s.Registry.Servers(ctx, core.ServerQuery{Sort: core.SortInstalls, Limit: maxInstalled})
+	if err != nil {
+		return err
+	}
+
+	if v.Popular, err = s.Registry.Featured(ctx); err != nil {
+		return err
+	}
+
+	if v.Chosen = len(v.Popular) > 0; !v.Chosen {
+		if v.Popular, err = s.Search.Popular(ctx, installed, homeTiles); err != nil {
+			return err
+		}
+	}
+
+	if v.Trending, err = s.Registry.Trending(ctx, trendDays, homeShort); err != nil {
+		return err
+	}
+
+	if err := s.newest(ctx, v); err != nil {
+		return err
+	}
+
+	if v.Withdrawals, err = s.incidents(ctx, 3); err != nil {
+		return err
+	}
+
+	return s.show(w, r, http.StatusOK, homePage(v))
+}
+
+// newest fills in the lists of new and of updated servers. A hub that was just filled has neither: everything is from the
+// same import.
+func (s *site) newest(ctx context.Context, v *homeView) error {
+	if int64(v.NewThisWeek) == v.Servers && len(v.Popular) > 0 {
+		return nil
+	}
+
+	newest, err := s.Registry.ByIDs(ctx, v.Overview.Newest[:min(2*homeShort, len(v.Overview.Newest))]) // a selection, with a link to all
+	if err != nil {
+		return err
+	}
+
+	updated, err := s.Registry.Servers(ctx, core.ServerQuery{Sort: core.SortUpdated, Limit: 2 * homeShort})
+	if err != nil {
+		return err
+	}
+
+	if v.Newest, err = s.shortList(ctx, newest); err != nil {
+		return err
+	}
+
+	v.Updated, err = s.shortList(ctx, updated)
+
+	return err
+}
+
+// shortList returns the first few servers, one for each package.
+func (s *site) shortList(ctx context.Context, list []*core.Server) ([]*core.Server, error) {
+	merged, err := s.Search.WithoutCopies(ctx, list)
+
+	var out []*core.Server
+	for _, res := range merged[:min(homeShort, len(merged))] { // a selection, with a link to all
+		out = append(out, res.Server)
+	}
+
+	return out, err
+}

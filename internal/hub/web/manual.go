@@ -1,0 +1,259 @@
+package web
+
+import (
+	"net/http"
+	"path"
+	"strings"
+
+	"github.com/mcphub/mcphub/docs"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/hosts"
+	"github.com/mcphub/mcphub/internal/hub/web/markdown"
+	"github.com/mcphub/mcphub/internal/hub/web/ui"
+)
+
+// manual is the pages of the manual, rendered once.
+type manual struct {
+	pages []manualPage
+}
+
+type manualPage struct {
+	Slug, Title, Lede string
+	markdown.Page
+	Sections []manualSection // for searching
+}
+
+type manualSection struct{ ID, Title, Text string }
+
+// manualFiles are the pages in their order, with a summary of each. The address of a page is its file name in lower case.
+var manualFiles = []struct{ name, lede string }{
+	{"mcpm.md", "Install, run, update, and configure MCP servers."},
+	{"hosts.md", "Add servers to Claude, Cursor, VS Code, and other AI applications."},
+	{"install.md", "Install from the command or JSON in a README, an archive, or a Git repository."},
+	{"migrate.md", "Import servers that you set up by hand or with other tools."},
+	{"secrets.md", "Set the values and secrets that servers need."},
+	{"versions.md", "Version ranges, conflicts, aliases, and overrides."},
+	{"lockfile.md", "What mcpm-lock.json records, what mcpm checks, and how to undo changes."},
+	{"packages.md", "Package types that mcpm installs: npm, PyPI, container images, and archives."},
+	{"running.md", "How mcpm starts servers, and how to sign in to remote servers."},
+	{"sandbox.md", "What a server can access, and how to change it."},
+	{"guard.md", "Changed tools, secrets in messages, rules, and the log."},
+	{"security.md", "Scans, the security score, moderation, and alerts."},
+	{"checks.md", "What each check of a scan looks for."},
+	{"advisories.md", "mcpm audit, recalls, and the advisories of a hub."},
+	{"trust.md", "Signatures, the transparency log, attestations, and policies."},
+	{"gateway.md", "Use all servers of a project as one MCP server."},
+	{"assistants.md", "Search for and install servers from a conversation."},
+	{"export.md", "Bills of materials, container images, and other formats."},
+	{"settings.md", "Settings files, environment variables, exit codes, and privacy."},
+	{"search.md", "Search words, filters, ranking, metadata, and quality."},
+	{"first-server.md", "From an empty folder to a published server in five minutes."},
+	{"publishing.md", "From mcp.json to a published version."},
+	{"ci.md", "Trusted publishing, staged versions, and API keys with limits."},
+	{"organizations.md", "Roles, teams, private servers, transfers, and the audit log."},
+	{"accounts.md", "Sign-up, passkeys, second factors, email, and recovery."},
+	{"sign-in.md", "Single sign-on, mcpm login, and the hub as an OAuth server."},
+	{"images.md", "Push and pull container images."},
+	{"workspaces.md", "Several servers in one repository."},
+	{"mcp-json.md", "Every field of mcp.json, with an example."},
+	{"cli.md", "The commands of mcpm, with their flags."},
+	{"cli-publishing.md", "The commands of mcpm for publishing, accounts, and settings."},
+	{"http-api.md", "Generate a client, publish, and read with the JSON API."},
+	{"hub.md", "Settings, search engines, monitoring, imports, and backups."},
+	{"glossary.md", "The terms of this manual."},
+	{"ARCHITECTURE.md", "How the programs are built."},
+}
+
+// movedPages are former addresses of the manual, and the pages that have their content now.
+var movedPages = map[string]string{"cli-publish": "cli", "formats": "mcp-json", "score": "search#metadata", "topics": "mcpm"}
+
+func slugOf(file string) string { return strings.ToLower(strings.TrimSuffix(path.Base(file), ".md")) }
+
+// newManual renders the manual for a hub under a path prefix.
+func newManual(prefix string) *manual {
+	m := &manual{}
+
+	known := map[string]bool{}
+	for _, f := range manualFiles {
+		known[slugOf(f.name)] = true
+	}
+
+	link := func(target string) string {
+		file, fragment, _ := strings.Cut(target, "#")
+		switch {
+		case strings.HasPrefix(target, "https://") || strings.HasPrefix(target, "http://") || file == "":
+			return target
+		case strings.HasPrefix(file, "/"):
+			return prefix + target
+		case strings.HasSuffix(file, ".md") && known[slugOf(file)]:
+			if fragment != "" {
+				fragment = "#" + fragment
+			}
+
+			return prefix + "/docs/" + slugOf(file) + fragment
+		}
+
+		return ""
+	}
+
+	for _, f := range manualFiles {
+		text, err := docs.Files.ReadFile(f.name)
+		if err != nil {
+			panic("web: " + err.Error()) // it is in the program
+		}
+
+		title, body, _ := strings.Cut(strings.TrimPrefix(string(text), "# "), "\n")
+		p := manualPage{Slug: slugOf(f.name), Title: title, Lede: f.lede, Page: markdown.Render(body, markdown.Options{Link: link, Trusted: true})}
+		p.Sections = sectionsOf(p)
+		m.pages = append(m.pages, p)
+	}
+
+	return m
+}
+
+// sectionsOf parts the text of a page at its headings.
+func sectionsOf(p manualPage) []manualSection {
+	rest := p.Text
+
+	out := []manualSection{{Title: p.Title}}
+	for _, h := range p.Headings {
+		if before, after, ok := strings.Cut(rest, h.Text+"\n"); ok {
+			out[len(out)-1].Text = before
+			rest = after
+		}
+
+		out = append(out, manualSection{ID: h.ID, Title: h.Text})
+	}
+
+	out[len(out)-1].Text = rest
+
+	return out
+}
+
+// manualHit is one section that has all the words.
+type manualHit struct{ Page, Title, Path, Excerpt string }
+
+// find returns the sections that have all words, those that have them in the title first.
+func (m *manual) find(query string) []manualHit {
+	words := strings.Fields(strings.ToLower(query))
+
+	var first, second []manualHit
+
+	for _, p := range m.pages {
+		for _, s := range p.Sections {
+			title, text := strings.ToLower(p.Title+" "+s.Title), strings.ToLower(s.Text)
+
+			inTitle, inText := true, true
+			for _, w := range words {
+				inTitle = inTitle && strings.Contains(title, w)
+				inText = inText && (strings.Contains(text, w) || strings.Contains(title, w))
+			}
+
+			if !inText {
+				continue
+			}
+
+			h := manualHit{Page: p.Title, Title: s.Title, Path: "/docs/" + p.Slug, Excerpt: excerpt(s.Text, words)}
+			if s.ID != "" {
+				h.Path += "#" + s.ID
+			}
+
+			if inTitle {
+				first = append(first, h)
+			} else {
+				second = append(second, h)
+			}
+		}
+	}
+
+	return append(first, second...)
+}
+
+func excerpt(text string, words []string) string {
+	flat := strings.Join(strings.Fields(text), " ")
+
+	at := 0
+	if len(words) > 0 {
+		at = max(0, strings.Index(strings.ToLower(flat), words[0])-60)
+	}
+
+	for at > 0 && at < len(flat) && flat[at] != ' ' {
+		at--
+	}
+
+	return oneLine(strings.ToValidUTF8(flat[min(at, len(flat)):], ""), 200)
+}
+
+type docsView struct {
+	*ui.Frame
+	Pages  []manualPage
+	Page   *manualPage
+	Find   string
+	Hits   []manualHit
+	Paging paging
+}
+
+func (s *site) docs(w http.ResponseWriter, r *http.Request) error {
+	slug := r.PathValue("page")
+
+	v := &docsView{Pages: s.manual().pages, Find: cleanQuery(r.URL.Query().Get("q"))}
+	if slug == "" {
+		v.Frame = s.frame(r, "Manual", "How to find, install, publish, and host MCP servers with mcphub and mcpm.", "/docs")
+		if v.Find != "" {
+			v.Hits, v.Paging = paged(r, s.manual().find(v.Find))
+			v.Path = ""
+		}
+
+		v.Section = "docs"
+
+		return s.show(w, r, http.StatusOK, docsIndex(v))
+	}
+
+	if page, ok := movedPages[slug]; ok {
+		return s.redirect(w, http.StatusMovedPermanently, "/docs/"+page)
+	}
+
+	for i, p := range s.manual().pages {
+		if p.Slug == slug {
+			v.Page = &s.manual().pages[i]
+		}
+	}
+
+	if v.Page == nil {
+		return core.Errorf(core.NotFound, "The documentation has no page named %s.", oneLine(slug, 60))
+	}
+
+	v.Frame = s.frame(r, v.Page.Title, v.Page.Lede, "/docs/"+slug)
+	v.Section = "docs"
+
+	return s.show(w, r, http.StatusOK, docsPage(v))
+}
+
+type startView struct {
+	*ui.Frame
+	Host    hosts.Host
+	First   []choice // the applications most people use, and the chosen one
+	More    []choice
+	Chosen  bool
+	Example string
+	Ways    []McpmWay
+}
+
+// start is getting started, in general or with one host application.
+func (s *site) start(w http.ResponseWriter, r *http.Request) error {
+	v := &startView{Frame: s.frame(r, "Get started", "Install mcpm and add the first MCP server to your AI application.", "/start")}
+	if id := r.PathValue("host"); id != "" {
+		h, ok := hosts.ByID(id)
+		if !ok {
+			return core.Errorf(core.NotFound, "Unknown application %s.", oneLine(id, 60)).WithHint("any application that can run MCP servers from a command works with: mcpm run NAME")
+		}
+
+		v.Host, v.Chosen, v.Example = h, true, string(hosts.Example(h))
+		v.Frame = s.frame(r, "Get started with "+h.Name, "Add MCP servers to "+h.Name+" with one command.", "/start/"+h.ID)
+	}
+
+	v.First, v.More = hostChoices(v.Host.ID, firstHosts, func(h hosts.Host) string { return "/start/" + h.ID })
+	v.Section, v.Ways = "docs", s.mcpmWays(r.Context())
+
+	return s.show(w, r, http.StatusOK, startPage(v))
+}

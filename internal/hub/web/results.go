@@ -1,0 +1,133 @@
+package web
+
+import (
+	"net/url"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/web/ui"
+)
+
+// resultsView is a list of servers with what narrows it: what was searched for, what was browsed, a use or a
+// publisher. Everything in it has an address.
+type resultsView struct {
+	*ui.Frame
+	Heading   string
+	Lede      string
+	Total     int64 // -1 when it is not known
+	Notice    string
+	Corrected *choice // what was searched instead of what was typed, with the way back
+	Facets    []facetGroup
+	Chosen    []choice // filters that are on; each link takes it away
+	Sorts     []choice
+	Related   []choice
+	Hits      []hit
+	First     int // number of the first hit
+	Previous  string
+	More      more
+	Near      []*core.Server // when nothing was found
+}
+
+// choice is a link that may be the current one.
+type choice struct {
+	ID       string // of the application it stands for
+	Label    string
+	URL      string
+	Selected bool
+}
+
+const (
+	pageSize = 20
+	maxQuery = 400                       // bytes of what is searched for
+	maxPage  = core.MaxSearch / pageSize // as far as a search shows
+)
+
+func address(path string, p url.Values) string {
+	if len(p) == 0 {
+		return path
+	}
+
+	return path + "?" + p.Encode()
+}
+
+// more is what "Load more" leads to. Without scripts it is a longer page. Scripts load only the part that is missing, and
+// then show the address of the longer page, to which the browser goes back.
+type more struct {
+	URL, Part string
+}
+
+// maxShown is how many pages one can show.
+const maxShown = 5
+
+// shownPages returns how many pages are shown at once, from the first on.
+func shownPages(params url.Values) int {
+	n, err := strconv.Atoi(params.Get("shown"))
+	if err != nil {
+		return 1
+	}
+
+	return min(max(n, 1), maxShown)
+}
+
+// replaced is the address that the browser shows after the next part is loaded.
+func (m more) replaced(prefix string) string {
+	if !strings.Contains(m.URL, "shown=") {
+		return "false"
+	}
+
+	url, _, _ := strings.Cut(m.URL, "#")
+
+	return prefix + url
+}
+
+// after returns the links from the n-th page to the next one, which has an address of its own.
+func after(path string, params url.Values, n int, next string) more {
+	if n >= maxShown {
+		return more{URL: next, Part: next}
+	}
+
+	return more{URL: address(path, ui.With(params, "shown", strconv.Itoa(n+1))) + "#r" + strconv.Itoa(n*pageSize+1), Part: next}
+}
+
+// turn sets the links to the pages before and after.
+func (v *resultsView) turn(path string, params url.Values, page int, more bool) {
+	at := func(n int) string {
+		if n == 1 {
+			return address(path, ui.Kept(params))
+		}
+
+		return address(path, ui.With(params, "page", strconv.Itoa(n)))
+	}
+	if page > 1 && shownPages(params) == 1 {
+		v.Previous = at(page - 1)
+	}
+
+	if more {
+		v.More = after(path, params, page, at(page+1))
+	}
+}
+
+func pageNumber(p url.Values) int {
+	n, err := strconv.Atoi(p.Get("page"))
+	if err != nil {
+		return 1
+	}
+
+	return min(max(n, 1), maxPage)
+}
+
+// cleanQuery cuts what is searched for at maxQuery bytes, and drops what is no text.
+func cleanQuery(q string) string {
+	q = strings.ToValidUTF8(strings.TrimSpace(q), "")
+	if len(q) > maxQuery {
+		q = strings.ToValidUTF8(q[:maxQuery], "")
+	}
+
+	if !strings.ContainsFunc(q, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsNumber(r) }) {
+		return "" // there is no word in it
+	}
+
+	return strings.ReplaceAll(q, "\x00", "")
+}

@@ -1,0 +1,188 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/security/advisories"
+	"github.com/mcphub/mcphub/internal/hub/security/scans"
+)
+
+// shownFindings is how many findings a page has. The API has all.
+const shownFindings = 40
+
+// scanView is what the Security tab shows of scans.
+type scanView struct {
+	*scans.Status
+	Findings   []findings.Finding
+	More       int
+	History    []wire.Vulnerability
+	Advisories []*advisories.Advisory
+	Publishes  bool // the visitor can publish the server
+}
+
+func (s *site) scanView(ctx context.Context, actor core.Actor, srv *core.Server, v *core.Version) (*scanView, error) {
+	if s.Security == nil {
+		return nil, nil
+	}
+
+	st, err := s.Security.Status(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+
+	all := st.Report.Findings()
+	out := &scanView{Status: st, Findings: all[:min(len(all), shownFindings)], Publishes: actor.May(core.MayPublish, string(v.Name))}
+	out.More = len(all) - len(out.Findings)
+
+	if out.Advisories, err = s.Advisories.Of(ctx, core.Actor{}, srv); err != nil {
+		return nil, err
+	}
+
+	out.History, err = s.Security.Vulnerabilities(ctx, v.ServerID)
+
+	return out, err
+}
+
+// extent says in a sentence what was scanned.
+func (s *scanView) extent() string {
+	if !s.Full {
+		return "Only the quick checks have run, which read the manifest and none of the code."
+	}
+
+	text := "The checks ran on " + s.Report.ScannedAt.UTC().Format("Jan 2, 2006 at 15:04 UTC")
+	if s.Count > 0 {
+		text += ", with " + core.Plural(s.Count, "package")
+	}
+
+	return text + "."
+}
+
+// scoreColor returns green, amber, or red.
+func scoreColor(points int) string {
+	switch {
+	case points >= 80:
+		return "green"
+	case points >= 60:
+		return "amber"
+	}
+
+	return "red"
+}
+
+// short returns the score in a few words. Every page and badge shows it this way, so that none hides a gap.
+func (s *scanView) short(of string) string {
+	switch score := s.Score; {
+	case score.Measured == 0:
+		return findings.NotScanned
+	case !score.Scanned:
+		return findings.NotScanned + ", severe findings"
+	case len(score.Gaps) > 0:
+		return itoa(score.Total) + of + "100, incomplete"
+	default:
+		return itoa(score.Total) + of + "100"
+	}
+}
+
+// color returns the color of the score. Only a complete scan is green.
+func (s *scanView) color() string {
+	if color := scoreColor(s.Score.Total); s.Score.Measured > 0 && (color != "green" || len(s.Score.Gaps) == 0) {
+		return color
+	}
+
+	return ""
+}
+
+// scoreOf returns the score of a server's latest version. It reads the report only if there is something to show.
+func (s *site) scoreOf(ctx context.Context, srv *core.Server) (*scanView, error) {
+	if s.Security == nil || srv.Security == (core.Rating{}) {
+		return &scanView{Status: &scans.Status{}}, nil
+	}
+
+	v, err := s.Security.Store.VersionByID(ctx, srv.Latest.VersionID)
+	if err != nil {
+		return nil, err
+	}
+
+	st, err := s.Security.Status(ctx, v)
+
+	return &scanView{Status: st}, err
+}
+
+// scansHere says what the scans of this hub do with its settings.
+func (s *site) scansHere(ctx context.Context) (string, error) {
+	if s.Security == nil {
+		return "This hub does not scan servers.", nil
+	}
+
+	text := "This hub reads tool descriptions and code, and watches the server in a sandbox where it can."
+	if len(s.Security.Command) == 0 {
+		text = "This hub runs only the quick checks, which read the manifest and none of the code."
+	}
+
+	options, outdated, err := s.Security.Options(ctx)
+	switch {
+	case options.Database == "":
+		text += " It has no advisory database, so dependencies are not checked."
+	case outdated:
+		text += " Its advisory database is outdated, so dependencies do not count as checked."
+	default:
+		text += " It compares packages with its advisory database."
+	}
+
+	if s.Security.Nightly == "" {
+		return text + " Scans are not repeated on a schedule.", err
+	}
+
+	return text + " Scans are repeated every night.", err
+}
+
+var riskBadges = map[core.Risk]string{core.Medium: "badge-amber", core.High: "badge-red", core.Critical: "badge-red"}
+
+var partNames = map[string]string{"malware": "Malware", "text": "Text for the model", "code": "Code", "dependencies": "Dependencies", "behavior": "Behavior", "origin": "Origin"}
+
+var credentialNames = map[string]string{"passkey": "with a passkey", "mfa": "with a second factor", "session": "with a password", "key": "with an API key"}
+
+// originFacts returns labels and values that say where a version comes from.
+func originFacts(p *wire.Provenance) [][2]string {
+	facts := [][2]string{{"Publisher", strings.TrimSpace(p.Publisher + " " + credentialNames[p.Credential])}, {"Builder", p.Builder}, {"Repository", p.Repository}, {"Commit", p.Commit}}
+
+	if p.Log != nil {
+		facts = append(facts, [2]string{"Log entry", itoa(int(p.Log.Index)) + map[bool]string{true: " of the restricted log"}[p.Log.Restricted]})
+	}
+
+	for _, a := range p.Attestations {
+		text := a.Artifact + ": " + a.Status + ", " + cmp.Or(a.Signer, a.Reason)
+		if a.Elsewhere {
+			text += ". It was built from another repository, " + a.Repository
+		}
+
+		facts = append(facts, [2]string{"Attestation (" + a.Source + ")", text})
+	}
+
+	if r := p.Rebuild; r != nil {
+		facts = append(facts, [2]string{"Rebuild", map[string]string{
+			wire.RebuildMatches: "matches the source at " + r.Commit,
+			wire.RebuildDiffers: "differs from the source in " + strings.Join(r.Different, ", "),
+			wire.RebuildFailed:  "failed: " + r.Reason,
+		}[r.Status]})
+	}
+
+	return slices.DeleteFunc(facts, func(f [2]string) bool { return f[1] == "" })
+}
+
+func subscribed(target string) string {
+	switch {
+	case target == "":
+		return "All servers"
+	case strings.Contains(target, "/"):
+		return core.Name(target).String()
+	}
+
+	return shownScope(target)
+}

@@ -1,0 +1,270 @@
+package web
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/search"
+	"github.com/mcphub/mcphub/internal/hub/web/ui"
+)
+
+type facetHeading struct {
+	facet core.Facet
+	label string
+}
+
+// searchFacets are what results can be narrowed by, with their headings, in the order they stand.
+var searchFacets = []facetHeading{{core.FacetCategory, "Category"}, {core.FacetTool, "Tool"}, {core.FacetHost, "Works with"}, {core.FacetPlatform, "Platform"}, {core.FacetLanguage, "Language"}, {core.FacetPackage, "Package"},
+	{core.FacetTransport, "Transport"}, {core.FacetLicense, "License"}, {core.FacetPublisher, "Publisher"}, {core.FacetPermission, "Permissions"}, {core.FacetSecurity, "Security score"}, {core.FacetOrigin, "Source"}}
+
+var searchSorts = []struct {
+	sort  core.SearchSort
+	label string
+}{{core.ByRelevance, "Relevance"}, {core.ByInstalls, "Most installed"}, {core.ByUpdated, "Recently updated"}, {core.ByScore, "Metadata"}, {core.ByName, "Name"}}
+
+// shownValues is how many values of a facet are shown.
+const shownValues = 8
+
+// search shows the results, best first, and the filters.
+func (s *site) search(w http.ResponseWriter, r *http.Request) error {
+	params := r.URL.Query()
+	query := cleanQuery(params.Get("q"))
+
+	filter := filterOf(params)
+	if query == "" && len(filter) == 0 {
+		return s.redirect(w, http.StatusSeeOther, "/servers")
+	}
+
+	if query == "" && len(filter) == 1 && len(filter[core.FacetPublisher]) == 1 && params.Get("sort") == "" {
+		return s.redirect(w, http.StatusSeeOther, "/publishers/"+url.PathEscape(filter[core.FacetPublisher][0]))
+	}
+
+	if len(params) == 1 && strings.Count(query, "/") == 1 && !strings.ContainsAny(query, " :") { // as a suggestion is: who types all of a name wants that server
+		if srv, err := s.Registry.Server(r.Context(), strings.TrimPrefix(query, "@")); err == nil {
+			return s.redirect(w, http.StatusSeeOther, ui.ServerPath(srv.Name))
+		}
+	}
+
+	v := &resultsView{Frame: s.frame(r, query, "MCP servers for "+query, ""), Heading: "Results for “" + query + "”"}
+	if query == "" {
+		v.Heading = "Servers"
+	}
+
+	v.Query, v.Section = query, "browse"
+
+	found, err := s.find(w, r, "/search", search.Query{Text: query, Filter: filter}, v)
+	if found == nil || err != nil {
+		return err
+	}
+
+	if found.Corrected != "" {
+		v.Heading = "Showing results for “" + found.Corrected + "”"
+		v.Corrected = &choice{Label: query, URL: address("/search", ui.With(params, "exact", "1"))}
+	}
+
+	if len(v.Hits) == 0 {
+		if v.Near, err = s.Search.Similar(r.Context(), found.Text, 6); err != nil {
+			return err
+		}
+	}
+
+	return s.show(w, r, http.StatusOK, resultsPage(v))
+}
+
+// find fills in a page of results with its filters and orders, which lead to path. It returns nil when it sent the browser to the
+// first page, because there are fewer.
+func (s *site) find(w http.ResponseWriter, r *http.Request, path string, q search.Query, v *resultsView) (*search.Page, error) {
+	params := r.URL.Query()
+	page, shown := pageNumber(params), shownPages(params)
+
+	installed, err := s.Registry.Installed(r.Context())
+	if err != nil {
+		return nil, err
+	}
+
+	q.Sort, q.Exact, q.Facets, q.Limit, q.Offset = sortOf(params, q.Text != "", installed), params.Get("exact") != "", facetNames(), pageSize, (page-1)*pageSize
+
+	if shown > 1 {
+		page, q.Limit, q.Offset = shown, shown*pageSize, 0
+	}
+
+	found, err := s.Search.Find(r.Context(), q)
+	if err != nil {
+		return nil, err
+	}
+
+	if found.Notice != "" {
+		w.Header().Set("Cache-Control", noStore) // it is less than it will be
+	}
+
+	if page > 1 && len(found.Results) == 0 {
+		return nil, s.redirect(w, http.StatusSeeOther, address(path, ui.Kept(params)))
+	}
+
+	v.Total, v.Notice, v.First = found.Total, found.Notice, q.Offset+1
+
+	params = apart(params, found) // what was typed among the words is taken back like all that was chosen
+	v.narrow(path, params, found)
+
+	for _, o := range searchSorts {
+		if o.sort == core.ByInstalls && !installed && q.Sort != o.sort || o.sort == core.ByRelevance && q.Text == "" {
+			continue // all alike
+		}
+
+		v.Sorts = append(v.Sorts, choice{Label: o.label, URL: address(path, ui.With(params, "sort", string(o.sort))), Selected: o.sort == q.Sort})
+	}
+
+	for _, res := range found.Results {
+		v.Hits = append(v.Hits, hit{Server: res.Server, Why: res.Why, Also: res.Also})
+	}
+
+	v.turn(path, params, page, found.Next && page < maxPage)
+
+	return found, nil
+}
+
+func facetNames() (out []core.Facet) {
+	for _, f := range searchFacets {
+		out = append(out, f.facet)
+	}
+
+	return out
+}
+
+// filterOf reads the filters of an address; several values of one facet are alternatives.
+func filterOf(params url.Values) core.Labels {
+	out := core.Labels{}
+
+	for _, f := range core.Facets {
+		for _, v := range params[string(f)] {
+			search.AddFilter(out, f, cleanQuery(v))
+		}
+	}
+
+	return out
+}
+
+// apart returns the parameters of a search with all filters next to the words.
+func apart(params url.Values, found *search.Page) url.Values {
+	out := ui.With(params, "q", found.Text)
+	for f, values := range found.Filter {
+		out[string(f)] = slices.Clone(values)
+	}
+
+	return out
+}
+
+// sortOf reads the order from an address. Without words, nothing is more relevant than something else.
+func sortOf(params url.Values, words, installed bool) core.SearchSort {
+	for _, s := range searchSorts {
+		if string(s.sort) == params.Get("sort") && s.sort != core.ByRelevance {
+			return s.sort
+		}
+	}
+
+	if !words && installed {
+		return core.ByInstalls
+	}
+
+	if !words {
+		return core.ByName
+	}
+
+	return core.ByRelevance
+}
+
+// narrow fills in facets and the filters that are on. Every choice has an address.
+func (v *resultsView) narrow(path string, params url.Values, found *search.Page) {
+	for _, t := range searchFacets {
+		f := facetGroup{Name: string(t.facet), Label: t.label}
+
+		counts, chosen := found.Facets[t.facet], found.Filter[t.facet]
+		if t.facet == core.FacetTool { // most names of tools occur once, and lead to a single server
+			counts = slices.DeleteFunc(slices.Clone(counts), func(c core.FacetCount) bool { return c.Count == 1 && !slices.Contains(chosen, c.Value) })
+		}
+
+		for _, on := range chosen {
+			if !slices.ContainsFunc(counts, func(c core.FacetCount) bool { return c.Value == on }) {
+				counts = append([]core.FacetCount{{Value: on}}, counts...)
+			}
+		}
+
+		var shown []core.FacetCount
+
+		for i, c := range counts {
+			if i < shownValues || slices.Contains(chosen, c.Value) {
+				shown = append(shown, c)
+			}
+		}
+
+		if len(chosen) == 0 && !slices.ContainsFunc(shown, func(c core.FacetCount) bool { return int64(c.Count) != found.Total }) {
+			continue // a facet that every result has the same values of narrows nothing
+		}
+
+		with, label := ui.Adding(path, params, f.Name), labelsOf(t.facet, shown)
+
+		for _, c := range shown {
+			value := facetValue{Value: c.Value, Label: label(c.Value), Count: int64(c.Count), Selected: slices.Contains(chosen, c.Value)}
+			if value.Selected {
+				value.URL = address(path, ui.Toggled(params, f.Name, c.Value))
+				v.Chosen = append(v.Chosen, choice{Label: t.label + ": " + value.Label, URL: value.URL})
+			} else {
+				value.URL = with(c.Value)
+			}
+
+			f.Values = append(f.Values, value)
+		}
+
+		v.Facets = append(v.Facets, f)
+	}
+
+	for _, f := range core.Facets {
+		if slices.ContainsFunc(searchFacets, func(t facetHeading) bool { return t.facet == f }) {
+			continue
+		}
+
+		for _, on := range found.Filter[f] {
+			v.Chosen = append(v.Chosen, choice{Label: string(f) + ": " + on, URL: address(path, ui.Toggled(params, string(f), on))})
+		}
+	}
+}
+
+// labelsOf returns how values of a facet are shown. A category has the name that it has in the list of categories, unless two of
+// the values belong to the same one.
+func labelsOf(f core.Facet, shown []core.FacetCount) func(value string) string {
+	if f != core.FacetCategory {
+		return func(value string) string { return ui.FacetLabel(f, value) }
+	}
+
+	uses := map[string]int{}
+	for _, c := range shown {
+		uses[registry.CategoryLabel(c.Value)]++
+	}
+
+	return func(value string) string {
+		if label := registry.CategoryLabel(value); label != "" && uses[label] == 1 {
+			return label
+		}
+
+		return capitalize(value)
+	}
+}
+
+// suggest answers with what a search field offers while one types.
+func (s *site) suggest(w http.ResponseWriter, r *http.Request) error {
+	query := cleanQuery(r.URL.Query().Get("q"))
+	if len(query) < 2 {
+		return s.show(w, r, http.StatusOK, suggestions(nil))
+	}
+
+	list, err := s.Search.Suggest(r.Context(), query)
+	if err != nil {
+		return err
+	}
+
+	return s.show(w, r, http.StatusOK, suggestions(list))
+}

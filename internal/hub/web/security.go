@@ -1,0 +1,236 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/a-h/templ"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/search"
+	"github.com/mcphub/mcphub/internal/hub/security/alerts"
+	"github.com/mcphub/mcphub/internal/hub/security/moderation"
+	"github.com/mcphub/mcphub/internal/hub/security/scans"
+	"github.com/mcphub/mcphub/internal/hub/web/describe"
+	"github.com/mcphub/mcphub/internal/hub/web/ui"
+)
+
+// SecurityConfig configures scans and moderation.
+type SecurityConfig struct {
+	Security        *scans.Service // nil for none
+	SecurityContact string         // URL; "" for no security.txt
+}
+
+func (s *site) centerRoutes(mux router) {
+	mux.HandleFunc("GET /security", s.kept(s.center))
+	mux.HandleFunc("GET /.well-known/security.txt", s.page(s.securityText))
+
+	if s.Security == nil {
+		return
+	}
+
+	mux.HandleFunc("GET /security/alerts.atom", s.kept(s.alertsFeed))
+	mux.HandleFunc("GET /servers/{scope}/{name}/abuse", s.page(s.abuse))
+	mux.HandleFunc("POST /servers/{scope}/{name}/abuse", s.page(s.abuse))
+	mux.HandleFunc("POST /servers/{scope}/{name}/scan", s.page(s.requestScan))
+
+	a := s.Security.Alerts
+
+	s.console(mux, console{path: "/account/alerts", show: s.subscriptions, actions: map[string]consoleAction{
+		"add": {run: func(c *consoleRequest) error {
+			return a.Subscribe(c.ctx, c.actor, c.field("target"), c.field("webhook"))
+		}},
+		"remove": {run: func(c *consoleRequest) error { return a.Unsubscribe(c.ctx, c.actor, c.field("id")) }},
+	}})
+
+	s.moderationRoutes(mux)
+}
+
+// securityText answers as RFC 9116 says. It is as current as the setting, so it always expires in a month.
+func (s *site) securityText(w http.ResponseWriter, r *http.Request) error {
+	if s.SecurityContact == "" {
+		return s.nothing(w, r)
+	}
+
+	return s.write(w, "text/plain; charset=utf-8", fmt.Appendf(nil, "Contact: %s\nExpires: %s\nPolicy: %s/security#report\n",
+		s.SecurityContact, s.Now().UTC().AddDate(0, 1, 0).Format(time.DateOnly)+"T00:00:00Z", s.BaseURL))
+}
+
+type centerView struct {
+	*ui.Frame
+	Withdrawals []registry.Withdrawal
+	Scans       bool
+	Alerts      []alerts.Alert
+	Paging      paging
+	Figures     []figure
+	ScansHere   string
+}
+
+type figure struct {
+	Label, Path string
+	Count       int64
+}
+
+func (s *site) center(w http.ResponseWriter, r *http.Request) (err error) {
+	v := &centerView{Frame: s.frame(r, "Security", "Alerts, statistics, and advice: how this hub checks servers.", "/security"), Scans: s.Security != nil}
+	v.Section, v.Feed = "security", "/feeds/security.atom"
+
+	if v.Withdrawals, err = s.incidents(r.Context(), 30); err != nil {
+		return err
+	}
+
+	if v.ScansHere, err = s.scansHere(r.Context()); err != nil {
+		return err
+	}
+
+	if v.Scans {
+		if v.Alerts, err = s.Security.Alerts.Recent(r.Context()); err != nil {
+			return err
+		}
+
+		if v.Figures, err = s.figures(r.Context(), v.Alerts); err != nil {
+			return err
+		}
+	}
+
+	v.Alerts, v.Paging = paged(r, v.Alerts)
+
+	return s.show(w, r, http.StatusOK, centerPage(v))
+}
+
+// figures counts with the search, which knows what the visitor may see.
+func (s *site) figures(ctx context.Context, recent []alerts.Alert) ([]figure, error) {
+	page, err := s.Search.Find(ctx, search.Query{Limit: 1, Facets: []core.Facet{core.FacetSecurity}, Unexplained: true, Unmerged: true})
+	if err != nil {
+		return nil, err
+	}
+
+	least, kinds := map[string]int64{}, map[string]int64{}
+
+	for _, c := range page.Facets[core.FacetSecurity] {
+		least[c.Value] = int64(c.Count)
+	}
+
+	for _, a := range recent {
+		kinds[a.Kind]++
+	}
+
+	days := " in " + itoa(alerts.KeptDays) + " days"
+
+	return []figure{
+		{"Servers", "/servers", page.Total}, {"Scanned, score 50 or more", "/search?security=50", least["50"]}, {"Scanned, score 90 or more", "/search?security=90", least["90"]},
+		{"Quarantines" + days, "", kinds[alerts.Quarantined]}, {"Reversed" + days, "", kinds[alerts.Released]}, {"Advisories" + days, "/security/advisories", kinds[alerts.Advisory]},
+	}, nil
+}
+
+func (s *site) alertsFeed(w http.ResponseWriter, r *http.Request) error {
+	all, err := s.Security.Alerts.Recent(r.Context())
+	if err != nil {
+		return err
+	}
+
+	var entries []atomEntry
+	for _, a := range all {
+		entries = append(entries, atomEntry{Title: a.Title, ID: s.BaseURL + "/security#alert-" + a.ID, Updated: a.At.Format(time.RFC3339),
+			Link: atomLink{Rel: "alternate", Type: "text/html", Href: s.BaseURL + a.Path}, Summary: describe.Sentence(a.Text)})
+	}
+
+	return s.sendFeed(w, r, "Security alerts on mcphub", "/security/alerts.atom", "/security", entries)
+}
+
+func (s *site) subscriptions(c *consoleRequest) (templ.Component, error) {
+	c.titled("Alerts", "alerts")
+
+	all, err := s.Security.Alerts.Subscriptions(c.ctx, c.actor)
+
+	return subscriptionsPage(c, all), err
+}
+
+type abuseView struct {
+	*ui.Frame
+	Server           *core.Server
+	Version, Problem string
+	Report           moderation.Report
+	Sent             bool
+}
+
+// abuse is the form with which anyone reports a server to the moderators.
+func (s *site) abuse(w http.ResponseWriter, r *http.Request) error {
+	srv, err := s.Registry.Server(r.Context(), nameOf(r))
+	if err != nil {
+		return err
+	}
+
+	query := r.URL.Query()
+	v := &abuseView{Frame: s.frame(r, "Report to the moderators", "", ""), Server: srv, Version: cmp.Or(cleanQuery(query.Get("version")), srv.Latest.Version), Sent: query.Has("sent")}
+
+	if r.Method != http.MethodPost {
+		return s.show(w, r, http.StatusOK, abusePage(v))
+	}
+
+	form, err := s.form(w, r)
+	if err != nil {
+		return err
+	}
+
+	if s.Limiter != nil && !s.Limiter.Allow(r.Context(), "report:"+s.caller(r), registry.ReportRate).OK {
+		return core.Errorf(core.RateLimited, "too many reports from your address").WithHint("try again in a few minutes")
+	}
+
+	v.Version, v.Report = strings.TrimSpace(form.Get("version")), moderation.Report{Category: form.Get("category"), Message: form.Get("message")}
+
+	err = s.Security.Moderation.Report(r.Context(), visitorOf(r), srv.ID, v.Version, v.Report)
+	if k := core.KindOf(err); k == core.Invalid || k == core.NotFound {
+		v.Problem = err.Error()
+		return s.show(w, r, http.StatusUnprocessableEntity, abusePage(v))
+	}
+
+	if err != nil {
+		return err
+	}
+
+	return s.redirect(w, http.StatusSeeOther, ui.ServerPath(srv.Name)+"/abuse?sent")
+}
+
+func (s *site) requestScan(w http.ResponseWriter, r *http.Request) error {
+	srv, err := s.Registry.Server(r.Context(), nameOf(r))
+	if err != nil {
+		return err
+	}
+
+	actor, err := signedIn(r)
+	if err != nil {
+		return s.redirect(w, http.StatusSeeOther, "/login?next="+url.QueryEscape(ui.ServerPath(srv.Name)+"/security"))
+	}
+
+	form, err := s.form(w, r)
+	if err != nil {
+		return err
+	}
+
+	if s.Limiter != nil && !actor.Admin() && !s.Limiter.Allow(r.Context(), "scan:"+actor.AccountID, scans.RequestRate).OK {
+		return core.Errorf(core.RateLimited, "too many requests for scans").WithHint("try again in a few minutes")
+	}
+
+	v, err := s.Security.Request(r.Context(), actor, srv.ID, form.Get("version"))
+	if err != nil {
+		return err
+	}
+
+	return s.redirect(w, http.StatusSeeOther, ui.VersionPath(srv.Name, v.Version)+"/security")
+}
+
+// incidents returns the newest versions that were quarantined, or withdrawn with a reason. Authors who unpublish a version within
+// minutes usually give none. The feed lists all withdrawals.
+func (s *site) incidents(ctx context.Context, limit int) ([]registry.Withdrawal, error) {
+	all, err := s.directory.Withdrawals(ctx, feedSize)
+	all = slices.DeleteFunc(all, func(w registry.Withdrawal) bool { return w.State != core.Quarantined && w.Reason == "" })
+
+	return all[:min(limit, len(all))], err // the page calls them recent
+}

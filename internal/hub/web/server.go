@@ -1,0 +1,510 @@
+package web
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/hosts"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/manifest/capability"
+	"github.com/mcphub/mcphub/internal/hub/web/describe"
+	"github.com/mcphub/mcphub/internal/hub/web/markdown"
+	"github.com/mcphub/mcphub/internal/hub/web/svg"
+	"github.com/mcphub/mcphub/internal/hub/web/ui"
+)
+
+// serverView is everything the pages of one server show.
+type serverView struct {
+	*ui.Frame
+	Server    *core.Server
+	Version   *core.Version
+	Manifest  *manifest.Manifest
+	Count     int             // of all versions
+	Versions  []*core.Version // on the pages that tell them apart; newest publication first, of a mirrored server the highest
+	Exact     bool            // the address names the version
+	Tab       string
+	Base      string // path of the overview of what is shown
+	Asks      []describe.Ask
+	Inputs    []describe.Input
+	Ways      []describe.Way
+	Host      hostView
+	Readme    markdown.Page
+	Hidden    int // characters in descriptions that cannot be seen
+	Links     linkView
+	Related   []*core.Server
+	Also      []*core.Server // entries of other catalogs for the same package
+	Find      string         // what the list of tools is filtered by
+	Quality   core.Quality
+	Installs  chart
+	Build     *core.Build // nil unless a trusted publisher uploaded the version
+	Scan      *scanView   // nil on a hub without scans
+	Score     *scanView   // of the latest version, on the overview
+	Downloads int64
+	Playable  bool   // its tools can be tried here
+	Declined  string // why they cannot, "" when nobody can try tools on this hub
+}
+
+// chartDays is how far back the chart of installs goes.
+const chartDays = 90
+
+// linkView is what depends on what.
+type linkView struct {
+	DependsOn  []dependency
+	Dependents []core.Name
+	Complete   bool
+	Graph      svg.Graph
+}
+
+type dependency struct {
+	Name  core.Name
+	Range string
+	Dev   bool
+	Here  bool // it is on this hub
+}
+
+type tab struct {
+	key, label, count, hint string
+}
+
+var tabs = []string{"", "capabilities", "documentation", "security", "versions", "dependencies", "metrics"}
+
+// nameOf reads a server's name from an address, in any spelling.
+func nameOf(r *http.Request) string {
+	return strings.TrimPrefix(r.PathValue("scope"), "@") + "/" + r.PathValue("name")
+}
+
+// load reads the server and version of an address. It answers itself, and returns nil, when the address is spelled
+// otherwise than the name.
+func (s *site) load(w http.ResponseWriter, r *http.Request) (*serverView, error) {
+	srv, err := s.Registry.Server(r.Context(), nameOf(r))
+	if err != nil {
+		return nil, err
+	}
+
+	if spelled := r.PathValue("scope") + "/" + r.PathValue("name"); spelled != srv.Name.String() {
+		_, rest, _ := strings.Cut(strings.TrimPrefix(r.URL.EscapedPath(), "/servers/"), "/")
+		_, rest, _ = strings.Cut(rest, "/")
+
+		target := ui.ServerPath(srv.Name)
+		if rest != "" {
+			target += "/" + rest
+		}
+
+		if r.URL.RawQuery != "" {
+			target += "?" + r.URL.RawQuery
+		}
+
+		return nil, s.redirect(w, http.StatusMovedPermanently, target)
+	}
+
+	v := &serverView{Server: srv, Base: ui.ServerPath(srv.Name), Tab: r.PathValue("tab")}
+
+	number := r.PathValue("version")
+	if v.Exact = number != ""; !v.Exact {
+		number = "latest"
+	}
+
+	if v.Version, err = s.Registry.VersionOf(r.Context(), srv, number); err != nil {
+		return nil, err
+	}
+
+	if v.Exact {
+		v.Base = ui.VersionPath(srv.Name, number)
+	}
+
+	if v.Manifest, _, err = manifest.Parse(v.Version.Manifest); err != nil {
+		return nil, err
+	}
+
+	if v.Version.Version != srv.Latest.Version {
+		then := manifest.AtVersion(*srv, v.Manifest)
+		v.Server = &then
+	}
+
+	return v, nil
+}
+
+// server shows one of the tabs of a server.
+func (s *site) server(w http.ResponseWriter, r *http.Request) error {
+	if !slices.Contains(tabs, r.PathValue("tab")) {
+		return s.nothing(w, r)
+	}
+
+	v, err := s.load(w, r)
+	if v == nil || err != nil {
+		return err
+	}
+
+	if err := s.count(r, v); err != nil {
+		return err
+	}
+
+	path := v.Base
+	if v.Tab != "" {
+		path += "/" + v.Tab
+	}
+
+	v.Frame = s.frame(r, s.titleOf(v), v.Server.Description, path)
+	v.Section, v.Image, v.Feed = "browse", ui.ServerPath(v.Server.Name)+"/card.png", ui.ServerPath(v.Server.Name)+"/versions.atom"
+	v.Asks, v.Inputs, v.Ways = describe.Asks(v.Manifest), describe.Inputs(v.Manifest), describe.Ways(v.Manifest)
+
+	v.Hidden = hiddenIn(v.Version.Capabilities)
+	switch v.Tab {
+	case "":
+		v.Data = s.structured(v)
+		v.Readme = s.readme(v, nil)
+
+		if v.Version.Latest {
+			if v.Score, err = s.scoreOf(r.Context(), v.Server); err != nil {
+				return err
+			}
+		}
+
+		if v.Also, err = s.Search.Listings(r.Context(), v.Server); err != nil {
+			return err
+		}
+
+		origin, _, err := s.Registry.Submission(r.Context(), v.Version)
+		if err != nil {
+			return err
+		}
+
+		v.Build, v.Host = origin.Build, s.hostView(r, v)
+		if v.Related, err = s.Search.Related(r.Context(), v.Server, 5); err != nil {
+			s.Log.WarnContext(r.Context(), "related servers", "error", err) // the page is of use without them
+		}
+	case "capabilities":
+		v.Find = cleanQuery(r.URL.Query().Get("q"))
+
+		if s.Playground != nil {
+			v.Declined = declined(v.Manifest, v.Version)
+			v.Playable = v.Declined == ""
+		}
+	case "security":
+		if v.Scan, err = s.scanView(r.Context(), visitorOf(r), v.Server, v.Version); err != nil {
+			return err
+		}
+	case "dependencies":
+		if v.Links, err = s.links(r, v); err != nil {
+			return err
+		}
+	case "metrics":
+		if _, v.Quality, err = s.Registry.Quality(r.Context(), v.Server.ID); err != nil {
+			return err
+		}
+
+		days, err := s.Registry.InstallsByDay(r.Context(), v.Server.ID, chartDays)
+		if err != nil {
+			return err
+		}
+
+		v.Installs = newChart(days, chartDays, s.Now())
+
+		if v.Downloads, err = s.Registry.Downloads(r.Context(), v.Server.ID, chartDays); err != nil {
+			return err
+		}
+	}
+
+	return s.show(w, r, http.StatusOK, serverPage(v))
+}
+
+// count reads the versions on pages that tell them apart; the others say only how many there are.
+func (s *site) count(r *http.Request, v *serverView) (err error) {
+	if !slices.Contains([]string{"capabilities", "security", "versions"}, v.Tab) {
+		n, err := s.Registry.CountVersions(r.Context(), v.Server)
+		v.Count = int(n)
+
+		return err
+	}
+
+	v.Versions, err = s.versions(r, v.Server)
+	v.Count = len(v.Versions)
+
+	return err
+}
+
+var tabTitles = map[string]string{"capabilities": "Tools", "documentation": "Configuration", "security": "Security", "versions": "Versions", "dependencies": "Dependencies", "metrics": "Metrics"}
+
+func (s *site) titleOf(v *serverView) string {
+	t := ui.DisplayTitle(v.Server)
+	if v.Exact {
+		t += " " + v.Version.Version
+	}
+
+	if v.Tab != "" {
+		t = tabTitles[v.Tab] + " · " + t
+	}
+
+	return t
+}
+
+func (v *serverView) repository() (address, subfolder string) {
+	if v.Manifest.Repository == nil {
+		return v.Server.Repository, ""
+	}
+
+	return v.Manifest.Repository.URL, v.Manifest.Repository.Subfolder
+}
+
+// tabs are the pages of the server, with counts where there are any.
+func (v *serverView) tabs() []tab {
+	f := v.Version.Facts
+
+	tools, hint := "", ""
+	if f.Tools+f.Resources+f.Prompts > 0 {
+		tools, hint = itoa(cmp.Or(f.Tools, f.Resources, f.Prompts)), core.Plural(f.Tools, "tool")+", "+core.Plural(f.Resources, "resource")+", "+core.Plural(f.Prompts, "prompt")
+	}
+
+	label := "Tools"
+	if f.Tools == 0 { // its resources or prompts are what the page shows first
+		label, _, _ = strings.Cut(capabilityHeading(f), " ")
+	}
+
+	deps := ""
+	if n := len(v.Manifest.Dependencies); n > 0 {
+		deps = itoa(n)
+	}
+
+	return []tab{{label: "Overview"}, {"capabilities", label, tools, hint}, {key: "documentation", label: "Configuration"}, {key: "security", label: "Security"},
+		{"versions", "Versions", itoa(v.Count), ""}, {"dependencies", "Dependencies", deps, ""}, {key: "metrics", label: "Metrics"}}
+}
+
+// installable reports whether mcpm can install this version: it has something that can be locked and started, or brings others.
+func (v *serverView) installable() bool {
+	f := v.Version.Facts
+	return v.Server.Latest.State.Resolvable() && (len(f.PackageTypes) > 0 && !f.Unstartable() || len(v.Manifest.Dependencies) > 0)
+}
+
+// released reports whether the date of a version is that of its release, and not of an import or a catalog.
+func (v *serverView) released(version *core.Version) bool {
+	return version.PublicationKnown() && v.Server.Origin != "starter"
+}
+
+// install is what to type to get this version.
+func (v *serverView) install() string { return "mcpm install " + v.installed() }
+
+// installed is what mcpm install takes: this version, or the latest one if this one was withdrawn.
+func (v *serverView) installed() string {
+	if v.Exact && v.Version.State.Resolvable() {
+		return v.Server.Name.String() + "@" + v.Version.Version
+	}
+
+	return v.Server.Name.String()
+}
+
+// required returns the names of the settings without which the server does not work.
+func (v *serverView) required() []string {
+	var out []string
+
+	for _, in := range v.Inputs {
+		if in.Required {
+			out = append(out, in.Name)
+		}
+	}
+
+	return out
+}
+
+// ofType returns the capabilities of one type that have the words of the filter.
+func (v *serverView) ofType(t core.CapabilityType) []core.Capability {
+	var out []core.Capability
+
+	for _, c := range v.Version.Capabilities {
+		text := strings.ToLower(c.Name + " " + c.Title + " " + c.Description)
+		if c.Type == t && !slices.ContainsFunc(strings.Fields(strings.ToLower(v.Find)), func(word string) bool { return !strings.Contains(text, word) }) {
+			out = append(out, c)
+		}
+	}
+
+	return out
+}
+
+// versions returns the versions of a server, newest publication first. When a copy was made says nothing of what came
+// after what: those of a mirrored server come by their numbers.
+func (s *site) versions(r *http.Request, srv *core.Server) ([]*core.Version, error) {
+	list, err := s.Registry.VersionsOf(r.Context(), srv)
+	if srv.Mirrored() {
+		slices.SortStableFunc(list, func(a, b *core.Version) int { return compareVersions(b, a) })
+	}
+
+	return list, err
+}
+
+func compareVersions(a, b *core.Version) int {
+	return cmp.Or(core.CompareVersions(a.Version, a.PublishedAt, b.Version, b.PublishedAt), a.PublishedAt.Compare(b.PublishedAt)) // what differs in build metadata only is one version to SemVer
+}
+
+// before is the next lower version, nil when there is none.
+func (v *serverView) before(version *core.Version) *core.Version {
+	var out *core.Version
+	for _, other := range v.Versions {
+		if other.State != core.Unpublished && compareVersions(other, version) < 0 && (out == nil || compareVersions(other, out) > 0) {
+			out = other
+		}
+	}
+
+	return out
+}
+
+func (v *serverView) comparePath(from, to string) string {
+	return ui.ServerPath(v.Server.Name) + "/compare?" + url.Values{"from": {from}, "to": {to}}.Encode()
+}
+
+// tagsOf returns the dist-tags of a version, sorted.
+func (v *serverView) tagsOf(version string) []string {
+	var out []string
+
+	for tag, of := range v.Server.DistTags {
+		if of == version && tag != "latest" {
+			out = append(out, tag)
+		}
+	}
+
+	slices.Sort(out)
+
+	return out
+}
+
+func hiddenIn(list []core.Capability) int {
+	n := 0
+	for _, c := range list {
+		n += markdown.Hidden(c.Description) + markdown.Hidden(c.Name) + markdown.Hidden(c.Title)
+		for _, f := range capability.Fields(c.Schema) {
+			n += markdown.Hidden(f.Name) + markdown.Hidden(f.Meaning)
+		}
+	}
+
+	return n
+}
+
+// structured is what search engines read of a server.
+func (s *site) structured(v *serverView) any {
+	d := map[string]any{"@context": "https://schema.org", "@type": "SoftwareApplication", "name": ui.DisplayTitle(v.Server), "alternateName": v.Server.Name.String(),
+		"description": core.Plain(v.Server.Description), "applicationCategory": "DeveloperApplication", "softwareVersion": v.Version.Version,
+		"url": s.BaseURL + ui.ServerPath(v.Server.Name)}
+	if v.released(v.Version) {
+		d["dateModified"] = v.Version.PublishedAt.UTC().Format("2006-01-02")
+	}
+
+	if v.Server.License != "" {
+		d["license"] = v.Server.License
+	}
+
+	if v.Server.Repository != "" {
+		d["codeRepository"] = v.Server.Repository
+	}
+
+	return d
+}
+
+// anyServer sends an address with a UUID, an escaped name or a namespace to its page.
+func (s *site) anyServer(w http.ResponseWriter, r *http.Request) error {
+	ref := r.PathValue("ref")
+
+	srv, err := s.Registry.Server(r.Context(), ref)
+	switch {
+	case err == nil:
+		return s.redirect(w, http.StatusMovedPermanently, ui.ServerPath(srv.Name))
+	case core.KindOf(err) == core.NotFound && !strings.Contains(ref, "/"):
+		return s.redirect(w, http.StatusFound, "/publishers/"+url.PathEscape(ref))
+	}
+
+	return err
+}
+
+func (s *site) links(r *http.Request, v *serverView) (linkView, error) {
+	var out linkView
+
+	for _, group := range []struct {
+		of  map[string]string
+		dev bool
+	}{{v.Manifest.Dependencies, false}, {v.Manifest.DevDependencies, true}} {
+		specs, _ := core.ParseSpecs(group.of) // what is none leads nowhere
+		for _, spec := range specs {
+			d := dependency{Name: spec.Name, Range: spec.Range, Dev: group.dev}
+			if spec.Range == "" {
+				d.Range = "any version"
+			}
+
+			_, err := s.Registry.Server(r.Context(), string(d.Name))
+			if d.Here = err == nil; err != nil && core.KindOf(err) != core.NotFound {
+				return out, err
+			}
+
+			out.DependsOn = append(out.DependsOn, d)
+		}
+	}
+
+	slices.SortFunc(out.DependsOn, func(a, b dependency) int { return strings.Compare(string(a.Name), string(b.Name)) })
+
+	var err error
+
+	out.Dependents, out.Complete, err = s.directory.Dependents(r.Context(), v.Server.Name)
+
+	var on, by []string
+	for _, d := range out.DependsOn {
+		on = append(on, d.Name.String())
+	}
+
+	for _, n := range out.Dependents {
+		by = append(by, n.String())
+	}
+
+	out.Graph = svg.Dependencies(v.Server.Name.String(), on, by)
+
+	return out, err
+}
+
+// hostView is the AI application that is chosen, and what to put into its file; the zero value is mcpm itself.
+type hostView struct {
+	hosts.Host
+	Text   string
+	Button string // "Add to VS Code", "" when the host has no link for that
+	Link   string
+}
+
+func (s *site) hostView(r *http.Request, v *serverView) hostView {
+	h, ok := hosts.ByID(r.URL.Query().Get("host"))
+	if !ok {
+		return hostView{}
+	}
+
+	return hostOf(h, v)
+}
+
+// allHosts is read for every server's page; it must not be changed.
+var allHosts = hosts.All()
+
+// How many applications pages name before they fold the others away.
+const (
+	firstHosts = 8
+	tabHosts   = 4
+)
+
+// hostChoices returns the applications to choose from: the first n, with the chosen one among them, and the others.
+func hostChoices(chosen string, n int, url func(hosts.Host) string) (first, more []choice) {
+	for i, h := range allHosts {
+		c := choice{ID: h.ID, Label: h.Name, URL: url(h), Selected: h.ID == chosen}
+		if i < n || c.Selected {
+			first = append(first, c)
+		} else {
+			more = append(more, c)
+		}
+	}
+
+	return first, more
+}
+
+func hostOf(h hosts.Host, v *serverView) hostView {
+	out := hostView{Host: h}
+	key := v.Server.Name.Base()
+	entry := hosts.RunEntry("mcpm", v.Server.Name.String())
+	out.Text, _ = hosts.RunFile(h, key, v.Server.Name.String()) // without it the page still tells where the entry goes
+	out.Button, out.Link = ui.InstallLink(h, key, entry)
+
+	return out
+}

@@ -1,0 +1,166 @@
+package web
+
+import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/a-h/templ"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/hub/security/notary"
+	"github.com/mcphub/mcphub/internal/hub/web/ui"
+)
+
+// logPageSize is how many entries the page of the log shows.
+const logPageSize = 50
+
+// TrustConfig configures the pages in this file.
+type TrustConfig struct {
+	Notary *notary.Service // nil for a hub that signs nothing
+}
+
+func (s *site) trustRoutes(mux router) {
+	mux.HandleFunc("GET /security/log", s.page(s.transparencyLog))
+
+	for path, namespace := range map[string]func(*consoleRequest) string{
+		"/admin/policy":      func(*consoleRequest) string { return "" },
+		"/orgs/{org}/policy": func(c *consoleRequest) string { return c.PathValue("org") },
+	} {
+		s.console(mux, console{
+			path:    path,
+			show:    func(c *consoleRequest) (templ.Component, error) { return s.policyForm(c, namespace(c)) },
+			actions: map[string]consoleAction{"save": {run: func(c *consoleRequest) error { return s.savePolicy(c, namespace(c)) }}},
+		})
+	}
+}
+
+func noNotary() error { return core.Errorf(core.NotFound, "this hub has no transparency log") }
+
+type logView struct {
+	*ui.Frame
+	Root       *proof.Root
+	Checkpoint *proof.Checkpoint
+	Witnesses  []logWitness
+	Entries    []logEntry // the newest first
+	Older      int64      // the index before the last row, or -1
+}
+
+type logWitness struct {
+	Key      proof.NoteKey
+	Cosigned bool
+}
+
+type logEntry struct {
+	proof.Entry
+	Index int64
+}
+
+// Summary returns what the other columns do not show.
+func (e logEntry) Summary() string {
+	if e.Manifest != "" {
+		return "manifest " + e.Manifest[:min(len(e.Manifest), 19)] // a short digest
+	}
+
+	var parts []string
+
+	for _, name := range slices.Sorted(maps.Keys(e.Details)) {
+		if name != "advisory" { // its digest
+			parts = append(parts, name+" "+e.Details[name])
+		}
+	}
+
+	return strings.Join(parts, ", ")
+}
+
+// transparencyLog shows the public log, up to the entry in the query.
+func (s *site) transparencyLog(w http.ResponseWriter, r *http.Request) (err error) {
+	if s.Notary == nil {
+		return noNotary()
+	}
+
+	ctx := r.Context()
+	v := &logView{Frame: s.frame(r, "Transparency log", "Every change that affects what people install from this hub.", "/security/log")}
+	v.Section = "security"
+
+	if v.Root, _, err = s.Notary.Roots(ctx); err != nil {
+		return err
+	}
+
+	if v.Checkpoint, err = s.Notary.Checkpoint(ctx); err != nil {
+		return err
+	}
+
+	for _, witness := range s.Notary.Witnesses {
+		_, cosigned := v.Checkpoint.CosignedBy(witness.Key)
+		v.Witnesses = append(v.Witnesses, logWitness{witness.Key, cosigned})
+	}
+
+	last := v.Checkpoint.Tree.N - 1
+	if asked, err := strconv.ParseInt(r.URL.Query().Get("entry"), 10, 64); err == nil && asked >= 0 {
+		last = min(last, asked)
+	}
+
+	v.Older = max(last-logPageSize, -1)
+
+	for index := v.Older + 1; index <= last; {
+		entries, err := s.Notary.Entries(ctx, core.Actor{}, false, index)
+		if err != nil || len(entries) == 0 {
+			return core.Errorf(core.Unavailable, "cannot read the transparency log").WithCause(err)
+		}
+
+		for _, text := range entries[:min(int64(len(entries)), last+1-index)] { // the rest is on the page of newer entries
+			e := logEntry{Index: index}
+			if err := json.Unmarshal(text, &e.Entry); err != nil {
+				return err
+			}
+
+			v.Entries, index = append(v.Entries, e), index+1
+		}
+	}
+
+	slices.Reverse(v.Entries)
+
+	return s.show(w, r, http.StatusOK, logPage(v))
+}
+
+func (s *site) policyForm(c *consoleRequest, namespace string) (templ.Component, error) {
+	if s.Notary == nil {
+		return nil, noNotary()
+	}
+
+	p, err := s.Notary.Policy(c.ctx, c.actor, namespace)
+	if err != nil {
+		return nil, err
+	}
+
+	var text bytes.Buffer
+
+	if c.PostForm.Has("rules") { // it was refused
+		text.WriteString(c.field("rules"))
+	} else if err := json.Indent(&text, p.Rules, "", "  "); err != nil {
+		return nil, err
+	}
+
+	c.titled("Policy", "")
+
+	if namespace == "" {
+		return policyPage(c, "Administration", "/admin", "It applies to all uploads and installs on this hub.", text.String()), nil
+	}
+
+	return policyPage(c, p.Source, strings.TrimSuffix(c.here, "/policy"), "It applies to uploads to its namespaces, and to what its members install while they are signed in.", text.String()), nil
+}
+
+func (s *site) savePolicy(c *consoleRequest, namespace string) error {
+	if s.Notary == nil {
+		return noNotary()
+	}
+
+	_, err := s.Notary.SetPolicy(c.ctx, c.actor, namespace, []byte(c.field("rules")))
+
+	return err
+}

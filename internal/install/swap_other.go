@@ -1,8 +1,0 @@
-//go:build !linux && !darwin
-
-package install
-
-import "errors"
-
-// swap is not supported on this system.
-func swap(string, string) error { return errors.ErrUnsupported }

@@ -1,0 +1,387 @@
+package app
+
+import (
+	"context"
+	"net/http"
+	"os"
+	"path/filepath"
+	"runtime"
+	"sync"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
+	"github.com/mcphub/mcphub/internal/engine/packages"
+	"github.com/mcphub/mcphub/internal/engine/packages/build"
+	"github.com/mcphub/mcphub/internal/engine/project"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/values"
+	"github.com/mcphub/mcphub/internal/format/hosts"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/installer"
+	"github.com/mcphub/mcphub/internal/mcpm/trial"
+	"github.com/mcphub/mcphub/internal/mcpm/verify"
+	"github.com/mcphub/mcphub/internal/mcpm/versions"
+)
+
+const goos = runtime.GOOS
+
+// App is one run of mcpm: the Env, the global flags, and clients that are created on first use, so that a command
+// touches no disk or network that it does not need.
+type App struct {
+	*Env
+	JSON     bool
+	Registry string // --registry
+	Offline  bool
+	DirFlag  string // -C
+	Quiet    bool
+	Verbose  int
+	OnHub    func(registry string) // called before a request to a hub; may be nil
+	Advised  sync.Map              // has the URLs of hubs whose advisories this command has updated
+
+	Settings func() (*store.Settings, error)
+	Store    func() (store.Home, error)
+
+	mu       sync.Mutex
+	clients  map[string]*wire.Client
+	wsl      func() hosts.WSL
+	engines  packages.Engines
+	builds   build.Consent
+	packages *packages.Manager
+	keeper   *verify.Keeper
+	around   func(ctx context.Context, ask func() error) error // see WhileAsking
+}
+
+// NewApp returns an App that has not read anything yet.
+func NewApp(env *Env) *App {
+	a := &App{Env: env, clients: map[string]*wire.Client{}}
+	a.Settings = sync.OnceValues(func() (*store.Settings, error) {
+		s, err := a.loadSettings()
+		for i := 0; err == nil && i < len(s.Unknown); i++ {
+			a.IO.Warnf("%s", progress.Clean(s.Unknown[i]))
+		}
+
+		return s, err
+	})
+	a.Store = sync.OnceValues(func() (store.Home, error) { return store.OpenHome(a.Getenv, a.Env.UserHome) })
+	a.engines.Installed = func(name string) []string { return env.programs().All(name) }
+	a.wsl = sync.OnceValue(func() hosts.WSL { return a.Machine().FindWSL() })
+	a.builds.Home, a.builds.Ask = a.Store, a.askToBuild
+
+	return a
+}
+
+// Begin applies the global flags.
+func (a *App) Begin() error {
+	a.IO.Verbosity = a.Verbose
+	if a.Quiet {
+		a.IO.Verbosity = -1
+	}
+
+	if a.DirFlag != "" {
+		dir := a.DirFlag
+		if !filepath.IsAbs(dir) {
+			dir = filepath.Join(a.Dir, dir)
+		}
+
+		if !isDir(dir) {
+			return core.Errorf(core.NotFound, "-C %s is not a directory", a.DirFlag)
+		}
+
+		a.Dir = filepath.Clean(dir)
+	}
+
+	if a.Dir == "" {
+		return core.Errorf(core.NotFound, "the working directory no longer exists").WithHint("change to another directory, or use -C DIR")
+	}
+
+	return nil
+}
+
+func (a *App) loadSettings() (*store.Settings, error) {
+	get := a.Getenv
+	if a.Registry != "" {
+		if _, err := store.ParseRegistry(a.Registry, "--registry"); err != nil {
+			return nil, err
+		}
+
+		get = func(key string) string {
+			if key == "MCPM_REGISTRY" {
+				return a.Registry
+			}
+
+			return a.Getenv(key)
+		}
+	}
+
+	return store.LoadSettings(a.Env.UserHome, store.FindProject(a.Dir).Dir, get)
+}
+
+// Reload reads .mcpmrc again after a command changed it.
+func (a *App) Reload() {
+	a.Close()
+
+	a.Settings, a.keeper = sync.OnceValues(a.loadSettings), nil
+}
+
+// Close ends what is still being downloaded.
+func (a *App) Close() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	if a.packages != nil {
+		a.packages.Close()
+		a.packages = nil
+	}
+}
+
+// Project returns the project the command works on.
+func (a *App) Project(global bool) (store.Project, error) {
+	if global {
+		h, err := a.Store()
+		return h.Global(), err
+	}
+
+	return store.OpenProject(a.Dir)
+}
+
+// Machine describes this computer to the packages that install and start servers.
+func (a *App) Machine() store.Machine {
+	return store.Machine{
+		Settings: a.Settings, Home: a.Store, Getenv: a.Getenv, Environ: a.Environ, UserHome: a.Env.UserHome, Dir: a.Dir, Offline: a.Offline,
+	}
+}
+
+// Packages returns the manager of the packages on this machine.
+func (a *App) Packages() *packages.Manager {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	if a.packages == nil {
+		a.packages = &packages.Manager{
+			Machine: a.Machine(), Report: a.IO, HTTP: a.transport(), UserAgent: a.UserAgent(), Engines: &a.engines, Builds: &a.builds, Trace: a.IO.Request,
+			Token: func(ctx context.Context, registry string) (string, error) { return a.token(ctx, registry, "") },
+		}
+	}
+
+	return a.packages
+}
+
+// Values returns the store of the values for servers.
+func (a *App) Values() *values.Store {
+	return &values.Store{Machine: a.Machine(), Report: a.IO, Keychain: a.Keychain}
+}
+
+// Launcher returns the launcher of this machine.
+func (a *App) Launcher() *launcher.Launcher {
+	return &launcher.Launcher{Machine: a.Machine(), OS: a.OS, Packages: a.Packages(), Values: a.Values(), Report: a.IO}
+}
+
+// Versions returns the source of server versions. lock may be nil.
+func (a *App) Versions(lock *store.Lockfile) *versions.Source {
+	return &versions.Source{Machine: a.Machine(), Client: a.ClientFor, Report: a.IO, Keeper: a.Keeper(), Lock: lock, Unlisted: a.Trial(store.FindProject(a.Dir), lock)}
+}
+
+// Trial returns what describes packages that no hub has, for a project. What its lockfile knows of them stays.
+func (a *App) Trial(p store.Project, lock *store.Lockfile) *trial.Trial {
+	return &trial.Trial{Launcher: a.Launcher(), Project: p, Version: Version, Report: a.IO, BeforeStart: a.beforeTrial, Known: func(name core.Name) *manifest.Manifest {
+		if lock == nil {
+			return nil
+		}
+
+		for id, e := range lock.Servers {
+			if e.Of(id) != name || len(e.Described) == 0 {
+				continue
+			}
+
+			if m, _, err := manifest.Parse(e.Described); err == nil { // a damaged one is described again
+				return m
+			}
+		}
+
+		return nil
+	}}
+}
+
+// Startable returns an installed server that is about to start.
+func Startable(ctx context.Context, a *App, name core.Name, global bool) (*launcher.Installed, error) {
+	if err := a.Installer().Refill(ctx, name, global); err != nil {
+		return nil, err
+	}
+
+	return a.Launcher().Find(name, global)
+}
+
+// Installer returns the installer of this machine.
+func (a *App) Installer() *installer.Installer {
+	return &installer.Installer{Machine: a.Machine(), Packages: a.Packages(), Versions: a.Versions(nil), Report: a.IO}
+}
+
+// Packer returns what packs the project in a directory.
+func (a *App) Packer(dir string) *project.Packer {
+	k := &project.Packer{Machine: a.Machine(), Packages: a.Packages(), Report: a.IO}
+	k.Dir = dir
+
+	return k
+}
+
+// transport sends requests to container registries with the same proxies and certificates as those to hubs.
+func (a *App) transport() http.RoundTripper {
+	if a.HTTP != nil && a.HTTP.Transport != nil {
+		return a.HTTP.Transport
+	}
+
+	t := http.DefaultTransport.(*http.Transport).Clone()
+	t.ResponseHeaderTimeout, t.MaxResponseHeaderBytes = 20*time.Second, 256<<10
+
+	return t
+}
+
+// Client returns the client of the configured hub.
+func (a *App) Client() (*wire.Client, error) {
+	s, err := a.Settings()
+	if err != nil {
+		return nil, err
+	}
+
+	return a.ClientAt(s.Registry)
+}
+
+// ClientFor returns the client of the hub that has a server's scope.
+func (a *App) ClientFor(name core.Name) (*wire.Client, error) {
+	s, err := a.Settings()
+	if err != nil {
+		return nil, err
+	}
+
+	return a.ClientAt(s.RegistryFor(name))
+}
+
+// ClientAt returns the client of a hub, always the same one. It fails with Unavailable if --offline is set.
+func (a *App) ClientAt(registry string) (*wire.Client, error) {
+	if a.Offline {
+		return nil, core.Errorf(core.Unavailable, "this command needs the hub at %s and cannot run with --offline", registry).
+			WithHint("run it again without --offline")
+	}
+
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	if c := a.clients[registry]; c != nil {
+		return c, nil
+	}
+
+	c, err := wire.NewClient(registry, wire.ClientOptions{
+		UserAgent: a.UserAgent(),
+		HTTP:      a.HTTP,
+		Trace:     a.IO.Request,
+		Token:     func(ctx context.Context, rejected string) (string, error) { return a.token(ctx, registry, rejected) },
+	})
+	if err == nil {
+		a.clients[registry] = c
+		if a.OnHub != nil {
+			a.OnHub(registry)
+		}
+	}
+
+	return c, err
+}
+
+// UserAgent identifies mcpm in requests.
+func (a *App) UserAgent() string {
+	return "mcpm/" + Version + " (" + goos + "; " + runtime.GOARCH + ")"
+}
+
+// token returns the credential for a registry: MCPM_TOKEN or authToken for the configured one, otherwise
+// what mcpm login stored.
+func (a *App) token(ctx context.Context, registry, rejected string) (string, error) {
+	s, err := a.Settings()
+	if err != nil {
+		return "", err
+	}
+
+	if t := s.TokenFor(registry); t != "" {
+		return t, nil
+	}
+
+	h, err := a.Store()
+	if err != nil {
+		return "", err
+	}
+
+	return h.AccessToken(ctx, registry, rejected, a.Now(), func(ctx context.Context, refresh string) (store.Credential, error) {
+		c, err := wire.NewClient(registry, wire.ClientOptions{HTTP: a.HTTP, UserAgent: "mcpm/" + Version})
+		if err != nil {
+			return store.Credential{}, err
+		}
+
+		session, err := c.Refresh(ctx, refresh)
+		if err != nil {
+			return store.Credential{}, err
+		}
+
+		return CredentialOf(session), nil
+	})
+}
+
+// CredentialOf returns the part of a session that is stored.
+func CredentialOf(s *wire.Session) store.Credential {
+	return store.Credential{
+		Account: s.Account.Name, AccessToken: s.AccessToken, RefreshToken: s.RefreshToken, ExpiresAt: s.ExpiresAt,
+	}
+}
+
+func sameFile(a, b string) bool {
+	x, err := os.Stat(a)
+	if err != nil {
+		return false
+	}
+
+	y, err := os.Stat(b)
+
+	return err == nil && os.SameFile(x, y)
+}
+
+// findDir returns the first directory that matches a pattern, or "".
+func findDir(pattern string) string {
+	found, _ := filepath.Glob(pattern) // a home directory with special characters has none
+
+	for _, path := range found {
+		if isDir(path) {
+			return path
+		}
+	}
+
+	return ""
+}
+
+// Registrar returns what edits the configuration files of AI applications.
+func (a *App) Registrar(dryRun bool) (*store.Registrar, error) {
+	h, err := a.Store()
+	if err != nil {
+		return nil, err
+	}
+
+	s, err := a.Settings()
+	if err != nil {
+		return nil, err
+	}
+
+	r := &store.Registrar{
+		Home: h, Command: a.Exe, DryRun: dryRun, Takes: s.TakesHost, Now: a.Now,
+		Env: hosts.Env{OS: a.OS, Home: a.Env.UserHome, Getenv: a.Getenv, Override: s.HostPaths, Find: findDir},
+	}
+	r.UseWSL(a.wsl())
+
+	if path, err := a.Machine().LookPath("mcpm"); err == nil {
+		r.OnPath = sameFile(path, a.Exe)
+	}
+
+	if a.Getenv("MCPM_HOME") != "" { // AI applications don't set this variable
+		r.EnvVars = map[string]string{"MCPM_HOME": h.Dir}
+	}
+
+	return r, nil
+}

@@ -1,0 +1,99 @@
+// Package app has what all commands of mcpm share: Env, the process's streams, variables, and clock; App, one run with
+// its global flags and clients; names of servers as arguments; exit codes; and the output of errors.
+package app
+
+import (
+	"cmp"
+	"io"
+	"net/http"
+	"os"
+	"runtime/debug"
+	"strings"
+	"time"
+
+	"github.com/cli/browser"
+	"github.com/mcphub/mcphub/internal/engine/secret"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/lib/certs"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
+	"github.com/mcphub/mcphub/internal/mcpm/runtimes"
+)
+
+var version string // set when mcpm is built
+
+// Version of mcpm.
+var Version = cmp.Or(version, builtVersion())
+
+// builtVersion returns the version that "go install" recorded, without "v".
+func builtVersion() string {
+	info, ok := debug.ReadBuildInfo()
+	if !ok || !strings.HasPrefix(info.Main.Version, "v") || info.Main.Path != "github.com/mcphub/mcphub" {
+		return "0.1.0-dev"
+	}
+
+	return info.Main.Version[1:]
+}
+
+// Env is what a command sees of its process: streams, variables, directories, and the clock.
+type Env struct {
+	IO       *term.IO
+	Getenv   func(string) string
+	Environ  func() []string
+	Dir      string // working directory
+	UserHome string // the user's home directory, "" when there is none
+	OS       string // GOOS
+	Exe      string // absolute path of this program
+	Now      func() time.Time
+	HTTP     *http.Client // nil for the default client
+	Files    [3]*os.File  // stdin, stdout, and stderr, for servers that get them directly
+
+	Browse func(url string) error // opens a URL in the browser
+	// Keychain opens the system keychain for a service; it calls waiting if the user has to unlock it. It is nil if
+	// there is no keychain.
+	Keychain func(service string, waiting func()) secret.Store
+}
+
+// System returns the Env of this process.
+func System() *Env {
+	env := &Env{
+		IO: term.System(os.Getenv), Getenv: os.Getenv, Environ: os.Environ, OS: goos, Now: time.Now,
+		Files: [3]*os.File{os.Stdin, os.Stdout, os.Stderr}, Browse: browse,
+	}
+	env.Keychain = func(service string, waiting func()) secret.Store {
+		return secret.NewKeychain(service, os.Getenv, waiting)
+	}
+
+	env.Dir, _ = os.Getwd() // empty for a deleted directory; commands that need one report it
+
+	env.UserHome, _ = os.UserHomeDir()
+	if exe, err := os.Executable(); err == nil {
+		env.Exe = exe
+	}
+
+	certs.Trust(env.Getenv)
+
+	if path := env.programs().Path(); path != os.Getenv("PATH") {
+		_ = os.Setenv("PATH", path) // for servers, too; if it fails, the start reports what is missing
+	}
+
+	return env
+}
+
+// programs finds Node.js, Python, and the like on this machine.
+func (env *Env) programs() runtimes.Machine {
+	m := runtimes.Machine{OS: env.OS, Home: env.UserHome, Getenv: env.Getenv}
+	if h, err := store.OpenHome(env.Getenv, env.UserHome); err == nil { // the command reports the error
+		m.Store = h.Dir
+	}
+
+	return m
+}
+
+// RememberPrograms stores where the programs are that start servers, for AI applications whose PATH lacks them.
+func (env *Env) RememberPrograms() error { return env.programs().Remember() }
+
+// browse opens the system's browser without a shell, and discards its output.
+func browse(url string) error {
+	browser.Stdout, browser.Stderr = io.Discard, io.Discard
+	return browser.OpenURL(url)
+}

@@ -1,0 +1,60 @@
+package app
+
+import (
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/secret"
+	"github.com/mcphub/mcphub/internal/engine/values"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
+)
+
+// TellPlaces prints where secrets were stored, once for each place and reason. It mentions a place other than the
+// keychain even with -q, and explains it the first time.
+func TellPlaces(io *term.IO, done values.Stored) {
+	by := map[string][]string{} // by the reason, "" for the keychain
+
+	for _, k := range slices.Sorted(maps.Keys(done.Kept)) {
+		why := ""
+
+		switch kept := done.Kept[k]; {
+		case kept.Why != nil:
+			why = kept.Why.Error()
+		case kept.Place == secret.InFile:
+			why = "MCPM_SECRETS=file"
+		}
+
+		by[why] = append(by[why], k)
+	}
+
+	for _, why := range slices.Sorted(maps.Keys(by)) {
+		names := core.List(by[why])
+
+		it, its, is := "It is", "its", "is"
+		if len(by[why]) > 1 {
+			it, its, is = "They are", "their", "are"
+		}
+
+		if why == "" {
+			io.Notef("%s %s in the system keychain.\n", names, is)
+			continue
+		}
+
+		if done.Told && io.Verbosity < 1 {
+			io.Warnf("%s %s in the encrypted file, not in the system keychain: %s", names, is, why)
+			continue
+		}
+
+		io.Warnf("%s %s not in the system keychain: %s", names, is, why)
+
+		if done.File.Key != "" {
+			io.Notef("%s in %s, encrypted with MCPM_SECRETS_KEY. mcpm run needs this variable, too.\n", it, done.File.Path())
+			continue
+		}
+
+		io.Notef("%s in %s, encrypted; %s key is in %s, in the same directory. To keep the key elsewhere, see mcpm help secrets.\n",
+			it, done.File.Path(), its, filepath.Base(done.File.KeyPath()))
+	}
+}

@@ -1,0 +1,37 @@
+package app
+
+import (
+	"context"
+
+	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/mcpm/verify"
+)
+
+// Keeper returns what verifies the answers of hubs, always the same one.
+func (a *App) Keeper() *verify.Keeper {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	if a.keeper == nil {
+		a.keeper = &verify.Keeper{Machine: a.Machine(), Now: a.Now, Report: a.IO}
+	}
+
+	return a.keeper
+}
+
+// TrustRoot returns the trust root that this machine keeps for a hub. If online is set and --offline is not, it first
+// asks the hub for newer versions. It fails with NotFound for a hub that signs nothing or was never asked, and with
+// Integrity if the hub is not the known one.
+func (a *App) TrustRoot(ctx context.Context, hubURL string, online bool) (*proof.Root, error) {
+	var c *wire.Client
+
+	if online && !a.Offline {
+		var err error
+		if c, err = a.ClientAt(hubURL); err != nil {
+			return nil, err
+		}
+	}
+
+	return a.Keeper().Root(ctx, hubURL, c)
+}

@@ -1,0 +1,170 @@
+package auditcmd
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/recalls"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/osv"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
+)
+
+// outcome is the result of an audit, and its JSON.
+type outcome struct {
+	project  store.Project
+	findings []recalls.Finding // by server
+
+	Project         string            `json:"project"`
+	Global          bool              `json:"global"`
+	Vulnerabilities []vulnerability   `json:"vulnerabilities"`
+	Severities      map[core.Risk]int `json:"severities"`
+	Servers         int               `json:"servers"`
+	Packages        int               `json:"packages"` // that were checked
+	AsOf            time.Time         `json:"asOf,omitzero"`
+	Gaps            []string          `json:"gaps"` // why something may be missing
+	Nothing         bool              `json:"nothingChecked"`
+	Opaque          []string          `json:"opaque,omitempty"` // servers with images or archives
+
+	Changes []installcmd.Fixed `json:"changes,omitempty"`
+	Fixed   int                `json:"fixed,omitempty"`
+}
+
+type vulnerability struct {
+	Server      string           `json:"server"`
+	Version     string           `json:"version"`
+	Dev         bool             `json:"dev,omitempty"`
+	Package     *recalls.Package `json:"package,omitempty"`
+	Path        []string         `json:"path"`
+	ID          string           `json:"id,omitempty"`
+	Aliases     []string         `json:"aliases,omitempty"`
+	Severity    core.Risk        `json:"severity"`
+	Title       string           `json:"title"`
+	Malicious   bool             `json:"malicious,omitempty"`
+	Quarantined bool             `json:"quarantined,omitempty"`
+	FixedIn     string           `json:"fixedIn,omitempty"`
+	URL         string           `json:"url"`
+}
+
+func pathOf(f *recalls.Finding) []string { return append([]string{f.Server.String()}, f.Path...) }
+
+func (o *options) show(out *outcome) {
+	if o.JSON {
+		app.PrintJSON(o.IO, out.complete())
+	} else {
+		o.list(out.findings)
+	}
+
+	for _, gap := range out.Gaps {
+		if o.JSON {
+			o.IO.Warnf("%s", gap)
+		} else { // they are part of the result, so they go where it goes
+			o.IO.Printf("%s\n", o.IO.Wrap(o.IO.Yellow("gap:")+" "+progress.Clean(gap), 5))
+		}
+	}
+
+	if !o.JSON {
+		o.sum(out)
+	}
+}
+
+// complete fills in the fields that only JSON has.
+func (out *outcome) complete() *outcome {
+	out.Project, out.Global, out.Vulnerabilities = out.project.Dir, out.project.Global, []vulnerability{}
+	out.Severities = map[core.Risk]int{core.Low: 0, core.Medium: 0, core.High: 0, core.Critical: 0}
+
+	for i := range out.findings {
+		f := &out.findings[i]
+		out.Severities[f.Risk()]++
+		out.Vulnerabilities = append(out.Vulnerabilities, vulnerability{
+			Server: f.Server.String(), Version: f.Locked.Version, Dev: f.Locked.Dev, Package: f.Package, Path: pathOf(f), ID: f.ID, Aliases: f.Aliases,
+			Severity: f.Risk(), Title: f.Title(), Malicious: f.Malicious, Quarantined: f.Quarantined, FixedIn: f.Fix(f.Affected()), URL: f.Page(),
+		})
+	}
+
+	return out
+}
+
+// list prints the findings of each server. It writes once, because there can be thousands of lines.
+func (o *options) list(findings []recalls.Finding) {
+	const indent = 12
+
+	var b strings.Builder
+
+	line := func(label, text string) { fmt.Fprintf(&b, "  %s%s\n", label, o.IO.Wrap(progress.Clean(text), indent)) }
+	blank := strings.Repeat(" ", indent-2)
+
+	for i := range findings {
+		f := &findings[i]
+		if i == 0 || findings[i-1].Server != f.Server {
+			fmt.Fprintf(&b, "%s %s\n", o.IO.Accent(f.Server.String()), progress.Clean(f.Locked.Version))
+		}
+
+		title, fix := f.Title(), "no fixed version is known"
+		if version := f.Fix(f.Affected()); version != "" {
+			fix = "fixed in " + version
+		}
+
+		if f.Recalls() {
+			title, fix = recall.Why(f), "mcpm does not start this version"
+		}
+
+		if line(o.label(f), title); f.Package != nil {
+			line(blank, osv.Label(f.Package.Ecosystem, f.Package.Name, f.Package.Version)+", "+fix)
+			line(blank, strings.Join(pathOf(f), " > "))
+		} else {
+			line(blank, fix)
+		}
+
+		fmt.Fprintf(&b, "  %s%s\n\n", blank, o.IO.Dim(progress.Clean(f.Page())))
+	}
+
+	o.IO.Printf("%s", b.String())
+}
+
+func (o *options) label(f *recalls.Finding) string {
+	word := fmt.Sprintf("%-10s", f.Risk())
+
+	switch {
+	case f.Recalls():
+		return o.IO.Red("recalled  ")
+	case f.Risk().Rank() >= core.High.Rank():
+		return o.IO.Red(word)
+	case f.Risk() == core.Medium:
+		return o.IO.Yellow(word)
+	}
+
+	return word
+}
+
+// sum prints the totals. Only a complete audit says that there are no known vulnerabilities.
+func (o *options) sum(out *outcome) {
+	checked := core.Plural(out.Servers, "server")
+	if out.Packages > 0 {
+		checked += " and " + core.Plural(out.Packages, "package")
+	}
+
+	if out.Fixed > 0 {
+		o.IO.Printf("Fixed %d of %d.\n", out.Fixed, out.Fixed+len(out.findings))
+	}
+
+	switch {
+	case len(out.findings) > 0:
+		o.IO.Printf("%s in %s.\n", recall.Count(out.findings), checked)
+	case out.Servers == 0 && o.omitted > 0:
+		o.IO.Printf("Nothing was checked: --omit %s leaves out all of %s.\n", o.omit, core.Plural(o.omitted, "server"))
+	case out.Servers == 0:
+		o.IO.Printf("No servers are installed, so there is nothing to check.\n")
+	case out.Nothing:
+		o.IO.Printf("Not checked: no package of %s could be compared with advisories.\n", checked)
+	case len(out.Gaps) > 0:
+		o.IO.Printf("The audit is incomplete (%s). It found nothing in the rest of %s.\n", core.Plural(len(out.Gaps), "gap"), checked)
+	default:
+		o.IO.Printf("No known vulnerabilities in %s.\n", checked)
+	}
+}

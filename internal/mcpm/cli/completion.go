@@ -1,0 +1,223 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/workspaces"
+	"github.com/spf13/cobra"
+)
+
+func newCompletion(a *app.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "completion SHELL",
+		Short: "Print a shell completion script",
+		Long: "Prints a script for bash, zsh, fish, or PowerShell that completes commands, flags, and names of servers.\n\n" +
+			"bash also needs the package bash-completion. Start a new shell after the installation.",
+		Example:   "  mcpm completion bash > ~/.local/share/bash-completion/completions/mcpm\n  mcpm completion zsh > \"${fpath[1]}/_mcpm\"",
+		ValidArgs: []string{"bash", "zsh", "fish", "powershell"},
+		Args:      app.Args(1, 1, "the name of a shell: bash, zsh, fish, or powershell"),
+		RunE: func(c *cobra.Command, args []string) error {
+			switch root := c.Root(); args[0] {
+			case "bash":
+				return root.GenBashCompletionV2(a.IO.Out, true)
+			case "zsh":
+				return root.GenZshCompletion(a.IO.Out)
+			case "fish":
+				return root.GenFishCompletion(a.IO.Out, true)
+			case "powershell":
+				return root.GenPowerShellCompletionWithDesc(a.IO.Out)
+			}
+
+			return app.Usage("no completion for the shell %q", args[0]).WithHint("use bash, zsh, fish, or powershell")
+		},
+	}
+}
+
+// suggestTime is the time limit for suggestions of the hub, because the user waits for them.
+const suggestTime = 700 * time.Millisecond
+
+// Commands that complete names of servers on the hub, and those that complete installed ones.
+var (
+	anyServer    = strings.Fields("install info open report stats deprecate yank unpublish")
+	lockedServer = strings.Fields("uninstall update run allow accept test config why outdated export unlink")
+)
+
+// completeNames adds completion of server names to commands.
+func completeNames(a *app.App, root *cobra.Command) {
+	for _, c := range root.Commands() {
+		if c.Flags().Lookup("workspace") != nil {
+			_ = c.RegisterFlagCompletionFunc("workspace", func(_ *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
+				return memberNames(a), cobra.ShellCompDirectiveNoFileComp
+			}) // fails if the flag does not exist
+		}
+
+		asked := slices.Contains(anyServer, c.Name())
+		if !asked && !slices.Contains(lockedServer, c.Name()) {
+			continue
+		}
+
+		c.ValidArgsFunction = func(c *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+			return complete(c.Context(), a, asked, args, typed), cobra.ShellCompDirectiveNoFileComp
+		}
+	}
+}
+
+// memberNames returns the workspace members for -w, each with its directory.
+func memberNames(a *app.App) []string {
+	if a.Begin() != nil { // reads -C
+		return nil
+	}
+
+	w, err := workspaces.Find(a)
+	if err != nil || w == nil {
+		return nil
+	}
+
+	var out []string
+	for _, m := range w.Members {
+		out = append(out, m.String()+app.Join("\t", m.Dir))
+	}
+
+	return out
+}
+
+// complete returns names that start with the typed text, each with a description. It prints no errors; if the hub does
+// not answer in time, there are no suggestions.
+func complete(ctx context.Context, a *app.App, ask bool, args []string, typed string) []string {
+	if a.Begin() != nil { // reads -C
+		return nil
+	}
+
+	at := ""
+	if n := len(args); n > 0 && args[n-1] == "@" { // bash splits words at @
+		at, args = "@", args[:n-1]
+	}
+
+	seen, out := map[core.Name]bool{}, []string{}
+
+	add := func(name, about string) {
+		n, err := core.ParseLocalName(name)
+		if err != nil || seen[n] || slices.ContainsFunc(args, func(s string) bool { got, err := core.ParseLocalName(s); return err == nil && got == n }) {
+			return
+		}
+
+		seen[n] = true
+
+		text := n.String()
+		if at == "" && !strings.HasPrefix(typed, "@") && typed != "" {
+			text = strings.TrimPrefix(text, "@") // keep the way the user types it
+		}
+
+		if text = strings.TrimPrefix(text, at); strings.Contains(text, typed) { // the shell filters; fish also matches the middle of a name
+			out = append(out, text+app.Join("\t", app.Short(about)))
+		}
+	}
+	for _, n := range lockedNames(a) {
+		add(n.String(), "installed")
+	}
+
+	if text := at + typed; ask && !a.Offline && text != "" {
+		for _, s := range suggest(ctx, a, text) {
+			add(s[0], s[1])
+		}
+	}
+
+	return out
+}
+
+// lockedNames returns the installed servers of the project and of all projects.
+func lockedNames(a *app.App) []core.Name {
+	var out []core.Name
+
+	for _, global := range []bool{false, true} {
+		p, err := a.Project(global)
+		if err != nil {
+			continue
+		}
+
+		if lock, err := store.ReadLock(p); err == nil {
+			out = append(out, lock.Names()...)
+		}
+	}
+
+	return out
+}
+
+// suggest asks the hub for names and descriptions, for up to suggestTime.
+func suggest(ctx context.Context, a *app.App, text string) [][2]string {
+	ctx, cancel := context.WithTimeout(ctx, suggestTime)
+	defer cancel()
+
+	answer := make(chan [][2]string, 1)
+
+	go func() {
+		if scope, _, ok := strings.Cut(text, "/"); ok {
+			answer <- ofScope(ctx, a, scope)
+		} else {
+			answer <- begunBy(ctx, a, strings.TrimPrefix(text, "@"))
+		}
+	}()
+
+	select {
+	case out := <-answer:
+		return out
+	case <-ctx.Done():
+		return nil
+	}
+}
+
+// begunBy returns the hub's suggestions for the start of a name.
+func begunBy(ctx context.Context, a *app.App, text string) (out [][2]string) {
+	c, err := a.Client()
+	if err != nil {
+		return nil
+	}
+
+	found, err := c.Suggest(ctx, text)
+	if err != nil {
+		return nil
+	}
+
+	for _, s := range found.Suggestions {
+		if s.Kind == "server" {
+			out = append(out, [2]string{s.Value, s.Title})
+		}
+	}
+
+	return out
+}
+
+// maxScope is the maximum number of suggestions for a scope.
+const maxScope = 100
+
+// ofScope returns the servers of a scope, from the hub that has the scope.
+func ofScope(ctx context.Context, a *app.App, spelled string) (out [][2]string) {
+	scope, err := core.ParseScope(spelled)
+	if err != nil {
+		return nil
+	}
+
+	c, err := a.ClientFor(core.Name(scope + "/any"))
+	if err != nil {
+		return nil
+	}
+
+	found, err := c.Search(ctx, wire.SearchQuery{Scope: scope, Limit: maxScope})
+	if err != nil {
+		return nil
+	}
+
+	for _, s := range found.Servers {
+		out = append(out, [2]string{s.Name, cmp.Or(s.Title, s.Description)})
+	}
+
+	return out
+}

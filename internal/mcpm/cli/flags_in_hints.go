@@ -1,0 +1,54 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+)
+
+// suggestion matches a command in a message, up to the end of its clause.
+var suggestion = lazyregexp.New(`\bmcpm [a-z]+[^,;\n]*`)
+
+var (
+	// withoutProject are the commands whose result is the same in every project.
+	withoutProject = []string{"help", "version", "upgrade", "completion", "search", "login", "logout", "whoami", "cache", "mcp"}
+	// withHub are the commands that ask the configured hub.
+	withHub = []string{"install", "update", "outdated", "info", "search", "audit", "trust", "login", "whoami", "publish", "deprecate", "yank", "unpublish", "stats"}
+)
+
+// keepFlags makes the commands that messages suggest repeat -C and --registry, without which they would be about another
+// project or hub. from is the directory in which mcpm was started.
+func keepFlags(a *app.App, root *cobra.Command, from string) {
+	if a.DirFlag == "" && a.Registry == "" {
+		return
+	}
+
+	a.IO.Rewrite = func(text string) string {
+		return suggestion.ReplaceAllStringFunc(text, func(clause string) string {
+			words := strings.Fields(strings.ReplaceAll(clause, ".", " "))
+
+			c, _, err := root.Find(words[1:min(len(words), 3)])
+			if err != nil || c == root || !strings.HasPrefix(clause, c.CommandPath()) {
+				return clause // such as "mcpm never proposes"
+			}
+
+			flags := ""
+			if a.DirFlag != "" && !slices.Contains(withoutProject, words[1]) && !slices.Contains(words, "-C") && !slices.Contains(words, "-g") &&
+				store.FindProject(from).Dir != store.FindProject(a.Dir).Dir {
+				flags += " -C " + progress.Quote(a.DirFlag)
+			}
+
+			if a.Registry != "" && slices.Contains(withHub, words[1]) && !slices.Contains(words, "--registry") && a.Registry != a.Getenv("MCPM_REGISTRY") {
+				flags += " --registry " + progress.Quote(a.Registry)
+			}
+
+			return c.CommandPath() + flags + clause[len(c.CommandPath()):]
+		})
+	}
+}

@@ -1,0 +1,271 @@
+// Package guardcmd connects the guard to the servers that mcpm starts, and has its commands: accept and log.
+package guardcmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/format/bundle"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/guard"
+	"github.com/mcphub/mcphub/internal/mcpm/guard/audit"
+	"github.com/mcphub/mcphub/internal/mcpm/guard/pins"
+)
+
+// Guards creates the guards of one command, which share their secrets.
+type Guards struct {
+	*app.App
+	vault   guard.Vault
+	log     audit.Log
+	findLog sync.Once
+	tell    sync.Mutex
+}
+
+// New returns the Guards of a command.
+func New(a *app.App) *Guards { return &Guards{App: a} }
+
+// Mask returns a function that removes secrets from the text of a server.
+func (gs *Guards) Mask(name core.Name) func(string) string {
+	return func(text string) string { return gs.vault.Mask(name.String(), text) }
+}
+
+// Guard checks the messages of one server. It is nil if .mcpmrc disables it.
+type Guard struct {
+	config guard.Config
+	vault  *guard.Vault
+	hides  bool   // the server was given secrets
+	exit   string // see Exited
+	live   atomic.Pointer[guard.Guard]
+}
+
+// Ask implements [launcher.Client].
+func (g *Guard) Ask(question string) launcher.Answer {
+	if live := g.live.Load(); live != nil {
+		return launcher.Answer(live.AskPermission(question))
+	}
+
+	return ""
+}
+
+// Refused implements [launcher.Client].
+func (g *Guard) Refused(what, command string) {
+	if live := g.live.Load(); live != nil {
+		live.Refused(what, command)
+	}
+}
+
+// pinsDir and logDir are the directories of the guard under MCPM_HOME.
+func pinsDir(home string) string { return filepath.Join(home, "guard") }
+
+// LogDir returns the directory of the guard's log.
+func LogDir(home string) string { return filepath.Join(home, "log") }
+
+// For creates the guard of a server that is about to start. key is its entry in the manifest.
+func (gs *Guards) For(in *launcher.Installed, key string, spec manifest.ServerSpec, secrets map[string]string) (*Guard, error) {
+	h, err := gs.Store()
+	if err != nil {
+		return nil, err
+	}
+
+	gs.vault.Add(in.Name.String(), secrets) // errors of the gateway are masked even without a guard
+
+	source := gs.RulesOf(h, in.Project, in.Name, in.Locked)
+
+	rules, err := source.Current()
+	if err != nil || rules.Policy.Off {
+		return nil, err
+	}
+
+	gs.findLog.Do(func() { gs.log.Dir = LogDir(h.Dir) })
+
+	c := guard.Config{
+		Server: in.Name.String(), Policy: rules.Policy, Only: rules.Only, Reload: source.Current, Vault: &gs.vault, Log: &gs.log,
+		FindSecret: bundle.FindSecret, Tell: gs.warn, Print: printed{gs},
+	}
+
+	if in.Locked != nil {
+		c.Version, c.Accept = in.Locked.Version, "mcpm accept "+in.Name.String()
+		if in.Project.Global {
+			c.Accept = "mcpm accept -g " + in.Name.String()
+		}
+
+		c.Pins = pins.Open(pinsDir(h.Dir), source.pinsKey(key), declared(in, key, spec))
+	}
+
+	g := &Guard{config: c, vault: &gs.vault, hides: len(secrets) > 0}
+	in.Client = g
+
+	return g, nil
+}
+
+// Confined connects the guard to the sandbox of its server. Both may be nil.
+func (g *Guard) Confined(sv *launcher.Supervisor) {
+	if g != nil && sv != nil {
+		g.config.Learn, g.config.Sandbox = "mcpm run "+g.config.Server+" --learn", supervised{sv}
+	}
+}
+
+// supervised implements [guard.Sandbox].
+type supervised struct{ *launcher.Supervisor }
+
+func (s supervised) Lacks(f guard.Failure) guard.Need {
+	return guard.Need(s.Supervisor.Lacks(launcher.Failure(f)))
+}
+
+func (s supervised) Decide(permission, answer string) bool {
+	return s.Supervisor.Decide(permission, launcher.Answer(answer))
+}
+
+// declared returns the tools in the manifest, with their definitions if there are any. For mirrored servers it only
+// returns names, because a catalog wrote the definitions, not the publisher. So it does for packages without a hub, whose
+// definitions come from a start with other values and permissions.
+func declared(in *launcher.Installed, key string, spec manifest.ServerSpec) map[string]pins.Declared {
+	copied := in.Locked != nil && (in.Locked.Publisher == store.Copied || in.Locked.Of(in.Name).Unlisted())
+	out := map[string]pins.Declared{}
+
+	for _, c := range manifest.CapabilitiesOf(&manifest.Manifest{Servers: map[string]manifest.ServerSpec{key: spec}}) {
+		switch {
+		case c.Type != core.Tool:
+		case copied:
+			out[c.Name] = pins.Declared{}
+		default:
+			out[c.Name] = pins.Declared{Title: c.Title, Description: c.Description, Schema: c.Schema}
+		}
+	}
+
+	return out
+}
+
+func (gs *Guards) warn(format string, args ...any) {
+	gs.tell.Lock()
+	defer gs.tell.Unlock()
+
+	gs.IO.Warnf(format, args...)
+}
+
+// printed shows the output of a server with control characters escaped.
+type printed struct{ *Guards }
+
+// Write implements [io.Writer]; p is one line.
+func (p printed) Write(line []byte) (int, error) {
+	p.tell.Lock()
+	defer p.tell.Unlock()
+
+	_, err := io.WriteString(p.IO.Err, progress.Clean(string(line[:len(line)-1]))+"\n")
+
+	return len(line), err
+}
+
+// Conn puts the guard in front of a connected server. It ends with the server or with ctx.
+func (g *Guard) Conn(ctx context.Context, c *transport.Conn) {
+	config := g.config
+	config.Exit = c.Exit
+
+	live := guard.New(config)
+	g.live.Store(live)
+
+	c.OwnRequests = live.OwnRequests()
+	c.AfterStop(live.Close) // the log is complete before mcpm exits
+	c.In, c.Out = live.Wrap(ctx, c.In, c.Out)
+}
+
+// Shared tells the guard that its server does not learn what the client can do.
+func (g *Guard) Shared() { g.config.Shared = true }
+
+// Exited tells the guard how the server of Files ended. It works for nil.
+func (g *Guard) Exited(code int) {
+	if g != nil {
+		g.exit = fmt.Sprintf("it ended with exit code %d", code)
+	}
+}
+
+// Log returns a writer for the server's log output, which removes secrets.
+func (g *Guard) Log(w io.Writer) io.Writer {
+	if g == nil {
+		return w
+	}
+
+	return g.vault.Stderr(g.config.Server, w)
+}
+
+// drainTime is how long the last output of a server may take after it exits.
+const drainTime = 2 * time.Second
+
+// Files puts the guard between the files of mcpm and those that the server gets instead. stop must end the server.
+// finish forwards the rest when the server has exited.
+func (g *Guard) Files(files [3]*os.File, stop func()) (server [3]*os.File, finish func(), err error) {
+	var ends [6]*os.File
+	for i := 0; i < len(ends) && err == nil; i += 2 {
+		ends[i], ends[i+1], err = os.Pipe()
+	}
+
+	closeAll := func(list ...*os.File) {
+		for _, f := range list {
+			_ = f.Close() // also works for nil
+		}
+	}
+	if err != nil {
+		closeAll(ends[:]...)
+		return server, nil, core.Errorf(core.Unavailable, "cannot create a pipe: %v", err)
+	}
+
+	in, toServer, fromServer, out, said, says := ends[0], ends[1], ends[2], ends[3], ends[4], ends[5]
+
+	config := g.config
+	config.Stop, config.Exit = stop, func() string { return g.exit }
+
+	stands := guard.New(config)
+	g.live.Store(stands)
+
+	server = [3]*os.File{in, out, files[2]}
+
+	var passed sync.WaitGroup
+
+	go func() {
+		_ = stands.Up(files[0], toServer) // if the server stops reading, its end is noticed elsewhere
+		_ = toServer.Close()
+	}()
+
+	passed.Go(func() {
+		_ = stands.Down(fromServer, files[1])
+		_ = fromServer.Close() // a server that continues without a client fails at its next write
+	})
+
+	if g.hides {
+		server[2] = says
+		masked := g.vault.Stderr(g.config.Server, files[2])
+
+		passed.Go(func() {
+			_, _ = io.Copy(masked, said)
+			_ = masked.Close()
+		})
+	}
+
+	return server, func() {
+		closeAll(in, out, says)
+
+		done := make(chan struct{})
+
+		go func() { passed.Wait(); close(done) }()
+
+		select {
+		case <-done:
+		case <-time.After(drainTime): // another process still holds the other end open
+		}
+
+		stands.ServerEnded()
+		closeAll(toServer, said)
+	}, nil
+}

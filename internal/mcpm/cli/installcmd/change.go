@@ -1,0 +1,72 @@
+package installcmd
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/permissions"
+	"github.com/mcphub/mcphub/internal/mcpm/versions"
+)
+
+// showChange prints what an update changes in one server.
+func showChange(ctx context.Context, a *app.App, st step) {
+	leap := versions.Leap(st.previous.Version, st.Version)
+	if leap != "" {
+		leap = " (" + leap + ")"
+	}
+
+	fmt.Fprintf(a.IO.Err, "  %s %s -> %s%s\n", a.IO.Accent(st.ID().String()), st.previous.Version, st.Version, leap)
+
+	handed := st.handedOver()
+	if st.old == nil {
+		showLines(a, handed)
+		fmt.Fprintf(a.IO.Err, "    the old version is not on this machine, so the changes are unknown\n")
+		showNew(a, st, originOf(ctx, a, st))
+
+		return
+	}
+
+	lines := append(handed, permissions.CapabilityChanges(st.old, st.new.Manifest)...)
+	lines = append(lines, permissions.InputChanges(st.old, st.new.Manifest)...)
+	lines = append(lines, permissions.PermissionChanges(st.old, st.new.Manifest)...)
+	showLines(a, lines)
+
+	if len(lines) == len(handed) {
+		same, whole := permissions.SameTools(st.new.Manifest)
+
+		same += ", same permissions"
+		if !whole {
+			same += "; tools are checked when it starts"
+		}
+
+		fmt.Fprintf(a.IO.Err, "    %s\n", a.IO.Wrap(same, 4))
+	}
+}
+
+// showLines prints differences, grouped by kind.
+func showLines(a *app.App, lines []permissions.Difference) {
+	label := ""
+
+	for _, l := range lines {
+		shown := l.Label
+		if shown == label {
+			shown = ""
+		}
+
+		label = l.Label
+
+		mark := l.Mark
+		switch mark {
+		case "+":
+			mark = a.IO.Green(mark)
+		case "-":
+			mark = a.IO.Red(mark)
+		default:
+			mark = a.IO.Yellow(mark)
+		}
+
+		fmt.Fprintf(a.IO.Err, "    %-12s%s %s\n", shown, mark, a.IO.Wrap(progress.Clean(l.Plain()), 18))
+	}
+}

@@ -1,0 +1,131 @@
+package recall
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/recalls"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+)
+
+// Servers are entries of a lockfile by their names in it.
+type Servers = map[core.Name]*store.Locked
+
+// Known is what the hubs say about locked servers.
+type Known struct {
+	Findings []recalls.Finding // by server, its recalls first
+	Doubts   []string          // why recalls may be missing
+}
+
+// Look asks the hubs of some servers for recalls, unless --offline is set, and compares the servers with what this machine then
+// knows. Commands that install, restore, or export a server use it; those that start one use a Gate.
+func Look(ctx context.Context, a *app.App, servers Servers) (*Known, error) {
+	auditor, err := Auditor(a)
+	if err != nil {
+		return nil, err
+	}
+	defer auditor.Close()
+
+	known, hubs := &Known{}, HubsOf(auditor, servers)
+	for _, kept := range hubs {
+		err := a.UpdateRecalls(ctx, kept.URL)
+
+		// Someone who only installs packages may have no hub at all.
+		if state := kept.State(); kept.Doubt(a.Now()) != "" {
+			known.Doubts = append(known.Doubts, kept.Doubt(a.Now()))
+		} else if err != nil && state.HasList() {
+			known.Doubts = append(known.Doubts, fmt.Sprintf("could not ask %s for new recalls; used those on this machine", kept.URL))
+		}
+	}
+
+	ids := slices.SortedFunc(maps.Keys(servers), app.CompareNames)
+
+	for fresh := a.Offline; ; fresh = true {
+		known.Findings = nil
+
+		var damaged error
+
+		for _, id := range ids {
+			result, err := auditor.Check(id, servers[id])
+			known.Findings, damaged = append(known.Findings, result.Findings...), cmp.Or(damaged, err)
+		}
+
+		// A database on this machine may be damaged, or have an entry that was withdrawn.
+		if fresh || damaged == nil && !slices.ContainsFunc(known.Findings, func(f recalls.Finding) bool { return f.Recalls() && f.Package != nil }) {
+			if damaged != nil {
+				known.Doubts = append(known.Doubts, fmt.Sprintf("recalls may be missing: %v", damaged))
+			}
+
+			return known, ctx.Err()
+		}
+
+		auditor.Close()
+		update(ctx, a, hubs)
+	}
+}
+
+// HubsOf returns the hubs to ask about some servers.
+func HubsOf(auditor *recalls.Auditor, servers Servers) (hubs []recalls.Kept) {
+	var urls []string
+	for id, e := range servers {
+		urls = append(urls, auditor.Asked(id, e)...)
+	}
+
+	slices.Sort(urls)
+
+	for _, url := range slices.Compact(urls) {
+		hubs = append(hubs, recalls.Of(auditor.Home, url))
+	}
+
+	return hubs
+}
+
+// Recalls returns the first recall of each server.
+func (k *Known) Recalls() []recalls.Finding {
+	all := slices.DeleteFunc(slices.Clone(k.Findings), func(f recalls.Finding) bool { return !f.Recalls() })
+	return slices.CompactFunc(all, func(a, b recalls.Finding) bool { return a.Server == b.Server })
+}
+
+// Sentence says which server is recalled, and why.
+func Sentence(f *recalls.Finding) string {
+	return fmt.Sprintf("%s %s was recalled: %s", f.Server, f.Locked.Version, Why(f))
+}
+
+// Refuse returns an error with a hint if one of the servers is recalled.
+func (k *Known) Refuse(hint string) error {
+	recalls := k.Recalls()
+	if len(recalls) == 0 {
+		return nil
+	}
+
+	issues := []core.Issue{{Message: "details      " + recalls[0].Page()}}
+	for i := range recalls[1:] {
+		issues = append(issues, core.Issue{Message: "also         " + Sentence(&recalls[1+i])})
+	}
+
+	return core.Errorf(app.RecalledKind, "%s", Sentence(&recalls[0])).WithIssues(issues).WithHint("%s", hint)
+}
+
+// Admit is Look for a command that must not go on with a recalled server. It warns if recalls may be missing.
+func Admit(ctx context.Context, a *app.App, servers Servers, hint string) error {
+	known, err := Look(ctx, a, servers)
+	if err != nil {
+		return err
+	}
+
+	for _, doubt := range known.Doubts {
+		a.IO.Warnf("%s", doubt)
+	}
+
+	return known.Refuse(hint)
+}
+
+// WayOut is the hint for a project that has a recalled version in its lockfile.
+func WayOut(p store.Project) string {
+	return "to see the details and what you can do, run mcpm audit" + p.Flag()
+}

@@ -1,0 +1,288 @@
+// Package recall keeps recalled servers from running, and explains what they had access to. It also gets advisories from
+// hubs for other commands.
+package recall
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
+	"github.com/mcphub/mcphub/internal/engine/recalls"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+)
+
+// Times of requests.
+const (
+	startWait   = 250 * time.Millisecond // how long a start waits for the daily list; after that, it arrives in the background
+	requestTime = 30 * time.Second
+	releaseWait = 3 * time.Second // how long a refusal waits to learn whether the recall was lifted
+	askEvery    = time.Minute     // how often a running server checks whether a request is due
+
+	// WatchEvery is how often a running server looks for a new list on this machine.
+	WatchEvery = 2 * time.Second
+)
+
+// Auditor returns the auditor of this machine. The caller closes it.
+func Auditor(a *app.App) (*recalls.Auditor, error) {
+	s, err := a.Settings()
+	if err != nil {
+		return nil, err
+	}
+
+	h, err := a.Store()
+
+	return &recalls.Auditor{Home: h, Settings: s}, err
+}
+
+// Gate checks servers before they start and while they run. It is safe for concurrent use.
+type Gate struct {
+	app    *app.App
+	ctx    context.Context // of requests in the background
+	cancel context.CancelFunc
+	work   sync.WaitGroup
+
+	mu    sync.Mutex
+	hubs  map[string]recalls.Kept // that have a say about the checked servers
+	asked map[string]time.Time    // those that this process asks, and when it last considered that
+	told  map[string]bool
+}
+
+// NewGate returns a Gate. The caller closes it.
+func NewGate(ctx context.Context, a *app.App) *Gate {
+	g := &Gate{app: a, hubs: map[string]recalls.Kept{}, asked: map[string]time.Time{}, told: map[string]bool{}}
+	g.ctx, g.cancel = context.WithCancel(context.WithoutCancel(ctx))
+
+	return g
+}
+
+// Close ends what runs in the background.
+func (g *Gate) Close() {
+	g.mu.Lock()
+	g.cancel()
+	g.mu.Unlock()
+
+	g.work.Wait()
+}
+
+// Admit returns an error with the explanation if a server is recalled, and warns of its vulnerabilities. Once a day, it first asks
+// the hub, but does not wait for a slow one.
+func (g *Gate) Admit(in *launcher.Installed) error {
+	if in.Locked == nil {
+		return nil
+	}
+
+	auditor, err := Auditor(g.app)
+	if err != nil {
+		return err
+	}
+	defer auditor.Close()
+
+	hubs := g.follow(auditor, in)
+	fresh := g.ask(startWait)
+
+	result, err := auditor.Check(in.Name, in.Locked)
+	if recalls := result.Recalls(); (err != nil || len(recalls) > 0 && (!fresh || recalls[0].Package != nil)) && !g.app.Offline {
+		auditor.Close()
+		update(g.ctx, g.app, hubs)
+
+		result, err = auditor.Check(in.Name, in.Locked)
+	}
+
+	if err != nil {
+		g.warn(fmt.Sprintf("recalls may be missing: %v", err))
+	}
+
+	for _, kept := range hubs {
+		g.warn(kept.Doubt(g.app.Now()))
+	}
+
+	if recalls := result.Recalls(); len(recalls) > 0 {
+		return Explain(g.app, in, recalls)
+	}
+
+	if len(result.Findings) > 0 {
+		g.warn(fmt.Sprintf("%s %s has %s. For details, run mcpm audit%s", in.Name, in.Version(), Count(result.Findings), in.Project.Flag()))
+	}
+
+	return nil
+}
+
+// warn prints each warning once.
+func (g *Gate) warn(text string) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	if text != "" && !g.told[text] {
+		g.told[text] = true
+		g.app.IO.Warnf("%s", text)
+	}
+}
+
+// follow notes the hubs of a server, and returns those that may be asked: the one that it came from, and those of
+// Auditor.Asked.
+func (g *Gate) follow(auditor *recalls.Auditor, in *launcher.Installed) (hubs []recalls.Kept) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	ofServer, all := auditor.Hubs(in.Name, in.Locked)
+	asked := auditor.Asked(in.Name, in.Locked)
+
+	for i, url := range all {
+		kept := recalls.Of(auditor.Home, url)
+		g.hubs[url] = kept
+
+		if i == 0 && len(ofServer) > 0 || slices.Contains(asked, url) {
+			hubs = append(hubs, kept)
+
+			if _, ok := g.asked[url]; !ok {
+				g.asked[url] = time.Time{}
+			}
+		}
+	}
+
+	return hubs
+}
+
+// update gets all that may lift a recall or repair a file.
+func update(ctx context.Context, a *app.App, hubs []recalls.Kept) {
+	ctx, cancel := context.WithTimeout(ctx, requestTime)
+	defer cancel()
+
+	for _, kept := range hubs {
+		r, err := a.Advisories(kept.URL)
+		if err == nil {
+			r.Report = progress.To(io.Discard)
+			err = r.Update(ctx, releaseWait, recalls.Present)
+		}
+
+		if err != nil {
+			a.IO.Debugf("mcpm: %s\n", progress.Clean(err.Error()))
+		}
+	}
+}
+
+// ask starts the requests that are due, and waits for them for a while. It reports whether they all brought a current list.
+func (g *Gate) ask(wait time.Duration) (fresh bool) {
+	var open []recalls.Kept
+
+	g.mu.Lock()
+
+	for url, last := range g.asked {
+		if now := g.app.Now(); now.Sub(last).Abs() >= askEvery && !g.app.Offline && g.ctx.Err() == nil {
+			if g.asked[url] = now; g.start(g.hubs[url]) {
+				open = append(open, g.hubs[url])
+			}
+		}
+	}
+
+	g.mu.Unlock()
+
+	fresh = len(open) > 0
+
+	// The state is polled, because the request may be that of another process: applications start many servers at once.
+	for end := time.Now().Add(wait); len(open) > 0; {
+		switch state := open[0].State(); {
+		case !state.Slow:
+			fresh, open = fresh && state.Answered, open[1:]
+		case time.Now().After(end):
+			return false
+		default:
+			time.Sleep(time.Millisecond)
+		}
+	}
+
+	return fresh
+}
+
+var errNotDue = errors.New("another process has asked")
+
+// start asks a hub in the background if that is due. It reports whether an answer is worth waiting for.
+func (g *Gate) start(kept recalls.Kept) bool {
+	now := g.app.Now()
+
+	before := kept.State()
+	if !before.Due(now) {
+		return before.Slow && !before.Answered && now.Sub(before.Asked).Abs() < startWait
+	}
+
+	r, err := g.app.Advisories(kept.URL)
+	if err != nil {
+		return false
+	}
+
+	// The attempt is stored first, so that a hub that hangs is not asked at every start.
+	err = kept.Change(func(s *recalls.State) error {
+		if !s.Due(now) {
+			return errNotDue
+		}
+
+		s.Asked, s.Answered, s.Slow = now, false, true
+
+		return nil
+	})
+	if err != nil {
+		return errors.Is(err, errNotDue) && !before.Slow
+	}
+
+	g.work.Go(func() {
+		ctx, cancel := context.WithTimeout(g.ctx, requestTime)
+		defer cancel()
+
+		began := time.Now()
+		err := r.Refresh(ctx)
+
+		_ = kept.Change(func(s *recalls.State) error { // otherwise it is asked again soon
+			s.Answered, s.Slow = err == nil || core.KindOf(err) == core.NotFound, ctx.Err() != nil || time.Since(began) > startWait
+			return nil
+		})
+	})
+
+	return !before.Slow
+}
+
+// Stamp changes when there is news about the checked servers. It also starts requests that are due.
+func (g *Gate) Stamp() string {
+	g.ask(0)
+
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	stamps := map[string]string{}
+	for url, kept := range g.hubs {
+		stamps[url] = kept.Stamp()
+	}
+
+	return fmt.Sprint(stamps) // sorted
+}
+
+// Watch calls stop with the explanation if a server that was admitted is recalled while it runs.
+func (g *Gate) Watch(in *launcher.Installed, stop func(error)) {
+	if in.Locked == nil {
+		return
+	}
+
+	g.work.Go(func() {
+		seen := ""
+
+		for pause := startWait; core.Sleep(g.ctx, pause) == nil; pause = WatchEvery {
+			stamp := g.Stamp()
+			if stamp == seen {
+				continue
+			}
+
+			seen = stamp
+
+			if recalls := g.app.Launcher().Recalls(in); len(recalls) > 0 {
+				stop(Explain(g.app, in, recalls))
+				return
+			}
+		}
+	})
+}

@@ -1,0 +1,349 @@
+// Package cli is mcpm. This package has the root command, help, completion, and the commands about the account. Each other
+// command is in a package below, and addCommands lists them all: an options struct, a constructor that declares the flags, and a
+// run method that does the work. What they share is in app; output goes through term.
+package cli
+
+import (
+	"context"
+	"errors"
+	"os"
+	"os/signal"
+	"runtime/debug"
+	"slices"
+	"strconv"
+	"syscall"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/allow"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/auditcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/authcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/cache"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/ci"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/config"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/doctor"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/export"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/gatewaycmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/guardcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/hostcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/link"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/list"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/mcpcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/migratecmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/publish"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/reportcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/rollback"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/run"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/scancmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/searchcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/stats"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/trustcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/updatecheck"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/upgrade"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+const intro = `mcpm finds, installs, and runs MCP servers: programs that provide tools, resources, and prompts
+to AI applications.`
+
+// The groups in which help lists the commands.
+const (
+	groupUse     = "use"
+	groupPublish = "publish"
+	groupAccount = "account"
+)
+
+// Main runs mcpm with the given arguments and returns its exit code.
+func Main(ctx context.Context, env *app.Env, args []string) int {
+	a := app.NewApp(env)
+	defer a.Close()
+
+	root := newRoot(a)
+
+	c, _, err := root.Find(args)
+	if err == nil && slices.Contains([]string{"install", "update", "migrate"}, c.Name()) {
+		defer debug.SetGCPercent(debug.SetGCPercent(400)) // saves a tenth of their time, for some more memory
+	}
+
+	if err == nil && c.Name() == "install" {
+		separated, ours, err := installcmd.Separate(c, args)
+		if err != nil {
+			app.Report(env.IO, err, slices.Contains(args, "--json"))
+			return app.CodeOf(err)
+		}
+
+		args = separated
+
+		installcmd.TellFlags(a, ours)
+	}
+
+	root.SetArgs(args)
+
+	started := false
+	markStart(root, &started)
+
+	var (
+		watch  *updatecheck.Watch
+		warner *auditcmd.Warner
+	)
+
+	begin := root.PersistentPreRunE
+	root.PersistentPreRunE = func(c *cobra.Command, args []string) error {
+		from := a.Dir
+
+		err := begin(c, args)
+		if err == nil {
+			keepFlags(a, root, from)
+
+			watch = updatecheck.Start(a, c.Name(), app.Version)
+			warner = auditcmd.Start(a, c)
+		}
+
+		return err
+	}
+
+	ran, err := root.ExecuteContextC(ctx)
+	if !started {
+		err = usageError(ran, err)
+	}
+
+	if err == nil && slices.Contains([]string{"install", "ci", "update", "test"}, ran.Name()) {
+		err = env.RememberPrograms()
+	}
+
+	if err == nil || ran.Name() == "outdated" && app.CodeOf(err) == app.ExitNo {
+		warner.End(ctx)
+	}
+
+	if err != nil {
+		app.Report(env.IO, err, a.JSON)
+	}
+
+	watch.End()
+
+	return app.CodeOf(err)
+}
+
+// markStart sets started when the code of a command runs. Errors from before are cobra's, about flags and arguments,
+// and have no type.
+func markStart(c *cobra.Command, started *bool) {
+	if run := c.RunE; run != nil {
+		c.RunE = func(c *cobra.Command, args []string) error {
+			*started = true
+			return run(c, args)
+		}
+	}
+
+	for _, sub := range c.Commands() {
+		markStart(sub, started)
+	}
+}
+
+// Root returns the commands of mcpm, to generate documentation.
+func Root(env *app.Env) *cobra.Command { return newRoot(app.NewApp(env)) }
+
+func newRoot(a *app.App) *cobra.Command {
+	version := false
+	root := &cobra.Command{
+		Use: "mcpm", Short: "The package manager for MCP servers", Long: intro,
+		Example:           "  mcpm search \"query a postgres database\"\n  mcpm install @acme/postgres\n  mcpm run @acme/postgres",
+		SilenceErrors:     true,
+		SilenceUsage:      true,
+		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
+		PersistentPreRunE: func(*cobra.Command, []string) error {
+			if version {
+				return nil // also with damaged settings
+			}
+
+			return a.Begin()
+		},
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) > 0 && !version {
+				return unknownVerb(a, args[0])
+			}
+
+			return nil
+		},
+		RunE: func(c *cobra.Command, _ []string) error {
+			if version {
+				a.IO.Printf("mcpm %s\n", app.Version)
+				return nil
+			}
+
+			return c.Help()
+		},
+	}
+	root.SetOut(a.IO.Out)
+	root.SetErr(a.IO.Err)
+	root.SetIn(a.IO.In)
+	root.Flags().BoolVar(&version, "version", false, "version for mcpm")
+	f := root.PersistentFlags()
+	f.BoolVar(&a.JSON, "json", false, "print JSON")
+	f.BoolVarP(&a.Quiet, "quiet", "q", false, "print only results and errors")
+	f.VarP((*counter)(&a.Verbose), "verbose", "v", "print more details; -vv includes requests to the hub")
+	f.Lookup("verbose").NoOptDefVal = "true"
+	f.StringVar(&a.Registry, "registry", "", "the `URL` of the hub")
+	f.BoolVar(&a.Offline, "offline", false, "do not use the network")
+	f.StringVarP(&a.DirFlag, "dir", "C", "", "run in `DIR`")
+	addCommands(root, a)
+	serverref.AcceptPasted(a, root)
+	root.SetHelpCommand(newHelp(a))
+	root.SetHelpCommandGroupID(groupAccount)
+	fitHelp(root, a)
+	completeNames(a, root)
+
+	return root
+}
+
+func addCommands(root *cobra.Command, a *app.App) {
+	root.AddGroup(
+		&cobra.Group{ID: groupUse, Title: "Find and use servers:"},
+		&cobra.Group{ID: groupPublish, Title: "Create and publish servers:"},
+		&cobra.Group{ID: groupAccount, Title: "Account and settings:"},
+	)
+
+	add := func(group string, cmds ...*cobra.Command) {
+		for _, c := range cmds {
+			c.GroupID = group
+			root.AddCommand(c)
+		}
+	}
+
+	update := installcmd.NewUpdate(a)
+
+	add(groupUse,
+		searchcmd.NewSearch(a),
+		searchcmd.NewInfo(a),
+		installcmd.NewInstall(a),
+		installcmd.NewUninstall(a),
+		update,
+		rollback.NewRollback(a),
+		reportcmd.NewReport(a),
+		list.NewList(a),
+		list.NewOutdated(a),
+		auditcmd.New(a),
+		scancmd.New(a),
+		list.NewWhy(a),
+		list.NewOpen(a),
+		run.NewRun(a),
+		gatewaycmd.NewGateway(a),
+		authcmd.NewAuth(a),
+		guardcmd.NewAccept(a),
+		allow.NewAllow(a),
+		guardcmd.NewLog(a),
+		mcpcmd.New(a, Main),
+		run.NewTest(a),
+		config.NewConfig(a),
+		hostcmd.New(a),
+		migratecmd.New(a),
+		link.NewLink(a),
+		link.NewUnlink(a),
+		ci.NewCI(a),
+		cache.NewCache(a),
+		export.NewExport(a),
+	)
+	add(groupPublish,
+		publish.NewInit(a),
+		publish.NewPublish(a),
+		stats.NewStats(a), publish.NewDeprecate(a),
+		publish.NewYank(a),
+		publish.NewUnpublish(a),
+	)
+	add(groupAccount,
+		newLogin(a),
+		newLogout(a),
+		newWhoami(a),
+		trustcmd.New(a),
+		doctor.NewDoctor(a),
+		upgrade.New(a, update),
+		newVersion(a),
+		newCompletion(a),
+	)
+}
+
+// usageError converts cobra's errors about flags and arguments.
+func usageError(c *cobra.Command, err error) error {
+	var (
+		ours *core.Error
+		file *os.PathError
+	)
+	if err == nil || errors.As(err, &ours) || errors.As(err, &file) || errors.Is(err, context.Canceled) {
+		return err
+	}
+
+	e := app.Usage("%v", err)
+
+	var (
+		value  *pflag.InvalidValueError
+		number *strconv.NumError
+	)
+	if errors.As(err, &value) && errors.As(err, &number) {
+		e = app.Usage("--%s: %q is not a valid number", value.GetFlag().Name, value.GetValue())
+	}
+
+	var unknown *pflag.NotExistError
+	if errors.As(err, &unknown) && unknown.GetSpecifiedShortnames() == "" {
+		if near := nearFlag(c, unknown.GetSpecifiedName()); near != "" {
+			return e.WithHint("did you mean --%s? %s --help", near, c.CommandPath())
+		}
+	}
+
+	return e.WithHint("%s --help", c.CommandPath())
+}
+
+// nearFlag returns the flag of a command that is closest to an unknown one.
+func nearFlag(c *cobra.Command, wrong string) string {
+	var names []string
+
+	c.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) }) // includes global flags
+
+	return jsonc.Nearest(wrong, names)
+}
+
+// unknownVerb returns an error that suggests the closest command.
+func unknownVerb(a *app.App, verb string) error {
+	root := newRoot(a)
+
+	var names []string
+	for _, c := range root.Commands() {
+		names = append(append(names, c.Name()), c.Aliases...)
+	}
+
+	e := app.Usage("unknown command %q", verb)
+	if near := jsonc.Nearest(verb, names); near != "" {
+		return e.WithHint("did you mean mcpm %s?", near)
+	}
+
+	return e.WithHint("mcpm --help")
+}
+
+// counter counts how often a flag is given. For pflag it is a bool, so that the help shows no value.
+type counter int
+
+func (c *counter) String() string { return strconv.Itoa(int(*c)) }
+func (c *counter) Type() string   { return "bool" }
+func (c *counter) Set(s string) error {
+	if s == "true" {
+		*c++
+		return nil
+	}
+
+	n, err := strconv.ParseUint(s, 10, 8)
+	*c = counter(n)
+
+	return err
+}
+
+// Run runs mcpm in a terminal. The first Ctrl-C asks the command to stop, the second one ends it immediately.
+func Run(args []string) int {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+
+	context.AfterFunc(ctx, stop)
+
+	return Main(ctx, app.System(), args)
+}

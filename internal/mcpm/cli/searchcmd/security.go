@@ -1,0 +1,62 @@
+package searchcmd
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/findings"
+)
+
+// showSecurity prints the score, the worst findings, and where the version comes from.
+func (o *infoOptions) showSecurity() {
+	s := o.security
+	if s == nil {
+		o.IO.Fact("security", "%s; the hub sent no report", findings.NotScanned)
+		return
+	}
+
+	score := s.Score.String()
+	if !s.Full {
+		score += "; only the quick checks ran"
+	}
+
+	o.IO.Fact("security", "%s", score)
+
+	counts := map[core.Risk]int{}
+	for _, f := range (&findings.Report{Results: s.Checks}).Findings() {
+		counts[f.Severity]++
+	}
+
+	var found []string
+
+	for _, risk := range []core.Risk{core.Critical, core.High, core.Medium, core.Low} {
+		if counts[risk] > 0 {
+			found = append(found, fmt.Sprint(counts[risk], " ", risk))
+		}
+	}
+
+	o.IO.Fact("findings", "%s", strings.Join(found, ", "))
+
+	for _, f := range (&findings.Report{Results: s.Checks}).Worst() {
+		o.IO.Fact("", "%s", f)
+	}
+
+	for i, gap := range s.Score.Gaps {
+		o.IO.Fact(map[bool]string{true: "not checked"}[i == 0], "%s", gap)
+	}
+
+	p := s.Provenance
+	if by := cmp.Or(p.Builder, p.Publisher); by != "" && p.Log != nil {
+		o.IO.Fact("signed", "published by %s, log entry %d", by, p.Log.Index)
+	}
+
+	for _, a := range p.Attestations {
+		o.IO.Fact("attested", "%s: %s, %s", a.Source, a.Status, cmp.Or(a.Signer, a.Reason))
+	}
+
+	if p.Rebuild != nil {
+		o.IO.Fact("rebuild", "%s", p.Rebuild.Status)
+	}
+}

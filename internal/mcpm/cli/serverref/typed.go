@@ -1,0 +1,172 @@
+// Package serverref finds the installed server that an argument names: by alias, or by name without its scope.
+package serverref
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+)
+
+// Installed parses an argument that names an installed server. The scope is optional if only one server has the name.
+// It looks for aliases first, and in the project before the global servers, or with global the other way round. It
+// fails with Invalid if several servers match, and with NotFound if none does.
+func Installed(a *app.App, s string, global bool) (app.Ref, error) {
+	full, others, err := spelled(a, s, global)
+	if err != nil {
+		return app.Ref{}, err
+	}
+
+	if full.name != "" {
+		return app.ParseLocal(full.name.String() + full.rng)
+	}
+
+	if base, _ := cutRange(s); canBeShort(base) {
+		e := core.Errorf(core.NotFound, "%q is not installed", progress.Clean(base))
+		if near := jsonc.Nearest(base, others); near != "" {
+			return app.Ref{}, e.WithHint("did you mean %s?", near)
+		}
+
+		return app.Ref{}, e.WithHint("to list installed servers: mcpm list; to find others: mcpm search %s", progress.Quote(base))
+	}
+
+	return app.ParseRef(s)
+}
+
+// AllInstalled parses several arguments, and refuses duplicates.
+func AllInstalled(a *app.App, args []string, global bool) ([]app.Ref, error) {
+	return app.ParseRefs(args, func(s string) (app.Ref, error) { return Installed(a, s, global) })
+}
+
+// Known parses an argument that names any server. Without a scope, it names an installed one. An alias returns the
+// server behind it.
+func Known(a *app.App, s string) (app.Ref, error) {
+	full, _, err := spelled(a, s, false)
+	if err != nil {
+		return app.Ref{}, err
+	}
+
+	if full.name != "" {
+		return app.ParseRef(full.of.String() + full.rng)
+	}
+
+	return app.ParseRef(s)
+}
+
+// meant is the installed server that an argument without a scope names.
+type meant struct {
+	name core.Name // in the project, "" when it means nothing there
+	of   core.Name // the server behind an alias
+	rng  string    // "@" and what was written after it
+}
+
+// spelled finds the installed server for an argument without a scope. others are the names of installed servers, for
+// suggestions.
+func spelled(a *app.App, s string, global bool) (full meant, others []string, err error) {
+	base, rng := cutRange(s)
+	if !canBeShort(base) {
+		return meant{}, nil, nil
+	}
+
+	h, err := a.Store()
+	if err != nil {
+		return meant{}, nil, err
+	}
+
+	places := []store.Project{store.FindProject(a.Dir), h.Global()}
+	if global {
+		slices.Reverse(places)
+	}
+
+	for _, p := range places {
+		names, err := namesIn(h, p)
+		if err != nil {
+			return meant{}, nil, err
+		}
+
+		if of, ok := names[core.Name(base)]; ok { // an alias
+			return meant{core.Name(base), of, rng}, others, nil
+		}
+
+		var fit []meant
+
+		for _, n := range slices.SortedFunc(maps.Keys(names), app.CompareNames) {
+			if others = append(others, n.Base()); strings.EqualFold(n.Base(), base) || packageIs(names[n], base) {
+				fit = append(fit, meant{n, names[n], rng})
+			}
+		}
+
+		switch len(fit) {
+		case 0:
+		case 1:
+			return fit[0], others, nil
+		default:
+			var all []string
+			for _, m := range fit {
+				all = append(all, m.name.String())
+			}
+
+			return meant{}, nil, app.Usage("several installed servers are named %s: %s", progress.Clean(base), core.List(all)).WithHint("use the full name, such as %s", all[0])
+		}
+	}
+
+	return meant{}, others, nil
+}
+
+// packageIs reports whether a server is a package with a name, such as excel-mcp-server, which the project calls excel.
+func packageIs(server core.Name, name string) bool {
+	_, identifier := server.Package()
+	return identifier != "" && (string(server) == name || strings.EqualFold(identifier[strings.LastIndexByte(identifier, '/')+1:], name))
+}
+
+// namesIn returns the names of a project's locked and linked servers and its aliases, each with its server.
+func namesIn(h store.Home, p store.Project) (map[core.Name]core.Name, error) {
+	lock, err := store.ReadLock(p)
+	if err != nil {
+		return nil, err
+	}
+
+	links, err := h.Links(p)
+	if err != nil {
+		return nil, err
+	}
+
+	names := map[core.Name]core.Name{}
+	for n := range links {
+		names[n] = n
+	}
+
+	if m, _, err := store.ReadManifest(p); err == nil && m != nil { // commands that need mcp.json report errors in it
+		asked, _ := core.ParseSpecs(m.DevDependencies, m.Dependencies)
+		for n, spec := range asked {
+			if n.IsAlias() {
+				names[n] = spec.Name
+			}
+		}
+	}
+
+	for n, e := range lock.Servers {
+		names[n] = e.Of(n)
+	}
+
+	return names, nil
+}
+
+// cutRange splits NAME@RANGE.
+func cutRange(s string) (name, rng string) {
+	if i := strings.LastIndexByte(s, '@'); i > 0 && s[i-1] != ':' {
+		return s[:i], s[i:]
+	}
+
+	return s, ""
+}
+
+// canBeShort reports whether an argument is a name without a scope, not a path or an incomplete name.
+func canBeShort(s string) bool {
+	return s != "" && len(s) <= app.MaxRef && (core.Name(s).Unlisted() || !strings.ContainsAny(s, `/\`) && !strings.HasPrefix(s, "@") && !strings.HasPrefix(s, "."))
+}

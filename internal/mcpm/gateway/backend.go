@@ -1,0 +1,267 @@
+package gateway
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+)
+
+const (
+	maxQueued  = 1024             // messages that wait to be read by a server
+	startTime  = time.Minute      // time for a server to start and answer
+	callWait   = 45 * time.Second // time that a request waits for the start; clients give up after a minute, without a reason
+	listTime   = 30 * time.Second // time for a server to list its capabilities
+	firstPause = time.Second      // before a failed server is started again; doubles with each failure
+	lastPause  = time.Minute
+)
+
+// backend is a server in one session.
+type backend struct {
+	member Member
+	sess   *session
+
+	starting sync.Mutex // held while it is started or stopped
+
+	// Closed when Open has returned for the first time, and when the first start has succeeded or failed.
+	opened, greeted         chan struct{}
+	markOpened, markGreeted func()
+
+	mu           sync.Mutex
+	conn         *serverConn
+	newest       *transport.Conn              // also while it starts
+	instructions []json.RawMessage            // nil before the first start
+	rules        string                       // see Member.Rules
+	missed       bool                         // waiting for it was in vain
+	capabilities map[string]json.RawMessage   // as declared at the last start
+	lists        map[string][]json.RawMessage // by method
+	last         map[string][]json.RawMessage // also if they may have changed since
+	listings     map[string]*listing          // in progress, by method
+	retries      int
+	changes      int             // number of changes of its lists
+	subscribed   map[string]bool // resources that the client subscribed to
+	failure      error
+	retryAt      time.Time
+	pause        time.Duration
+}
+
+func newBackend(s *session, m Member) *backend {
+	b := &backend{member: m, sess: s, subscribed: map[string]bool{}, opened: make(chan struct{}), greeted: make(chan struct{})}
+	b.markOpened = sync.OnceFunc(func() { close(b.opened) })
+	b.markGreeted = sync.OnceFunc(func() { close(b.greeted) })
+
+	if m.Rules != nil {
+		b.rules = m.Rules()
+	}
+
+	return b
+}
+
+// connectFor returns a connection for a request of the client. The start continues if the request gives up.
+func (b *backend) connectFor(ctx context.Context) (*serverConn, error) {
+	b.mu.Lock()
+	r, failure := b.conn, b.failure
+	b.mu.Unlock()
+
+	if r != nil && !r.isClosed() {
+		return r, nil
+	}
+
+	var err error
+
+	done := make(chan struct{})
+
+	go func() {
+		r, err = b.connect(b.sess.ctx)
+
+		close(done)
+	}()
+
+	limit := time.NewTimer(cmp.Or(b.sess.g.CallWait, callWait))
+	defer limit.Stop()
+
+	select {
+	case <-done:
+		return r, err
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	case <-limit.C:
+	}
+
+	b.mu.Lock()
+	newest := b.newest
+	b.mu.Unlock()
+
+	text := fmt.Sprintf("the server has not started after %s", cmp.Or(b.sess.g.CallWait, callWait))
+
+	switch {
+	case failure != nil:
+		return nil, failure
+	case newest == nil:
+		return nil, errors.New(text)
+	}
+
+	return nil, newest.Explain(text)
+}
+
+// connect returns a connection to the server, and starts it if necessary. After a failure, it waits before it tries
+// again.
+func (b *backend) connect(ctx context.Context) (*serverConn, error) {
+	b.starting.Lock()
+	defer b.starting.Unlock()
+
+	if err := b.sess.ctx.Err(); err != nil {
+		return nil, err
+	}
+
+	b.mu.Lock()
+	r, failure, wait := b.conn, b.failure, time.Until(b.retryAt)
+	b.mu.Unlock()
+
+	if r != nil && !r.isClosed() {
+		return r, nil
+	}
+
+	if failure != nil && wait > 0 {
+		return nil, failure
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, startTime)
+	defer cancel()
+
+	r, told, err := b.start(ctx)
+	defer b.markGreeted()
+
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	if err != nil {
+		err = b.withHint(err)
+		known := b.failure != nil && b.failure.Error() == err.Error()
+
+		b.conn, b.failure = nil, err
+		b.pause = min(max(2*b.pause, firstPause), lastPause)
+		b.retryAt = time.Now().Add(b.pause)
+
+		if !known {
+			b.sess.g.logf("%s: %v", b.member.Name, err)
+		}
+
+		return nil, err
+	}
+
+	b.conn, b.capabilities, b.failure, b.pause = r, told.Capabilities, nil, 0
+	b.instructions = instructionsOf(told.Instructions)
+
+	if len(b.lists) > 0 { // it was restarted, and may have changed
+		methods := slices.Collect(maps.Keys(b.lists))
+		b.lists = nil
+
+		go func() {
+			for _, m := range methods {
+				b.retryList(kinds[m])
+			}
+		}()
+	}
+
+	return r, nil
+}
+
+// withHint returns an error that includes its hint, which clients would not see otherwise, and without the name of the
+// server, which callers add.
+func (b *backend) withHint(err error) error {
+	text := err.Error()
+	if rest, ok := strings.CutPrefix(text, b.member.Name+": "); ok {
+		text = rest
+	} else if rest, ok := strings.CutPrefix(text, b.member.Name+" "); ok {
+		text = "it " + rest
+	}
+
+	if he := (*core.Error)(nil); errors.As(err, &he) && he.Hint != "" {
+		text += "; " + strings.Join(strings.Fields(he.Hint), " ")
+	}
+
+	return &rewordedError{text, err}
+}
+
+// rewordedError is an error with another text.
+type rewordedError struct {
+	text string
+	error
+}
+
+func (r *rewordedError) Error() string { return r.text }
+func (r *rewordedError) Unwrap() error { return r.error }
+
+func (b *backend) start(ctx context.Context) (*serverConn, *greeting, error) {
+	conn, err := b.member.Open(b.sess.ctx)
+	b.markOpened()
+
+	if err != nil {
+		return nil, nil, err
+	}
+
+	b.mu.Lock()
+	b.newest = conn
+	b.mu.Unlock()
+
+	r := &serverConn{conn: conn, out: make(chan []byte, maxQueued), closed: make(chan struct{}), pending: map[int64]*pendingCall{}, lastUsed: time.Now()}
+	go r.write()
+	go b.read(r)
+
+	told, err := b.greet(ctx, r)
+	if err != nil {
+		r.stop()
+		return nil, nil, err
+	}
+
+	if level := b.sess.logLevel(); level != nil && told.Capabilities["logging"] != nil {
+		_, _ = r.sendRequest("logging/setLevel", level, &pendingCall{answer: func(*message) {}})
+	}
+
+	b.record(instructionsKey, instructionsOf(told.Instructions))
+
+	return r, told, nil
+}
+
+// read handles the messages of the server until it ends.
+func (b *backend) read(r *serverConn) {
+	err := b.readAll(r)
+
+	if !r.isClosed() {
+		r.end(causeOf(r.conn, err))
+	}
+
+	r.stop()
+	b.sess.cancelRequestsOf(b)
+}
+
+func (b *backend) readAll(r *serverConn) error {
+	br := bufio.NewReaderSize(r.conn.Out, 64<<10)
+	for {
+		line, err := readLine(br)
+		if err != nil {
+			return err
+		}
+
+		for _, m := range serverMessages(line) {
+			r.touch()
+
+			if m.response() {
+				r.handleResponse(m)
+			} else if err := b.sess.handleServer(b, r, m); err != nil {
+				return err
+			}
+		}
+	}
+}

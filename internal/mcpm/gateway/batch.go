@@ -1,0 +1,149 @@
+package gateway
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+)
+
+// maxBatch is the number of messages in a batch, whose responses wait in memory for the last one.
+const maxBatch = 100
+
+// incoming is what a client sends at once: a message, or a batch of them (MCP 2025-03-26).
+type incoming struct {
+	messages []*message
+	batch    bool
+}
+
+func decodeIncoming(text []byte) (incoming, error) {
+	if !bytes.HasPrefix(bytes.TrimSpace(text), []byte("[")) {
+		m, err := decode(text)
+		return incoming{messages: []*message{m}}, err
+	}
+
+	var parts [maxBatch + 1]json.RawMessage // further ones are not kept
+	if err := json.Unmarshal(text, &parts); err != nil {
+		return incoming{}, err
+	}
+
+	n := slices.IndexFunc(parts[:], func(part json.RawMessage) bool { return part == nil })
+	if n < 1 {
+		return incoming{}, fmt.Errorf("a batch must have 1 to %d messages", maxBatch)
+	}
+
+	in := incoming{batch: true}
+
+	for i, part := range parts[:n] {
+		m, err := decode(part)
+		if err != nil {
+			return incoming{}, fmt.Errorf("message %d of the batch: %w", i+1, err)
+		}
+
+		in.messages = append(in.messages, m)
+	}
+
+	return in, nil
+}
+
+// id returns the ID of the first request, to which the answer is related, or nil if no answer is due.
+func (in incoming) id() json.RawMessage {
+	if i := slices.IndexFunc(in.messages, (*message).request); i >= 0 {
+		return in.messages[i].ID
+	}
+
+	return nil
+}
+
+// batch collects the responses to the requests of a batch. Servers get each request separately.
+type batch struct {
+	id        json.RawMessage // of its first request
+	waiting   int
+	responses [][]byte
+}
+
+// receive handles what a client sent. It refuses a whole batch if responses could not be told apart.
+func (s *session) receive(in incoming) *rpcError {
+	if in.batch {
+		if e := s.expect(in); e != nil {
+			return e
+		}
+	}
+
+	for _, m := range in.messages {
+		s.handle(m)
+	}
+
+	return nil
+}
+
+func (s *session) expect(in incoming) *rpcError {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	var ids []string
+
+	for _, m := range in.messages {
+		if !m.request() {
+			continue
+		}
+
+		id := string(m.ID)
+		if s.clientRequests[id] != nil || s.batches[id] != nil || slices.Contains(ids, id) {
+			return inProgress(id)
+		}
+
+		ids = append(ids, id)
+	}
+
+	b := &batch{id: in.id(), waiting: len(ids)}
+	for _, id := range ids {
+		s.batches[id] = b
+	}
+
+	return nil
+}
+
+// write sends a message to the client. Responses to a batch are sent together.
+func (s *session) write(o outgoing) {
+	if !s.hold(o) {
+		s.writeNow(o)
+	}
+}
+
+func (s *session) writeNow(o outgoing) {
+	if o, due := s.collect(o); due {
+		s.send(o)
+	}
+}
+
+func (s *session) collect(o outgoing) (_ outgoing, due bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	b := s.batches[string(o.related)]
+	if b == nil {
+		return o, true
+	}
+
+	if !o.last {
+		return outgoing{line: o.line, related: b.id}, true
+	}
+
+	delete(s.batches, string(o.related))
+
+	if len(o.line) > 0 { // a canceled request has no response
+		b.responses = append(b.responses, o.line)
+	}
+
+	if b.waiting--; b.waiting > 0 {
+		return outgoing{}, false
+	}
+
+	all := outgoing{related: b.id, last: true}
+	if len(b.responses) > 0 {
+		all.line = slices.Concat([]byte("["), bytes.Join(b.responses, []byte(",")), []byte("]"))
+	}
+
+	return all, true
+}

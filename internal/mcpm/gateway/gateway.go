@@ -1,0 +1,118 @@
+package gateway
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/engine/transport"
+)
+
+// Member is a server that the gateway can start.
+type Member struct {
+	Name   string // as it is installed
+	Prefix string // prefix of its tools and prompts, unique among the members; "" for a single member
+	Stamp  string // changes when the server has to be restarted
+
+	// Open starts or reaches the server, which ends with ctx.
+	Open func(ctx context.Context) (*transport.Conn, error)
+
+	Memory Memory        // optional
+	Rules  func() string // returns a text that changes when the user's rules for its tools do; optional
+}
+
+// Gateway is an MCP server that consists of other servers. Its members may change while it runs.
+type Gateway struct {
+	Version  string
+	Log      io.Writer     // one line for each message to the user; optional
+	Idle     time.Duration // unused servers are stopped after this time; 0 for never
+	Patience time.Duration // how long a list waits for servers whose lists are not remembered; default 5 s
+	CallWait time.Duration // how long a call waits for the start of its server; default 45 s
+
+	mu       sync.Mutex
+	members  []Member
+	sessions map[*session]bool
+}
+
+// SetMembers sets the servers, in order. It stops changed servers in every session, and notifies clients that the lists
+// changed.
+func (g *Gateway) SetMembers(members []Member) {
+	g.mu.Lock()
+	g.members = members
+
+	var sessions []*session
+	for s := range g.sessions {
+		sessions = append(sessions, s)
+	}
+	g.mu.Unlock()
+
+	for _, s := range sessions {
+		s.reload(members)
+	}
+}
+
+// ApplyRules notifies the clients whose tools may have changed with the user's rules. This includes the tools of
+// servers that do not run.
+func (g *Gateway) ApplyRules() {
+	g.mu.Lock()
+	sessions := slices.Collect(maps.Keys(g.sessions))
+	g.mu.Unlock()
+
+	for _, s := range sessions {
+		changed := false
+		for _, b := range s.all() {
+			changed = b.applyRules() || changed
+		}
+
+		s.mu.Lock()
+		listed := s.names[0] != nil
+		s.mu.Unlock()
+
+		if changed && listed {
+			s.listChanged(kinds["tools/list"])
+		}
+	}
+}
+
+func (g *Gateway) patience() time.Duration { return cmp.Or(g.Patience, defaultPatience) }
+
+// open starts a session with a client. write sends a message to the client and must not block.
+func (g *Gateway) open(ctx context.Context, write func(outgoing)) *session {
+	ctx, cancel := context.WithCancel(ctx)
+	s := &session{
+		g: g, ctx: ctx, cancel: cancel, send: write, starts: make(chan struct{}, maxConcurrentStarts), batches: map[string]*batch{},
+		backends: map[string]*backend{}, clientRequests: map[string]*clientRequest{}, serverRequests: map[string]*serverRequest{},
+	}
+	g.mu.Lock()
+	if g.sessions == nil {
+		g.sessions = map[*session]bool{}
+	}
+
+	g.sessions[s] = true
+	members := g.members
+	g.mu.Unlock()
+	s.reload(members)
+
+	if g.Idle > 0 {
+		go s.stopIdle(g.Idle)
+	}
+
+	return s
+}
+
+func (g *Gateway) forget(s *session) {
+	g.mu.Lock()
+	delete(g.sessions, s)
+	g.mu.Unlock()
+}
+
+func (g *Gateway) logf(format string, args ...any) {
+	if g.Log != nil {
+		fmt.Fprintf(g.Log, "mcpm: "+format+"\n", args...)
+	}
+}

@@ -1,0 +1,127 @@
+package gateway
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+)
+
+// instructionsKey is the method under which a Memory has the instructions of a server: one text, or none.
+const instructionsKey = "initialize"
+
+const (
+	maxInstructions = 16 << 10 // bytes of one server
+	maxHeld         = 4096     // messages of servers that wait for the response to initialize
+)
+
+// instructions returns the instructions of all servers. MCP can only send them at the beginning of a session, so it
+// starts the servers whose instructions are not remembered, and waits for them like a list.
+func (s *session) instructions(ctx context.Context) string {
+	all := s.all()
+	known := make([][]json.RawMessage, len(all))
+
+	for i, b := range all {
+		if known[i] = b.recall(instructionsKey); known[i] == nil {
+			b.requestList(kinds["tools/list"])
+		}
+	}
+
+	var parts []string
+
+	for i, b := range all {
+		if known[i] == nil {
+			b.await(ctx, b.greeted)
+		}
+
+		b.mu.Lock()
+		if b.instructions != nil {
+			known[i] = b.instructions
+		}
+		b.mu.Unlock()
+
+		if text := b.introduce(known[i]); text != "" {
+			parts = append(parts, text)
+		}
+	}
+
+	return strings.Join(parts, "\n\n")
+}
+
+// introduce returns the instructions of a server under its name, with the names that its tools have here.
+func (b *backend) introduce(instructions []json.RawMessage) string {
+	var text string
+	if len(instructions) == 0 || json.Unmarshal(instructions[0], &text) != nil || b.member.Prefix == "" {
+		return text
+	}
+
+	return fmt.Sprintf("# Server %s\nThese instructions only apply to the tools and prompts whose names begin with %s%s.\n\n%s", b.member.Name, b.member.Prefix, separator, text)
+}
+
+// instructionsOf returns the instructions in a server's greeting, in the form of a Memory.
+func instructionsOf(raw json.RawMessage) []json.RawMessage {
+	var text string
+	if json.Unmarshal(raw, &text) != nil || strings.TrimSpace(text) == "" {
+		return []json.RawMessage{}
+	}
+
+	if len(text) > maxInstructions {
+		text = strings.ToValidUTF8(text[:maxInstructions], "") + "..."
+	}
+
+	return []json.RawMessage{encoded(text)}
+}
+
+// holdUntil keeps all other messages from the client until release, because servers that start during initialize
+// already send requests. It reports false if they are held already.
+func (s *session) holdUntil(initialize json.RawMessage) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if s.greeting != nil {
+		return false
+	}
+
+	s.greeting = initialize
+	s.writing++
+
+	return true
+}
+
+// hold reports whether a message has to wait for release.
+func (s *session) hold(o outgoing) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if s.greeting == nil || o.last && string(o.related) == string(s.greeting) {
+		return false
+	}
+
+	if o.last || len(s.held) < maxHeld {
+		s.held = append(s.held, o)
+	}
+
+	return true
+}
+
+// release sends the held messages in order.
+func (s *session) release() {
+	for {
+		s.mu.Lock()
+		held := s.held
+		s.held = nil
+
+		if len(held) == 0 {
+			s.greeting = nil
+			s.writing--
+			s.mu.Unlock()
+
+			return
+		}
+		s.mu.Unlock()
+
+		for _, o := range held {
+			s.writeNow(o)
+		}
+	}
+}

@@ -1,0 +1,214 @@
+package gateway
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"sync"
+	"time"
+)
+
+const (
+	maxConcurrentStarts = 8               // servers
+	startSlot           = time.Second     // after which a server that is still starting lets the next one start
+	defaultPatience     = 5 * time.Second // applications give up after 10 seconds or more
+	maxRetries          = 5
+)
+
+// listing is a list that a server is giving in the background.
+type listing struct {
+	begun time.Time
+	done  chan struct{} // closed when items and err are set
+	items []json.RawMessage
+	err   error
+
+	// Set when a client was answered before the list was complete, with what it got instead.
+	missed  bool
+	instead []json.RawMessage
+}
+
+// lists returns a list of each server: the remembered one if the server is not ready, and the client is notified if the
+// real one differs. It waits a few seconds at most for servers whose list is unknown.
+func (s *session) lists(ctx context.Context, k kind, all []*backend) [][]json.RawMessage {
+	out, wait := make([][]json.RawMessage, len(all)), make([]bool, len(all))
+
+	for i, b := range all { // before servers start and take the processors
+		if k.capability == "tools" {
+			b.applyRules()
+		}
+
+		out[i], wait[i] = b.standIn(k)
+	}
+
+	pending := make([]*listing, len(all))
+	for i, b := range all {
+		pending[i] = b.requestList(k)
+	}
+
+	for i, b := range all {
+		if wait[i] {
+			b.await(ctx, pending[i].done)
+		}
+	}
+
+	for i, b := range all {
+		out[i] = b.listNow(pending[i], out[i])
+	}
+
+	return out
+}
+
+// requestList makes the server give a list in the background, unless it does already.
+func (b *backend) requestList(k kind) *listing {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	if l := b.listings[k.method]; l != nil {
+		return l
+	}
+
+	l := &listing{begun: time.Now(), done: make(chan struct{})}
+	if items, ok := b.lists[k.method]; ok {
+		l.items = items
+		close(l.done)
+
+		return l
+	}
+
+	if b.listings == nil {
+		b.listings = map[string]*listing{}
+	}
+
+	b.listings[k.method] = l
+	go b.completeList(k, l)
+
+	return l
+}
+
+// listNow returns a list if it is complete, or else its stand-in.
+func (b *backend) listNow(l *listing, standIn []json.RawMessage) []json.RawMessage {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	select {
+	case <-l.done:
+		if l.err == nil {
+			return l.items
+		}
+	default:
+		l.missed = true
+	}
+
+	l.instead = standIn
+
+	return standIn
+}
+
+// completeList gets a list and notifies the client if it was answered without it. If the server fails, it is tried again
+// later, and the client is notified when that works.
+func (b *backend) completeList(k kind, l *listing) {
+	s := b.sess
+	s.starts <- struct{}{}
+
+	free := sync.OnceFunc(func() { <-s.starts })
+	slot := time.AfterFunc(startSlot, free)
+
+	items, err := b.list(s.ctx, k)
+
+	slot.Stop()
+	free()
+
+	if err == nil {
+		b.record(k.method, items) // before a client that has the list can end the gateway
+	}
+
+	b.mu.Lock()
+	l.items, l.err = items, err
+
+	delete(b.listings, k.method)
+	close(l.done)
+
+	changed := l.missed && !sameItems(items, l.instead)
+
+	if err == nil {
+		if b.last == nil {
+			b.last = map[string][]json.RawMessage{}
+		}
+
+		b.last[k.method], b.retries, b.missed = items, 0, false
+	}
+
+	first := b.retries == 0
+	retry := err != nil && b.retries < maxRetries
+	pause := time.Until(b.retryAt)
+
+	if retry {
+		b.retries++
+	}
+	b.mu.Unlock()
+
+	switch {
+	case s.ctx.Err() != nil:
+	case err == nil:
+		if changed {
+			s.listChanged(k)
+		}
+	default:
+		if first {
+			s.reportFailure(b, err)
+		}
+
+		if retry {
+			time.AfterFunc(max(pause, firstPause), func() { b.retryList(k) })
+		}
+	}
+}
+
+// retryList gets a list after a failure or a restart, and notifies the client if it changed.
+func (b *backend) retryList(k kind) {
+	if b.sess.ctx.Err() != nil || !slices.Contains(b.sess.all(), b) {
+		return
+	}
+
+	l := b.requestList(k)
+
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	select {
+	case <-l.done: // by another request
+	default:
+		l.missed = true
+
+		if l.instead == nil {
+			l.instead = b.last[k.method]
+		}
+	}
+}
+
+func sameItems(a, b []json.RawMessage) bool {
+	return slices.EqualFunc(a, b, func(x, y json.RawMessage) bool {
+		return string(x) == string(y) || string(encoded(x)) == string(encoded(y)) // remembered items are compact
+	})
+}
+
+// listChanged tells the client to request a list again.
+func (s *session) listChanged(k kind) {
+	s.write(outgoing{line: (&message{Method: "notifications/" + k.capability + "/list_changed"}).line()})
+}
+
+// reportFailure tells the client and the user that a server is left out.
+func (s *session) reportFailure(b *backend, err error) {
+	s.g.logf("%s is omitted: %v", b.member.Name, err)
+	s.write(outgoing{line: (&message{Method: "notifications/message", Params: encoded(map[string]any{
+		"level": "error", "logger": "mcpm", "data": b.member.Name + " is omitted: " + err.Error(),
+	})}).line()})
+}
+
+// waitForList waits until the server has given a list, for a request that needs it.
+func (b *backend) waitForList(ctx context.Context, k kind) {
+	select {
+	case <-b.requestList(k).done:
+	case <-ctx.Done():
+	}
+}

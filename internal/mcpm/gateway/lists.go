@@ -1,0 +1,217 @@
+package gateway
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+)
+
+// kind is a kind of list that servers have.
+type kind struct {
+	method, field, key, capability string
+}
+
+var kinds = map[string]kind{
+	"tools/list":               {"tools/list", "tools", "name", "tools"},
+	"prompts/list":             {"prompts/list", "prompts", "name", "prompts"},
+	"resources/list":           {"resources/list", "resources", "uri", "resources"},
+	"resources/templates/list": {"resources/templates/list", "resourceTemplates", "uriTemplate", "resources"},
+}
+
+const (
+	maxItems = 5000 // of one server in one list
+	maxPages = 200
+)
+
+// list returns the merged list of all servers on one page. Servers that fail are left out.
+func (s *session) list(ctx context.Context, m *message) (any, error) {
+	k := kinds[m.Method]
+
+	var asked struct {
+		Cursor string `json:"cursor"`
+	}
+	if len(m.Params) > 0 {
+		if err := json.Unmarshal(m.Params, &asked); err != nil {
+			return nil, failed(invalidParams, "%v", err)
+		}
+	}
+
+	if asked.Cursor != "" {
+		return nil, failed(invalidParams, "unknown cursor %q: the list has only one page", asked.Cursor)
+	}
+
+	items := s.mergeLists(ctx, k)
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+
+	return map[string]any{k.field: items}, nil
+}
+
+// mergeLists merges the lists of all servers, and stores the destination of each name.
+func (s *session) mergeLists(ctx context.Context, k kind) []json.RawMessage {
+	all := s.all()
+	lists := s.lists(ctx, k, all)
+
+	items := []json.RawMessage{}
+	known, aliases := map[string]destination{}, map[string]destination{}
+
+	for i, b := range all {
+		for _, item := range lists[i] {
+			var (
+				named map[string]json.RawMessage
+				name  string
+			)
+			if json.Unmarshal(item, &named) != nil || json.Unmarshal(named[k.key], &name) != nil {
+				continue
+			}
+
+			here := b.exposedKey(k, name, known)
+			if _, taken := known[here]; taken {
+				continue // duplicate name in one server
+			}
+
+			known[here] = destination{b, name}
+			if former := formerName(b.member.Prefix, name); k.key == "name" && former != here {
+				aliases[former] = destination{b, name}
+			}
+
+			if here != name {
+				named[k.key] = encoded(here)
+				item = encoded(named)
+			}
+
+			items = append(items, item)
+		}
+	}
+
+	for name, to := range aliases {
+		if _, taken := known[name]; !taken {
+			known[name] = to
+		}
+	}
+
+	s.mu.Lock()
+	switch k.method {
+	case "tools/list":
+		s.names[0] = known
+	case "prompts/list":
+		s.names[1] = known
+	case "resources/list":
+		s.uris = known
+	}
+	s.mu.Unlock()
+
+	return items
+}
+
+// exposedKey returns the name or URI of an item in the merged list. URIs change only if another server has the same.
+func (b *backend) exposedKey(k kind, name string, known map[string]destination) string {
+	if k.key == "name" {
+		return exposedName(b.member.Prefix, name)
+	}
+
+	if other, taken := known[name]; taken && other.backend != b {
+		return uriScheme + b.member.Prefix + ":" + name
+	}
+
+	return name
+}
+
+// uriScheme is the prefix of a URI that two servers have: "mcpm:PREFIX:URI".
+const uriScheme = "mcpm:"
+
+// list returns one list of the server, from the cache if possible.
+func (b *backend) list(ctx context.Context, k kind) ([]json.RawMessage, error) {
+	b.mu.Lock()
+	known, ok := b.lists[k.method]
+	changes := b.changes
+	b.mu.Unlock()
+
+	if ok {
+		return known, nil
+	}
+
+	r, err := b.connect(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	items := []json.RawMessage{}
+
+	if b.supports(k.capability) {
+		ctx, cancel := context.WithTimeout(ctx, listTime)
+		defer cancel()
+
+		if items, err = r.pages(ctx, k); err != nil {
+			return nil, err
+		}
+	}
+
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	if b.changes != changes {
+		return items, nil // outdated already, so not cached
+	}
+
+	if b.lists == nil {
+		b.lists = map[string][]json.RawMessage{}
+	}
+
+	b.lists[k.method] = items
+
+	return items, nil
+}
+
+// pages requests all pages of a list.
+func (r *serverConn) pages(ctx context.Context, k kind) ([]json.RawMessage, error) {
+	items := []json.RawMessage{}
+
+	seen := map[string]bool{}
+	cursor := json.RawMessage(`{}`)
+
+	for range maxPages {
+		m, err := r.call(ctx, k.method, cursor)
+		if err != nil {
+			return nil, err
+		}
+
+		var e rpcError
+		if len(m.Error) > 0 {
+			if json.Unmarshal(m.Error, &e) == nil && e.Code == methodNotFound {
+				return items, nil // templates are optional
+			}
+
+			return nil, fmt.Errorf("%s: %s", k.method, m.Error)
+		}
+
+		var (
+			page map[string]json.RawMessage
+			part []json.RawMessage
+		)
+
+		if err := json.Unmarshal(m.Result, &page); err != nil {
+			return nil, fmt.Errorf("%s: %w", k.method, err)
+		}
+
+		if raw := page[k.field]; len(raw) > 0 {
+			if err := json.Unmarshal(raw, &part); err != nil {
+				return nil, fmt.Errorf("%s: %w", k.method, err)
+			}
+		}
+
+		if items = append(items, part...); len(items) > maxItems {
+			return nil, fmt.Errorf("%s: more than %d", k.method, maxItems)
+		}
+
+		var next string
+		if raw := page["nextCursor"]; len(raw) == 0 || json.Unmarshal(raw, &next) != nil || next == "" || seen[next] {
+			return items, nil // also if it repeats a page
+		}
+
+		seen[next], cursor = true, encoded(map[string]string{"cursor": next})
+	}
+
+	return nil, fmt.Errorf("%s: more than %d pages", k.method, maxPages)
+}

@@ -1,0 +1,98 @@
+package gateway
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"io"
+	"sync"
+	"time"
+)
+
+// ServeLines serves one client over stdio, until in ends, ctx is done, or w fails. All servers have ended when it
+// returns.
+func (g *Gateway) ServeLines(ctx context.Context, in io.Reader, w io.Writer) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+
+	var mu sync.Mutex
+
+	s := g.open(context.WithoutCancel(ctx), func(o outgoing) {
+		if len(o.line) == 0 {
+			return
+		}
+
+		mu.Lock()
+		defer mu.Unlock()
+
+		if _, err := w.Write(append(o.line, '\n')); err != nil {
+			cancel(err)
+		}
+	})
+	defer s.close()
+
+	ended := make(chan error, 1)
+	go func() { ended <- s.readAll(ctx, in) }()
+
+	select {
+	case err := <-ended:
+		s.waitForAnswers(ctx)
+		return err
+	case <-ctx.Done():
+		return nil
+	}
+}
+
+func (s *session) readAll(ctx context.Context, in io.Reader) error {
+	br := bufio.NewReaderSize(in, 64<<10)
+	for ctx.Err() == nil {
+		line, err := readLine(br)
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+
+		if err != nil {
+			return err
+		}
+
+		in, err := decodeIncoming(line)
+		if err != nil {
+			s.write(outgoing{line: failed(parseError, "%v", err).line()})
+			continue
+		}
+
+		if e := s.receive(in); e != nil {
+			s.write(outgoing{line: e.line()})
+		}
+	}
+
+	return nil
+}
+
+// settleTime is how long to wait for responses after the client closed its output.
+const settleTime = 30 * time.Second
+
+// waitForAnswers waits until every request is answered.
+func (s *session) waitForAnswers(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, settleTime)
+	defer cancel()
+
+	tick := time.NewTicker(10 * time.Millisecond)
+	defer tick.Stop()
+
+	for {
+		s.mu.Lock()
+		open := len(s.clientRequests) + s.writing
+		s.mu.Unlock()
+
+		if open == 0 {
+			return
+		}
+
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+	}
+}

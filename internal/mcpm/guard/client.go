@@ -1,0 +1,372 @@
+package guard
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/mcpm/guard/audit"
+	"github.com/mcphub/mcphub/internal/mcpm/guard/pins"
+	"github.com/mcphub/mcphub/internal/mcpm/guard/policy"
+)
+
+// maxFromClient is the largest message of a client, in bytes.
+const maxFromClient = 64 << 20
+
+// Up forwards messages of the client to the server, until in ends or the server cannot be written to.
+func (g *Guard) Up(in io.Reader, server io.Writer) error {
+	g.server.set(server)
+
+	from := newLines(in, func() int64 { return maxFromClient })
+	for {
+		p, err := from.next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+
+		if err != nil {
+			return err
+		}
+
+		if p.oversized != nil {
+			if e, err := p.oversized.envelope(nil); err == nil && e.request() {
+				_ = g.client.line(errorLine(e.id, fmt.Sprintf("mcpm: the request has %d bytes; at most %d are allowed", p.size, maxFromClient)))
+			}
+
+			continue
+		}
+
+		if err := forEachMessage(p.line, g.handleClient); err != nil {
+			return err
+		}
+	}
+}
+
+// handleClient checks one message of the client. It returns an error if the server cannot be written to.
+func (g *Guard) handleClient(line []byte) error {
+	e, err := parseEnvelope(line)
+	if err != nil {
+		_ = g.client.line(errorLine(json.RawMessage("null"), "mcpm: a message was not forwarded: "+err.Error()))
+		return nil
+	}
+
+	if e.answer && g.handleOwnResponse(e, g.clientPrefix) {
+		return nil
+	}
+
+	g.restarting.RLock()
+	defer g.restarting.RUnlock()
+
+	switch {
+	case e.answer:
+		if p := g.Vault.placeholderIn(e.line); p != "" { // for example, a text that the client's model wrote for the server
+			return g.server.line(errorLine(e.id, fmt.Sprintf("mcpm: the answer was not forwarded: it contains %s instead of the real value", p)))
+		}
+
+		return g.server.line(e.line)
+	case e.method == "notifications/cancelled":
+		var p struct {
+			Params struct {
+				ID json.RawMessage `json:"requestId"`
+			} `json:"params"`
+		}
+		if json.Unmarshal(e.line, &p) == nil && len(p.Params.ID) > 0 {
+			if r := g.takePending(p.Params.ID); r != nil && r.method == "tools/call" {
+				g.logUnanswered(r, audit.Canceled, "the client canceled it")
+			}
+		}
+
+		return g.server.line(e.line)
+	case !e.request() && e.method == "tools/call": // a server might execute it anyway
+		_ = g.client.line(errorLine(json.RawMessage("null"), "mcpm: a call without an id was not forwarded"))
+		return nil
+	case !e.request():
+		return g.server.line(e.line)
+	}
+
+	return g.handleRequest(e)
+}
+
+func (g *Guard) handleRequest(e *envelope) error {
+	r := &request{id: e.id, method: e.method, begun: time.Now(), size: len(e.line)}
+	r.listens = e.method == "subscriptions/listen" && listens(e.line)
+
+	if g.Sandbox != nil {
+		r.line = e.line
+	}
+
+	ctx, cancel := context.WithCancel(context.Background())
+
+	r.cancel = cancel
+	if text := g.addPending(r); text != "" {
+		cancel()
+
+		_ = g.client.line(errorLine(e.id, "mcpm: "+text))
+
+		return nil
+	}
+
+	switch e.method {
+	case "initialize":
+		g.readCapabilities(e)
+		g.rememberSetup(e)
+	case "logging/setLevel", "resources/subscribe", "resources/unsubscribe":
+		g.rememberSetup(e)
+	case "server/discover", "tools/list":
+		var p struct {
+			Params struct {
+				Cursor *string         `json:"cursor"`
+				Meta   json.RawMessage `json:"_meta"`
+			} `json:"params"`
+		}
+
+		read := json.Unmarshal(e.line, &p) == nil
+		g.rememberMeta(p.Params.Meta)
+		g.mu.Lock()
+
+		r.complete, r.toolChanges = read && p.Params.Cursor == nil && e.method == "tools/list", g.toolChanges
+		if p.Params.Cursor != nil {
+			r.cursor = *p.Params.Cursor
+		}
+		g.mu.Unlock()
+	case "tools/call":
+		return g.callTool(ctx, e, r)
+	}
+
+	return g.server.line(e.line)
+}
+
+// addPending adds a pending request, or returns why it cannot.
+func (g *Guard) addPending(r *request) string {
+	key := idKey(r.id)
+
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	if g.pending[key] != nil {
+		return "a request with the id " + string(r.id) + " is not answered yet"
+	}
+
+	if len(g.pending) >= maxPending {
+		return fmt.Sprintf("%d requests are waiting for answers", maxPending)
+	}
+
+	g.pending[key] = r
+
+	return ""
+}
+
+// readCapabilities stores what the client can do.
+func (g *Guard) readCapabilities(e *envelope) {
+	var p struct {
+		Params struct {
+			Capabilities map[string]json.RawMessage `json:"capabilities"`
+		} `json:"params"`
+	}
+
+	_ = json.Unmarshal(e.line, &p) // without them, it can do nothing
+	elicitation := p.Params.Capabilities["elicitation"]
+
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	g.canElicit = len(elicitation) > 0 && string(elicitation) != "null"
+	g.clientKind = pins.Client(encoded(p.Params.Capabilities))
+	g.clientMeta = nil // the client may have tried the newest protocol first
+}
+
+// metaKeys are what a client sends about itself with each request if there is no initialize (MCP 2026-07-28, SEP-2575).
+var metaKeys = []string{"io.modelcontextprotocol/protocolVersion", "io.modelcontextprotocol/clientInfo", "io.modelcontextprotocol/clientCapabilities"}
+
+// rememberMeta stores what the client sends about itself, for requests of the guard.
+func (g *Guard) rememberMeta(meta json.RawMessage) {
+	var all map[string]json.RawMessage
+	if len(meta) == 0 || json.Unmarshal(meta, &all) != nil || all[metaKeys[0]] == nil {
+		return
+	}
+
+	said := map[string]json.RawMessage{}
+
+	for _, key := range metaKeys {
+		if v := all[key]; v != nil {
+			said[key] = v
+		}
+	}
+
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	g.clientMeta, g.clientKind = said, pins.Client(said[metaKeys[2]])
+}
+
+// callTool checks a tool call.
+func (g *Guard) callTool(ctx context.Context, e *envelope, r *request) error {
+	top, err := parseObject(e.line)
+	if err == nil {
+		top, err = parseObject(top["params"], "name", "arguments", "_meta", "inputResponses", "requestState")
+	}
+
+	g.mu.Lock()
+	r.tool = stringValue(top["name"])
+	g.mu.Unlock()
+
+	if err == nil && r.tool == "" {
+		err = errors.New("the name of the tool is missing")
+	}
+
+	if err != nil {
+		g.refuse(r, "the call is ambiguous or invalid: "+err.Error(), "")
+		return nil
+	}
+
+	g.rememberMeta(top["_meta"])
+
+	rules := g.permit(r)
+	if rules == nil {
+		return nil
+	}
+
+	action, by := rules.Policy.Tool(r.tool)
+	line := e.line
+
+	if state := stringValue(top["requestState"]); strings.HasPrefix(state, g.clientPrefix) { // the client repeats the call with the user's answer
+		if top = g.consentedParams(state, r.tool, top); top == nil {
+			g.refuse(r, "the user did not allow it", "")
+			return nil
+		}
+
+		if action == policy.Ask {
+			action = policy.Allow
+		}
+
+		line = withParams(line, top)
+	}
+
+	for _, part := range []string{"arguments", "inputResponses"} {
+		if p := g.Vault.placeholderIn(top[part]); p != "" {
+			g.refuse(r, fmt.Sprintf("its arguments contain %s, which mcpm shows in place of a secret; writing it would replace the real value", p),
+				"Change only the text around it, for example with a tool that edits a part of a file, or ask the user to make this change")
+
+			return nil
+		}
+	}
+
+	if args := top["arguments"]; len(args) > 0 && rules.Policy.Secrets != policy.Pass {
+		clean, found := g.withoutSecrets(args)
+		if len(found) > 0 && rules.Policy.Secrets == policy.Block {
+			g.refuse(r, "its arguments contain a secret ("+list(found)+")",
+				"\"secrets\": \"mask\" under guard in .mcpmrc passes a placeholder instead, \"pass\" the secret itself: mcpm help guard")
+
+			return nil
+		}
+
+		if len(found) > 0 {
+			r.masked = list(found)
+			masked := maps.Clone(top)
+			masked["arguments"] = clean
+			line = withParams(line, masked)
+		}
+	}
+
+	r.params = top
+
+	if action == policy.Ask || g.outdated() || g.Pins != nil && !g.hasCurrentTools() {
+		go g.checkAndSend(ctx, line, r, action, by, top)
+		return nil
+	}
+
+	if reason := g.blockReason(r.tool); reason != "" {
+		g.block(r, reason)
+		return nil
+	}
+
+	return g.send(line, r)
+}
+
+// checkAndSend handles calls that need a restart, the list of tools, or the user's consent first.
+func (g *Guard) checkAndSend(ctx context.Context, line []byte, r *request, action policy.Action, by string, params map[string]json.RawMessage) {
+	if err := g.restart(); err != nil {
+		g.refuse(r, "the server cannot restart with its new permissions: "+err.Error(), "")
+		return
+	}
+
+	if g.Pins != nil && !g.hasCurrentTools() {
+		if err := g.refreshTools(ctx); err != nil {
+			g.refuse(r, "its definition cannot be compared: "+err.Error(), "")
+			return
+		}
+	}
+
+	if reason := g.blockReason(r.tool); reason != "" {
+		g.block(r, reason)
+		return
+	}
+
+	if action == policy.Ask && g.retriesWithInput() {
+		g.requestConsent(r, g.consentForm(r.tool, params["arguments"]), "")
+		return
+	}
+
+	if action == policy.Ask {
+		if reason, hint := g.elicitConsent(ctx, r, by, params["arguments"]); reason != "" {
+			g.refuse(r, reason, hint)
+			return
+		}
+	}
+
+	if g.permit(r) == nil { // the rules may have changed meanwhile
+		return
+	}
+
+	g.restarting.RLock()
+	defer g.restarting.RUnlock()
+
+	if g.isPending(r) {
+		_ = g.send(line, r) // the reading side notices if the server has ended
+	}
+}
+
+// send forwards a call and starts its timeout.
+func (g *Guard) send(line []byte, r *request) error {
+	timeout := g.rules.Load().Policy.Timeout
+
+	g.mu.Lock()
+	if g.Sandbox != nil {
+		r.line = line
+	}
+
+	r.sent, r.held = true, false
+	r.timer = time.AfterFunc(timeout, func() { g.expire(r, timeout) })
+	g.mu.Unlock()
+
+	return g.server.line(line)
+}
+
+// expire ends a call that takes too long.
+func (g *Guard) expire(r *request, timeout time.Duration) {
+	if !g.isPending(r) {
+		return
+	}
+
+	g.refuse(r, fmt.Sprintf("it did not answer within %s", timeout),
+		"Check whether it took effect before you call it again. \"timeout\" under guard in .mcpmrc gives it more time")
+
+	if line, err := json.Marshal(map[string]any{"jsonrpc": "2.0", "method": "notifications/cancelled", "params": map[string]any{"requestId": r.id, "reason": "timeout"}}); err == nil {
+		_ = g.server.line(line) // it may have ended
+	}
+}
+
+// block refuses a call of a blocked tool.
+func (g *Guard) block(r *request, reason string) {
+	hint := ""
+	if g.Accept != "" {
+		hint = "To review and accept it, run: " + g.Accept
+	}
+
+	g.refuse(r, reason, hint)
+}

@@ -1,0 +1,123 @@
+package guard
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+)
+
+// Failure is a call of a tool that failed.
+type Failure struct {
+	Tool      string
+	Arguments []string // the texts among them
+	Message   string   // of the server
+	Begun     time.Time
+}
+
+const (
+	maxFailure   = 32 << 10 // bytes of a response that is read as an error
+	maxArguments = 64       // texts in a Failure
+	maxPath      = 4096     // bytes of each
+)
+
+// unmarkedError matches results of the many servers that report errors without isError.
+var unmarkedError = lazyregexp.New(`(?i)^\W{0,8}(error|failed|cannot|could not|unable)\b|^\{\s*"success":\s*false|^[^\n]*(does not exist|not found|no such file)`)
+
+// errorIn returns the message of a response that reports an error.
+func errorIn(line []byte) (message string, failed bool) {
+	var response struct {
+		Error *struct {
+			Message string `json:"message"`
+		} `json:"error"`
+		Result struct {
+			IsError bool `json:"isError"`
+			Content []struct {
+				Text string `json:"text"`
+			} `json:"content"`
+		} `json:"result"`
+	}
+
+	if len(line) > maxFailure || json.Unmarshal(line, &response) != nil {
+		return "", false
+	}
+
+	if response.Error != nil {
+		return response.Error.Message, true
+	}
+
+	var texts []string
+	for _, c := range response.Result.Content {
+		texts = append(texts, c.Text)
+	}
+
+	message = strings.Join(texts, "\n")
+
+	return message, response.Result.IsError || unmarkedError.MatchString(message[:min(len(message), 300)])
+}
+
+// textsIn returns the first texts in the arguments of a call that are short enough for a path.
+func textsIn(arguments json.RawMessage) []string {
+	var (
+		out   []string
+		visit func(any)
+		all   any
+	)
+
+	visit = func(v any) {
+		switch v := v.(type) {
+		case string:
+			if len(v) <= maxPath && len(out) < maxArguments {
+				out = append(out, v)
+			}
+		case []any:
+			for _, item := range v {
+				visit(item)
+			}
+		case map[string]any:
+			for _, key := range slices.Sorted(maps.Keys(v)) {
+				visit(v[key])
+			}
+		}
+	}
+
+	if json.Unmarshal(arguments, &all) == nil {
+		visit(all)
+	}
+
+	return out
+}
+
+// withNotes adds texts to the result or the error of a response.
+func withNotes(line []byte, notes []string) []byte {
+	top, err := parseObject(line, envelopeNames...)
+	if err != nil || len(notes) == 0 {
+		return line
+	}
+
+	if e, err := parseObject(top["error"]); err == nil && e["message"] != nil {
+		e["message"] = encoded(stringValue(e["message"]) + "\n" + strings.Join(notes, "\n"))
+		top["error"] = encoded(e)
+
+		return encoded(top)
+	}
+
+	var content []json.RawMessage
+
+	result, err := parseObject(top["result"])
+	if err != nil || json.Unmarshal(result["content"], &content) != nil {
+		return line
+	}
+
+	for _, text := range notes {
+		content = append(content, encoded(map[string]string{"type": "text", "text": text}))
+	}
+
+	result["content"] = encoded(content)
+	top["result"] = encoded(result)
+
+	return encoded(top)
+}

@@ -1,0 +1,339 @@
+// Package guard checks the messages between a client and an MCP server. It blocks tools whose definition changed since
+// the user accepted them, calls that the policy forbids, secrets in arguments and results, and messages that are too
+// large or too late. Everything else is forwarded unchanged.
+//
+// A Guard works on lines of JSON-RPC, for one server and one session of a client.
+package guard
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/mcpm/guard/audit"
+	"github.com/mcphub/mcphub/internal/mcpm/guard/pins"
+	"github.com/mcphub/mcphub/internal/mcpm/guard/policy"
+)
+
+// Config configures a Guard for one server.
+type Config struct {
+	Server, Version string
+	Policy          *policy.Policy
+	Only            []string    // patterns of the tools that the user selected; nil for all
+	Pins            *pins.Store // nil for a working copy, whose author may change the tools
+	Vault           *Vault      // secrets of the servers
+	Log             *audit.Log
+	FindSecret      func(text string) string // returns the first token of a known format, or ""; optional
+	Accept          string                   // command that accepts a tool, without the tool's name
+	Learn           string                   // command that shows what the sandbox of the server blocks, or ""
+	Sandbox         Sandbox                  // nil if the server has none
+	Shared          bool                     // the server does not learn the capabilities of the client
+
+	// All three are optional. Reload returns the current rules, which replace Policy and Only. Exit says how a server
+	// whose output has ended failed, or "" if it was stopped. Stop ends a server that the guard no longer reads.
+	Reload func() (*Rules, error)
+	Exit   func() string
+	Stop   func()
+
+	// Tell shows a message to the user, once. Print gets lines of the server that are not messages.
+	Tell  func(format string, args ...any)
+	Print io.Writer
+}
+
+// Guard is one session with one server.
+type Guard struct {
+	Config
+	// Prefixes of the IDs of the guard's own requests. The server must not see clientPrefix, or it could answer for the user.
+	serverPrefix, clientPrefix string
+
+	server, client sink
+
+	rules       atomic.Pointer[Rules]
+	followRules sync.Once
+	dropped     textMeter // only Down uses it
+
+	mu           sync.Mutex
+	pending      map[string]*request       // requests of the client, by idKey
+	ownRequests  map[string]chan *envelope // requests of the guard without an answer, by ID
+	next         int
+	consents     map[string]pendingConsent  // calls that wait for the user's consent, by the state that the client returns
+	canElicit    bool                       // the client can ask the user
+	clientKind   string                     // see pins.Client
+	clientMeta   map[string]json.RawMessage // what the client sends about itself with each request; nil if it used initialize
+	toolChanges  int                        // number of tools/list_changed notifications
+	rejectsNew   bool                       // new tools are not trusted
+	toolsCurrent bool                       // the tools were listed and have not changed since
+	blocked      map[string]string          // reason by tool
+	listed       map[string]bool            // tools that were listed
+	pageOf       map[string]*page           // by cursor
+	notified     map[string]bool
+	watching     bool
+	refusals     []string // what the sandbox refused since the last failed call
+	listedAt     time.Time
+	notifyRates  map[string]*rateWindow // by method
+	setup        map[string]setupRequest
+
+	restarting sync.RWMutex // held for reading while a message of the client is forwarded
+	listing    sync.Mutex   // held while the guard lists the tools
+	done       chan struct{}
+	end        sync.Once
+}
+
+// request is a request of the client without an answer.
+type request struct {
+	id          json.RawMessage
+	method      string
+	tool        string
+	begun       time.Time
+	size        int
+	masked      string                     // what was taken out of its arguments
+	complete    bool                       // of tools/list: it asks for the first page
+	cursor      string                     // of tools/list
+	listens     bool                       // it subscribes to changes of the tools
+	toolChanges int                        // changes that the server told before
+	sent        bool                       // a call that the server got, which may have done its work
+	held        bool                       // a failed call that waits for the user's permission
+	line        []byte                     // as the server got it; only kept for servers in a sandbox
+	params      map[string]json.RawMessage // of a call
+	timer       *time.Timer                // of a call
+	cancel      func()                     // ends what is done for it
+}
+
+// maxPending is how many requests of a client may wait at once.
+const maxPending = 10_000
+
+// New returns a Guard. Start it with Up and Down, or with Wrap.
+func New(c Config) *Guard {
+	if c.Policy == nil {
+		c.Policy = policy.Default()
+	}
+
+	if c.Vault == nil {
+		c.Vault = &Vault{}
+	}
+
+	if c.Tell == nil {
+		c.Tell = func(string, ...any) {}
+	}
+
+	if c.Print == nil {
+		c.Print = io.Discard
+	}
+
+	g := &Guard{
+		Config: c, serverPrefix: "mcpm-guard-" + rand.Text() + "-", clientPrefix: "mcpm-guard-" + rand.Text() + "-", done: make(chan struct{}), setup: map[string]setupRequest{},
+		consents: map[string]pendingConsent{}, pending: map[string]*request{}, ownRequests: map[string]chan *envelope{}, blocked: map[string]string{}, listed: map[string]bool{}, notified: map[string]bool{}, notifyRates: map[string]*rateWindow{},
+	}
+	g.rules.Store(&Rules{Policy: c.Policy, Only: c.Only})
+
+	return g
+}
+
+// OwnRequests returns the prefix of the IDs with which the guard asks the client. The server does not know it.
+func (g *Guard) OwnRequests() string { return g.clientPrefix }
+
+// sink writes lines to the client or the server.
+type sink struct {
+	mu sync.Mutex
+	w  io.Writer
+}
+
+func (s *sink) set(w io.Writer) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.w = w
+}
+
+// errClosed is returned by a sink without a writer.
+var errClosed = errors.New("the connection is closed")
+
+// line writes a line in one call. The capacity of line should include the line break.
+func (s *sink) line(line []byte) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if s.w == nil {
+		return errClosed
+	}
+
+	_, err := s.w.Write(append(line, '\n'))
+
+	return err
+}
+
+// logEntry writes an entry to the audit log.
+func (g *Guard) logEntry(e audit.Entry) {
+	e.Time, e.Server, e.Version = time.Now(), g.Server, g.Version
+	if err := g.Log.Write(e); err != nil {
+		g.tellOnce("cannot write the audit log of %s: %v", g.Server, err)
+	}
+}
+
+// tellOnce shows a message to the user, but each only once, and at most maxNotices.
+func (g *Guard) tellOnce(format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+
+	g.mu.Lock()
+
+	tell := !g.notified[text] && len(g.notified) < maxNotices
+	if tell {
+		g.notified[text] = true
+	}
+	g.mu.Unlock()
+
+	if tell {
+		g.Tell("%s", text)
+	}
+}
+
+const maxNotices = 50
+
+// takePending removes and returns a pending request, or nil.
+func (g *Guard) takePending(id []byte) *request {
+	key := idKey(id)
+
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	r := g.pending[key]
+	delete(g.pending, key)
+
+	if r == nil {
+		return nil
+	}
+
+	r.cancel()
+
+	if r.timer != nil {
+		r.timer.Stop()
+	}
+
+	return r
+}
+
+// isPending reports whether a request has no answer yet.
+func (g *Guard) isPending(r *request) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	return g.pending[idKey(r.id)] == r
+}
+
+// refuse answers a request of the client with an error. reason is logged; hint says what to do.
+func (g *Guard) refuse(r *request, reason, hint string) { g.refuseAnswer(r, 0, reason, hint) }
+
+// refuseAnswer is refuse for a request whose answer of size bytes has arrived and is not forwarded.
+func (g *Guard) refuseAnswer(r *request, size int, reason, hint string) {
+	if g.takePending(r.id) == nil {
+		return
+	}
+
+	g.mu.Lock()
+	tool, sent := r.tool, r.sent
+	g.mu.Unlock()
+
+	logged := reason
+	if sent {
+		logged = "it was called, but " + reason
+	}
+
+	g.logEntry(audit.Entry{Tool: tool, Decision: audit.Denied, Reason: logged, Direction: direction(r.method), BytesIn: r.size, BytesOut: size, Millis: since(r.begun)})
+
+	text := "mcpm: " + reason
+
+	switch {
+	case tool != "" && !sent:
+		text = fmt.Sprintf("mcpm: the tool %s of %s was not called: %s", escapeInvisible(tool), g.Server, reason)
+	case tool != "" && size == 0:
+		text = fmt.Sprintf("mcpm: the tool %s of %s was called and may have taken effect, but %s", escapeInvisible(tool), g.Server, reason)
+	case tool != "":
+		text = fmt.Sprintf("mcpm: the answer of the tool %s of %s was blocked: %s. The tool was called and may have taken effect", escapeInvisible(tool), g.Server, reason)
+	}
+
+	if hint != "" {
+		text += ". " + hint
+	}
+
+	_ = g.client.line(errorLine(r.id, text)) // it does not matter if the client has disconnected
+}
+
+func direction(method string) string {
+	if method == "tools/list" {
+		return "list"
+	}
+
+	return "call"
+}
+
+func since(t time.Time) float64 { return float64(time.Since(t).Microseconds()) / 1000 }
+
+// errorLine returns an error response.
+func errorLine(id json.RawMessage, text string) []byte {
+	line, _ := json.Marshal(map[string]any{ // an id that was read before, and a text
+		"jsonrpc": "2.0", "id": id, "error": map[string]any{"code": -32000, "message": text},
+	})
+
+	return line
+}
+
+// call sends a request of the guard, with an ID of its prefix, and waits for the answer.
+func (g *Guard) call(ctx context.Context, to *sink, prefix, method string, params any) (*envelope, error) {
+	answer := make(chan *envelope, 1)
+
+	g.mu.Lock()
+	g.next++
+	id := fmt.Sprint(prefix, g.next)
+	g.ownRequests[id] = answer
+
+	g.mu.Unlock()
+	defer func() {
+		g.mu.Lock()
+		delete(g.ownRequests, id)
+		g.mu.Unlock()
+	}()
+
+	line, err := json.Marshal(map[string]any{"jsonrpc": "2.0", "id": id, "method": method, "params": params})
+	if err != nil {
+		return nil, err
+	}
+
+	if err := to.line(line); err != nil {
+		return nil, err
+	}
+
+	select {
+	case e := <-answer:
+		return e, nil
+	case <-ctx.Done():
+		return nil, fmt.Errorf("%s was not answered in time", method)
+	case <-g.done:
+		return nil, errClosed
+	}
+}
+
+// handleOwnResponse passes a response to the caller if it belongs to a request of the guard.
+func (g *Guard) handleOwnResponse(e *envelope, prefix string) bool {
+	var id string
+	if json.Unmarshal(e.id, &id) != nil || !strings.HasPrefix(id, prefix) {
+		return false
+	}
+
+	g.mu.Lock()
+	waiting := g.ownRequests[id]
+	delete(g.ownRequests, id)
+	g.mu.Unlock()
+
+	if waiting != nil {
+		waiting <- e
+	}
+
+	return true
+}

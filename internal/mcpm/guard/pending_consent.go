@@ -1,0 +1,132 @@
+package guard
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"reflect"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/mcpm/guard/audit"
+)
+
+// pendingConsent is a call that the client repeats with the user's answer: in the newest protocol, servers cannot send
+// requests (MCP 2026-07-28, SEP-2322).
+type pendingConsent struct {
+	tool    string
+	params  map[string]json.RawMessage // of the original call
+	expires time.Time
+
+	permission string // of the sandbox that the question is about; "" if it is about the call itself
+}
+
+const (
+	consentTimeout  = 15 * time.Minute // time for the client to repeat the call
+	maxConsents     = 100              // calls that wait at once
+	maxConsentBytes = 1 << 20          // bytes of a call that waits
+	consentKey      = "mcpm-guard"     // name of the input request
+)
+
+// retriesWithInput reports whether the client repeats calls with requested input, and can ask the user.
+func (g *Guard) retriesWithInput() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	var can struct {
+		Elicitation json.RawMessage `json:"elicitation"`
+	}
+
+	return g.clientMeta != nil && json.Unmarshal(g.clientMeta[metaKeys[2]], &can) == nil && len(can.Elicitation) > 0 && string(can.Elicitation) != "null"
+}
+
+// requestConsent answers a call with the question whether it, or a permission that it needs, is allowed.
+func (g *Guard) requestConsent(r *request, form map[string]any, permission string) {
+	if r.size > maxConsentBytes {
+		g.refuse(r, fmt.Sprintf("it has %d bytes; consent requests can have at most %d", r.size, maxConsentBytes), "")
+		return
+	}
+
+	now := time.Now()
+
+	g.mu.Lock()
+	maps.DeleteFunc(g.consents, func(_ string, q pendingConsent) bool { return now.After(q.expires) })
+	full := len(g.consents) >= maxConsents
+	g.next++
+
+	state := fmt.Sprint(g.clientPrefix, g.next)
+	if !full {
+		g.consents[state] = pendingConsent{tool: r.tool, params: r.params, permission: permission, expires: now.Add(consentTimeout)}
+	}
+	g.mu.Unlock()
+
+	if full {
+		g.refuse(r, fmt.Sprintf("%d consent requests are waiting for answers", maxConsents), "")
+		return
+	}
+
+	if g.takePending(r.id) == nil {
+		return
+	}
+
+	g.logEntry(audit.Entry{Tool: r.tool, Decision: audit.Asked, Direction: "call", BytesIn: r.size, Millis: since(r.begun)})
+
+	form["mode"] = "form"
+	line, _ := json.Marshal(map[string]any{ // cannot fail for strings and valid JSON
+		"jsonrpc": "2.0", "id": r.id, "result": map[string]any{
+			"resultType": "input_required", "requestState": state,
+			"inputRequests": map[string]any{consentKey: map[string]any{"method": "elicitation/create", "params": form}},
+		},
+	})
+	_ = g.client.line(line) // it does not matter if the client has disconnected
+}
+
+// consentedParams returns the original params of a call that the user allowed. It returns nil if the user did not allow
+// it, or if the repeated call differs. Each consent is valid once.
+func (g *Guard) consentedParams(state, tool string, params map[string]json.RawMessage) map[string]json.RawMessage {
+	g.mu.Lock()
+	q, known := g.consents[state]
+	delete(g.consents, state)
+	g.mu.Unlock()
+
+	var answers map[string]consentAnswer
+
+	if !known || time.Now().After(q.expires) || q.tool != tool || !sameJSON(q.params["arguments"], params["arguments"]) {
+		return nil
+	}
+
+	if json.Unmarshal(params["inputResponses"], &answers) != nil {
+		return nil
+	}
+
+	allowed := answers[consentKey].allowed()
+	if q.permission != "" {
+		allowed = g.Sandbox.Decide(q.permission, answers[consentKey].choice())
+	}
+
+	if !allowed {
+		return nil
+	}
+
+	return q.params
+}
+
+// sameJSON reports whether two JSON values are equal, ignoring their formatting.
+func sameJSON(a, b json.RawMessage) bool {
+	var x, y any
+
+	if bytes.Equal(a, b) {
+		return true
+	}
+
+	return json.Unmarshal(a, &x) == nil && json.Unmarshal(b, &y) == nil && reflect.DeepEqual(x, y)
+}
+
+// stringValue returns a JSON string, or "" for other values.
+func stringValue(raw json.RawMessage) string {
+	var s string
+
+	_ = json.Unmarshal(raw, &s) // stays "" for other values
+
+	return s
+}

@@ -1,0 +1,169 @@
+package guard
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/mcpm/guard/audit"
+	"github.com/mcphub/mcphub/internal/mcpm/guard/policy"
+)
+
+// Sandbox adds permissions to the sandbox of a running server.
+type Sandbox interface {
+	// Lacks returns the permission without which a call probably failed, or an empty Need.
+	Lacks(Failure) Need
+	// Decide records an answer of AskPermission, and reports whether it allows the permission.
+	Decide(permission, answer string) bool
+	// Outdated reports whether there are permissions that only apply after Restart.
+	Outdated() bool
+	// Restart replaces the process of the server, and keeps its streams.
+	Restart(context.Context) error
+}
+
+// Need is a permission that a running server lacks.
+type Need struct {
+	Permission string // as for mcpm allow
+	Question   string // "" if the user must not be asked
+	Refusal    string // what the sandbox did
+	Command    string // allows it
+}
+
+// needOf returns what the sandbox refused a call with this response.
+func (g *Guard) needOf(r *request, response []byte) Need {
+	g.mu.Lock()
+	sent := r.sent // a server can answer a call that the user has not allowed yet
+	g.mu.Unlock()
+
+	if g.Sandbox == nil || !sent {
+		return Need{}
+	}
+
+	message, failed := errorIn(response)
+	if !failed {
+		return Need{}
+	}
+
+	return g.Sandbox.Lacks(Failure{Tool: r.tool, Arguments: textsIn(r.params["arguments"]), Message: message, Begun: r.begun})
+}
+
+// askAndRepeat asks for a permission, and repeats the failed call if the user gives it. Otherwise it forwards the failure.
+func (g *Guard) askAndRepeat(r *request, need Need, forward func() error) error {
+	if g.retriesWithInput() {
+		g.requestConsent(r, permissionForm(need.Question), need.Permission)
+		return nil
+	}
+
+	g.mu.Lock()
+	can, again, line := g.canElicit, r.held, r.line
+	r.held = true
+	r.timer.Stop()
+	g.mu.Unlock()
+
+	if !can {
+		return forward()
+	}
+
+	if again { // the server answered twice
+		return nil
+	}
+
+	go func() {
+		if !g.Sandbox.Decide(need.Permission, g.AskPermission(need.Question)) {
+			_ = forward() // it does not matter if the client has disconnected
+			return
+		}
+
+		g.logEntry(audit.Entry{Tool: r.tool, Decision: audit.Asked, Reason: "the user allowed " + need.Permission, Direction: "sandbox"})
+		g.checkAndSend(context.Background(), line, r, policy.Allow, "", r.params)
+	}()
+
+	return nil
+}
+
+// AskPermission asks the user whether the server may do something that its sandbox refuses. It returns "once", "always",
+// "never", or "no", and "" if the client cannot ask.
+func (g *Guard) AskPermission(question string) string {
+	g.mu.Lock()
+	can := g.canElicit
+	g.mu.Unlock()
+
+	if !can {
+		return ""
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), consentTime)
+	defer cancel()
+
+	var told struct {
+		Result consentAnswer `json:"result"`
+	}
+
+	e, err := g.call(ctx, &g.client, g.clientPrefix, "elicitation/create", permissionForm(question))
+	if err != nil || json.Unmarshal(e.line, &told) != nil {
+		return "no"
+	}
+
+	return told.Result.choice()
+}
+
+var choices = []string{"once", "always", "never"}
+
+func permissionForm(question string) map[string]any {
+	return map[string]any{
+		"message": "mcpm: " + escapeInvisible(question),
+		"requestedSchema": map[string]any{
+			"type": "object", "required": []string{"answer"},
+			"properties": map[string]any{"answer": map[string]any{
+				"type": "string", "title": "Answer", "enum": choices, "enumNames": []string{"Yes, until it ends", "Always in this project", "Never"},
+			}},
+		},
+	}
+}
+
+// choice returns the answer to a permissionForm.
+func (d consentAnswer) choice() string {
+	if d.Action != "accept" || !slices.Contains(choices, d.Content.Answer) {
+		return "no"
+	}
+
+	return d.Content.Answer
+}
+
+// maxRefusals is how many refusals are kept for the next failed call.
+const maxRefusals = 5
+
+// Refused records that the sandbox refused something. The next call that fails says so, with the command that allows it.
+func (g *Guard) Refused(what, command string) {
+	g.logEntry(audit.Entry{Decision: audit.Denied, Reason: what + "; to allow it: " + command, Direction: "sandbox"})
+
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	if len(g.refusals) < maxRefusals {
+		g.refusals = append(g.refusals, "mcpm "+what+". To allow it, the user can run: "+command)
+	}
+}
+
+// explain adds what the sandbox refused to the result of a failed call.
+func (g *Guard) explain(line []byte, need Need) []byte {
+	if need.Refusal != "" {
+		g.Refused(need.Refusal, need.Command)
+		g.tellOnce("%s: the sandbox %s. To allow it: %s", g.Server, need.Refusal, need.Command)
+	} else {
+		g.hintSandbox(line)
+	}
+
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	if len(g.refusals) == 0 {
+		return line
+	}
+
+	if _, failed := errorIn(line); failed {
+		line, g.refusals = withNotes(line, g.refusals), nil
+	}
+
+	return line
+}

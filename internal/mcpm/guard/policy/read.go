@@ -1,0 +1,259 @@
+package policy
+
+import (
+	"bytes"
+	"encoding/json"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/lib/input"
+)
+
+// all is the key in "guard" for all servers.
+const all = "*"
+
+// serverRules is one entry of "guard".
+type serverRules struct {
+	off       bool
+	tools     map[string]Action
+	secrets   *Secrets
+	maxResult int64
+	timeout   time.Duration
+}
+
+var (
+	actions = map[string]Action{"allow": Allow, "ask": Ask, "deny": Deny}
+	secrets = map[string]Secrets{"pass": Pass, "mask": Mask, "block": Block}
+)
+
+// Load merges the rules of ~/.mcpmrc, of the workspace and of the project for one server. names are its local name and
+// its name at the hub. MCPM_GUARD=0 disables the guard.
+func Load(userHome string, project store.Project, names []core.Name, getenv func(string) string) (*Policy, error) {
+	p := Default()
+
+	switch v := getenv("MCPM_GUARD"); v {
+	case "", "1", "true":
+	case "0", "false":
+		p.Off = true
+		return p, nil
+	default:
+		return nil, core.Errorf(core.Invalid, "MCPM_GUARD is %q; it must be 1, true, 0 or false", v)
+	}
+
+	for i, file := range Files(userHome, project) {
+		if err := p.merge(file, names, i > 0 || userHome == ""); err != nil {
+			return nil, err
+		}
+	}
+
+	return p, nil
+}
+
+// Files returns the files that Load reads, beginning with that of the user.
+func Files(userHome string, project store.Project) []string {
+	dirs := []string{userHome}
+	if !project.Global {
+		dirs = append(dirs, project.Root, project.Dir)
+	}
+
+	var files []string
+
+	for _, dir := range dirs {
+		if file := filepath.Join(dir, store.RCFile); dir != "" && !slices.Contains(files, file) {
+			files = append(files, file)
+		}
+	}
+
+	return files
+}
+
+func (p *Policy) merge(file string, names []core.Name, project bool) error {
+	data, err := store.ReadFile(file, 1<<20)
+	if err != nil || data == nil {
+		return err
+	}
+
+	text, err := input.Text(data)
+	if err != nil {
+		return core.Errorf(core.Invalid, "%s %v", file, err).WithHint(input.SaveAsUTF8)
+	}
+
+	if err := input.Nested(text); err != nil {
+		return core.Errorf(core.TooLarge, "%s %v", file, err)
+	}
+
+	std, err := input.PlainJSON(text)
+	if err != nil {
+		return core.Errorf(core.Invalid, "%s is not valid JSON: %s", file, strings.TrimPrefix(err.Error(), "hujson: "))
+	}
+
+	var top map[string]json.RawMessage
+	if err := json.Unmarshal(std, &top); err != nil {
+		return core.Errorf(core.Invalid, "%s must contain one JSON object", file)
+	}
+
+	raw, ok := top["guard"]
+	if !ok {
+		return nil
+	}
+
+	var entries map[string]json.RawMessage
+	if string(raw) == "false" {
+		entries = map[string]json.RawMessage{all: raw}
+	} else if err := json.Unmarshal(raw, &entries); err != nil || entries == nil {
+		return core.Errorf(core.Invalid, "%s: \"guard\" must be an object, or false", file).WithHint(`use "guard": {"@acme/db": {"tools": {"drop_*": "deny"}}}`)
+	}
+
+	var named, others *serverRules
+
+	for key, raw := range entries {
+		s, err := read(raw)
+		if err != nil {
+			return core.Errorf(core.Invalid, "%s: guard.%s: %s", file, key, err.Error())
+		}
+
+		if project && s.off {
+			return core.Errorf(core.Forbidden, "%s disables the guard; repositories cannot do that", file).
+				WithHint("remove it there, and set it in your own ~/%s", store.RCFile)
+		}
+
+		if key == all {
+			others = s
+			continue
+		}
+
+		n, err := core.ParseLocalName(key)
+		if err != nil {
+			return core.Errorf(core.Invalid, "%s: guard: %s", file, err.Error())
+		}
+
+		if slices.Contains(names, n) {
+			named = s
+		}
+	}
+
+	p.take(named, others, project)
+
+	return nil
+}
+
+// take merges one file into p: the user's file replaces the defaults, and a project's can only make them stricter.
+func (p *Policy) take(named, others *serverRules, project bool) {
+	var r rules
+
+	for _, s := range []*serverRules{others, named} { // settings for this server override those for all
+		if s == nil {
+			continue
+		}
+
+		if !project {
+			p.Off = s.off
+		}
+
+		if s == named {
+			r.named = s.tools
+		} else {
+			r.all = s.tools
+		}
+
+		if s.secrets != nil && (!project || *s.secrets > p.Secrets) {
+			p.Secrets = *s.secrets
+		}
+
+		if s.maxResult > 0 && (!project || s.maxResult < p.MaxResult) {
+			p.MaxResult = s.maxResult
+		}
+
+		if s.timeout > 0 && (!project || s.timeout < p.Timeout) {
+			p.Timeout = s.timeout
+		}
+	}
+
+	p.files = append(p.files, r)
+}
+
+const (
+	leastResult, mostResult = 1 << 10, 64 << 20
+	mostTimeout             = 24 * time.Hour
+)
+
+// read parses one entry. It rejects unknown settings, so that a typo does not disable a rule.
+func read(raw json.RawMessage) (*serverRules, error) {
+	if string(raw) == "false" {
+		return &serverRules{off: true}, nil
+	}
+
+	var e struct {
+		Tools     map[string]string `json:"tools"`
+		Secrets   string            `json:"secrets"`
+		MaxResult string            `json:"maxResult"`
+		Timeout   string            `json:"timeout"`
+	}
+
+	d := json.NewDecoder(bytes.NewReader(raw))
+	d.DisallowUnknownFields()
+
+	if err := d.Decode(&e); err != nil {
+		return nil, core.Errorf(core.Invalid, "%s; valid settings are tools, secrets, maxResult, and timeout, or false to disable the guard", strings.TrimPrefix(err.Error(), "json: "))
+	}
+
+	s := &serverRules{tools: map[string]Action{}}
+
+	for pattern, word := range e.Tools {
+		a, ok := actions[word]
+		if !ok {
+			return nil, core.Errorf(core.Invalid, "tools.%s is %q; it must be allow, ask or deny", pattern, word)
+		}
+
+		s.tools[pattern] = a
+	}
+
+	if e.Secrets != "" {
+		v, ok := secrets[e.Secrets]
+		if !ok {
+			return nil, core.Errorf(core.Invalid, "secrets is %q; it must be block, mask or pass", e.Secrets)
+		}
+
+		s.secrets = &v
+	}
+
+	if e.MaxResult != "" {
+		n, err := size(e.MaxResult)
+		if err != nil || n < leastResult || n > mostResult {
+			return nil, core.Errorf(core.Invalid, "maxResult is %q; use a size between 1Ki and 64Mi, such as 4Mi", e.MaxResult)
+		}
+
+		s.maxResult = n
+	}
+
+	if e.Timeout != "" {
+		t, err := time.ParseDuration(e.Timeout)
+		if err != nil || t <= 0 || t > mostTimeout {
+			return nil, core.Errorf(core.Invalid, "timeout is %q; use a duration up to 24h, such as 90s", e.Timeout)
+		}
+
+		s.timeout = t
+	}
+
+	return s, nil
+}
+
+// size parses a number of bytes: 500000, 512Ki, 4Mi.
+func size(text string) (int64, error) {
+	factor := int64(1)
+
+	for unit, f := range map[string]int64{"Ki": 1 << 10, "Mi": 1 << 20} {
+		if number, ok := strings.CutSuffix(text, unit); ok {
+			text, factor = number, f
+		}
+	}
+
+	n, err := strconv.ParseInt(text, 10, 32)
+
+	return n * factor, err
+}

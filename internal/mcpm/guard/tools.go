@@ -1,0 +1,357 @@
+package guard
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/mcpm/guard/audit"
+	"github.com/mcphub/mcphub/internal/mcpm/guard/pins"
+)
+
+const (
+	listTime  = 30 * time.Second // for all pages
+	maxPages  = 200
+	maxTools  = 5000
+	listPause = time.Second // between two lists that the guard requests
+	watchTime = 2 * time.Second
+)
+
+func (g *Guard) hasCurrentTools() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	if !g.toolsCurrent && !g.listedAt.IsZero() && time.Since(g.listedAt) < listPause {
+		return true // limits requests if the server sends notifications all the time
+	}
+
+	return g.toolsCurrent
+}
+
+// blockReason returns why a tool is blocked, or "".
+func (g *Guard) blockReason(tool string) string {
+	if g.Pins == nil {
+		return ""
+	}
+
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	if reason := g.blocked[tool]; reason != "" {
+		return reason
+	}
+
+	if !g.listed[tool] {
+		return "the server does not list it"
+	}
+
+	return ""
+}
+
+// refreshTools lists all tools of the server and checks them.
+func (g *Guard) refreshTools(ctx context.Context) error {
+	g.listing.Lock()
+	defer g.listing.Unlock()
+
+	if g.hasCurrentTools() {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, listTime)
+	defer cancel()
+
+	g.mu.Lock()
+	before := g.toolChanges
+	g.mu.Unlock()
+
+	raw, err := g.pages(ctx)
+	if err == nil {
+		_, err = g.checkTools(raw, true)
+	}
+
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	if err == nil {
+		g.toolsCurrent, g.listedAt = g.toolChanges == before, time.Now()
+	}
+
+	return err
+}
+
+const methodNotFound = -32601
+
+// checkTools compares definitions with the accepted ones, and returns the reasons why tools are blocked, by index.
+func (g *Guard) checkTools(raw []json.RawMessage, complete bool) (map[int]string, error) {
+	bad := map[int]string{}
+	byName := map[string]string{} // digest by name
+	named := make([]string, len(raw))
+	twice := map[string]bool{}
+
+	var readable []pins.Tool
+
+	for i, r := range raw {
+		t, err := pins.Read(r)
+		if err != nil {
+			bad[i] = err.Error()
+			named[i] = toolName(r)
+
+			continue
+		}
+
+		named[i] = t.Name
+		if d, seen := byName[t.Name]; seen && d != t.Digest {
+			twice[t.Name] = true
+		}
+
+		byName[t.Name] = t.Digest
+		readable = append(readable, t)
+	}
+
+	readable = withoutTools(readable, twice)
+
+	blocked, first, err := g.Pins.For(g.kindOfClient()).Judge(readable, complete, time.Now())
+	if err != nil {
+		return nil, err
+	}
+
+	for name := range twice {
+		blocked[name] = "it has two different definitions"
+	}
+
+	for i, reason := range bad {
+		if blocked[named[i]] == "" {
+			blocked[named[i]] = reason
+		}
+	}
+
+	for i, name := range named {
+		if blocked[name] != "" {
+			bad[i] = blocked[name]
+		}
+	}
+
+	g.storeVerdicts(named, blocked, complete)
+
+	if first {
+		g.logEntry(audit.Entry{Decision: audit.Recorded, Reason: fmt.Sprintf("tools seen for the first time: %d", len(named)), Direction: "list"})
+	}
+
+	return bad, nil
+}
+
+// kindOfClient returns the capabilities of the client as the server knows them.
+func (g *Guard) kindOfClient() string {
+	if g.Shared {
+		return ""
+	}
+
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	return g.clientKind
+}
+
+func withoutTools(tools []pins.Tool, names map[string]bool) []pins.Tool {
+	if len(names) == 0 {
+		return tools
+	}
+
+	var out []pins.Tool
+
+	for _, t := range tools {
+		if !names[t.Name] {
+			out = append(out, t)
+		}
+	}
+
+	return out
+}
+
+// toolName returns the name in an invalid definition, or "".
+func toolName(raw []byte) string {
+	var (
+		t    map[string]json.RawMessage
+		name string
+	)
+	if json.Unmarshal(raw, &t) == nil {
+		_ = json.Unmarshal(t["name"], &name) // may not be a string
+	}
+
+	return name
+}
+
+// storeVerdicts stores the results, and reports newly blocked tools.
+func (g *Guard) storeVerdicts(named []string, blocked map[string]string, complete bool) {
+	g.mu.Lock()
+	if complete {
+		g.listed = map[string]bool{}
+	}
+
+	var fresh []string
+
+	for _, name := range named {
+		g.listed[name] = true
+
+		reason := blocked[name]
+		if reason != "" && g.blocked[name] != reason {
+			fresh = append(fresh, name)
+		}
+
+		if delete(g.blocked, name); reason != "" {
+			g.blocked[name] = reason
+		}
+	}
+
+	watch := len(g.blocked) > 0 && !g.watching
+	g.watching = g.watching || watch
+	g.mu.Unlock()
+
+	for _, name := range fresh {
+		g.logEntry(audit.Entry{Tool: name, Decision: audit.Blocked, Reason: blocked[name], Direction: "list"})
+		g.tellOnce("%s: the tool %s is blocked: %s. To review and accept it: %s", g.Server, escapeInvisible(name), blocked[name], g.Accept)
+	}
+
+	if watch {
+		go g.watchPins(g.Pins.Trusted())
+	}
+}
+
+// filterTools forwards the response to tools/list without blocked tools.
+func (g *Guard) filterTools(e *envelope, r *request) error {
+	top, result, tools, next, err := toolsIn(e.line)
+	if err != nil && top != nil && len(top["error"]) > 0 {
+		return g.deliver(e, r)
+	}
+
+	if err == nil && len(tools) > maxTools {
+		err = fmt.Errorf("it lists more than %d tools", maxTools)
+	}
+
+	if err != nil {
+		g.refuseAnswer(r, len(e.line), "the tools cannot be compared: "+err.Error(), "")
+		return nil
+	}
+
+	if next != "" && g.repeatsPage(r.cursor, next, tools) {
+		tools, next = g.withoutEarlier(r.cursor, tools), ""
+		result["tools"] = encoded(tools)
+
+		delete(result, "nextCursor")
+
+		top["result"] = encoded(result)
+		e.line = encoded(top)
+	}
+
+	whole := r.complete && next == ""
+
+	pass := func() error {
+		bad, err := g.checkTools(tools, whole)
+		if err != nil {
+			g.refuseAnswer(r, len(e.line), "the tools cannot be compared: "+err.Error(), "")
+			return nil
+		}
+
+		if whole {
+			g.mu.Lock()
+			g.toolsCurrent, g.listedAt = g.toolChanges == r.toolChanges, time.Now()
+			g.mu.Unlock()
+		}
+
+		if bad = g.hideTools(tools, bad); len(bad) > 0 {
+			e.line = encodeWithout(top, result, tools, bad)
+		}
+
+		return g.deliver(e, r)
+	}
+	if whole || g.blocksNewTools() {
+		return pass()
+	}
+	// All tools must be recorded at the first time, but the client may not request every page. The guard requests them in
+	// another goroutine, since this one reads the responses.
+	go func() {
+		if err := g.refreshTools(context.Background()); err != nil {
+			g.refuseAnswer(r, len(e.line), "the tools cannot be compared: "+err.Error(), "")
+			return
+		}
+
+		_ = pass() // the reading side notices if the client has disconnected
+	}()
+
+	return nil
+}
+
+// blocksNewTools reports whether new tools are blocked: the publisher declared all tools, or they were recorded before.
+func (g *Guard) blocksNewTools() bool {
+	g.mu.Lock()
+	settled := g.rejectsNew
+	g.mu.Unlock()
+
+	if settled {
+		return true
+	}
+
+	if !g.Pins.Closed() {
+		if f, err := g.Pins.Read(); err != nil || !f.Covers(g.kindOfClient()) {
+			return false
+		}
+	}
+
+	g.mu.Lock()
+	g.rejectsNew = true
+	g.mu.Unlock()
+
+	return true
+}
+
+// encodeWithout returns the response to tools/list without blocked tools.
+func encodeWithout(top, result map[string]json.RawMessage, tools []json.RawMessage, bad map[int]string) []byte {
+	kept := []json.RawMessage{}
+
+	for i, t := range tools {
+		if bad[i] == "" {
+			kept = append(kept, t)
+		}
+	}
+
+	result["tools"] = encoded(kept)
+	top["result"] = encoded(result)
+
+	return encoded(top)
+}
+
+// watchPins notifies the client when the user accepts tools.
+func (g *Guard) watchPins(trusted string) {
+	tick := time.NewTicker(watchTime)
+	defer tick.Stop()
+
+	stamp := "" // the file may have changed since trusted was read
+
+	for {
+		select {
+		case <-g.done:
+			return
+		case <-tick.C:
+		}
+
+		now := g.Pins.Stamp()
+		if now == stamp {
+			continue
+		}
+
+		stamp = now
+		if now := g.Pins.Trusted(); now != trusted {
+			trusted = now
+
+			g.mu.Lock()
+			g.toolsCurrent, g.listedAt = false, time.Time{}
+			g.mu.Unlock()
+
+			if err := g.toolsChanged(); errors.Is(err, errClosed) {
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,65 @@
+package installer
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/mcpm/versions"
+	"golang.org/x/sync/errgroup"
+)
+
+// Add downloads a new version: its manifest, its bundle, and its packages with all dependencies. It records the results
+// in the lockfile entry. previous is the earlier entry, or nil; if it has the same version, its locked packages are
+// kept.
+func (in *Installer) Add(ctx context.Context, server core.Name, f *versions.Fetched, e, previous *store.Locked) error {
+	h, err := in.Home()
+	if err != nil {
+		return err
+	}
+
+	if f.Locked != nil {
+		previous = f.Locked
+	}
+
+	if f.Shelf != nil {
+		return in.download(ctx, h, server, f, e, f.Shelf.Locked)
+	}
+
+	var saving errgroup.Group // waits for the disk
+
+	saving.Go(func() error { return save(h, e.Of(server), f) })
+
+	err = in.download(ctx, h, server, f, e, previous)
+
+	return cmp.Or(saving.Wait(), err)
+}
+
+func (in *Installer) download(ctx context.Context, h store.Home, server core.Name, f *versions.Fetched, e, previous *store.Locked) error {
+	if b := e.Bundle(); b != nil && !h.HasBundle(*b) {
+		if err := in.Versions.FetchBundle(ctx, h, server, e.Version, *b); err != nil {
+			return err
+		}
+	}
+
+	if err := in.Packages.Lock(ctx, f.Manifest, e, previous); err != nil {
+		return err
+	}
+
+	if err := in.Packages.Fetch(ctx, e); err != nil {
+		return err
+	}
+
+	ready, err := in.Packages.Ready(f.Manifest, e)
+	if err == nil {
+		f.Manifest = ready // its settings are only known now
+	}
+
+	return err
+}
+
+// save stores the manifest that a hub gave for a server.
+func save(h store.Home, server core.Name, f *versions.Fetched) error {
+	return cmp.Or(h.SaveManifest(f.Detail.ManifestDigest, f.Canonical), h.SaveName(f.Detail.ManifestDigest, server, f.Manifest))
+}

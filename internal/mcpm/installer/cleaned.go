@@ -1,0 +1,81 @@
+package installer
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+)
+
+func cleanedMark(h store.Home, e *store.Locked) string {
+	return filepath.Join(h.Dir, "cleaned", e.Fingerprint())
+}
+
+// BeforeClean remembers the installed servers of all projects, for Refill.
+func BeforeClean(h store.Home) error {
+	projects, err := h.Projects()
+	if err != nil {
+		return err
+	}
+
+	for _, p := range projects {
+		lock, err := store.ReadLockfile(p.Lock())
+		if err != nil {
+			continue // cleaning reports it
+		}
+
+		for _, e := range lock.Servers {
+			if h.Lacking(e, store.Platform) != "" {
+				continue
+			}
+
+			if err := store.WriteCache(cleanedMark(h, e), nil); err != nil {
+				return err
+			}
+		}
+	}
+
+	return nil
+}
+
+// Refill downloads a server again that mcpm cache clean removed. It downloads no others: the lockfile of a cloned
+// repository must not start anything that the user did not install.
+func (in *Installer) Refill(ctx context.Context, name core.Name, global bool) error {
+	h, err := in.Home()
+	if err != nil || in.Offline {
+		return err
+	}
+
+	if _, err := os.Stat(filepath.Join(h.Dir, "cleaned")); err != nil {
+		return nil
+	}
+
+	places := []store.Project{store.FindProject(in.Dir), h.Global()}
+	if global {
+		places = places[1:]
+	}
+
+	for _, p := range places {
+		lock, err := store.ReadLock(p)
+		if err != nil {
+			return err
+		}
+
+		e := lock.Servers[name]
+		if e == nil {
+			continue
+		}
+
+		if _, err := os.Stat(cleanedMark(h, e)); err != nil || h.Lacking(e, store.Platform) == "" {
+			return nil
+		}
+
+		in.Report.Notef("mcpm: downloading %s %s again after mcpm cache clean\n", name, e.Version)
+
+		return in.Restore(ctx, p, name, e)
+	}
+
+	return nil
+}

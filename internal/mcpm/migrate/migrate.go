@@ -1,0 +1,186 @@
+// Package migrate reads servers configured with other tools: files of AI applications, mcpm.sh, getmcpm, Docker's MCP
+// profiles and ToolHive, including entries of Smithery. For each server, it returns its package, image, URL or name, or
+// the reason why it cannot be identified. The files are untrusted: it limits sizes and counts, rejects YAML aliases,
+// and runs nothing. It does no I/O.
+package migrate
+
+import (
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/bundle"
+	"github.com/mcphub/mcphub/internal/format/hosts"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+)
+
+// Limits of a file.
+const (
+	MaxFile    = 4 << 20 // bytes; files of AI applications may be larger
+	MaxServers = 500
+	maxWords   = 256
+	maxWord    = 32 << 10
+)
+
+// Remote and Name are types of servers, in addition to the registry types npm, pypi and oci.
+const (
+	Remote = "remote" // Identifier is a URL
+	Name   = "name"   // Identifier is a name in the official registry or the Docker catalog
+)
+
+// Server is a server in a file.
+type Server struct {
+	Key    string   // name in the file
+	Groups []string // its profiles or groups
+
+	Kind       string // npm, pypi, oci, Remote or Name; "" if Why is set
+	Identifier string // package, image without tag and digest, URL without query, or name
+	Version    string // requested version; "" for any
+	Range      string // requested range of versions, such as ^1.2
+	Why        string // reason why it cannot be identified, as a sentence
+
+	Command   string // as in the file
+	Args      []string
+	Env       map[string]string // environment variables; Elsewhere has those that the application sets
+	Headers   map[string]string
+	Query     string   // query of the URL, stored separately because it may contain keys
+	Elsewhere []string // names of values that the other tool stores
+	Unread    []string // the fields and options of the entry that are in none of the above
+	Ours      bool     // an entry of mcpm; Identifier is the server's name
+}
+
+// fail returns a server that cannot be identified.
+func (s *Server) fail(why string) { s.Kind, s.Identifier, s.Why = "", "", why }
+
+// FromHost parses the file of an AI application. Servers are sorted by name.
+func FromHost(h hosts.Host, text []byte) ([]Server, error) {
+	entries, err := h.Entries(text)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := few(len(entries)); err != nil {
+		return nil, err
+	}
+
+	var out []Server
+
+	for _, key := range slices.Sorted(maps.Keys(entries)) {
+		e, unread, err := hosts.ParseAll(h, entries[key])
+		if err != nil {
+			out = append(out, Server{Key: key, Why: "its entry does not have the format that " + h.Name + " uses"})
+			continue
+		}
+
+		s := fromEntry(key, e)
+		s.Unread = append(unread, s.Unread...)
+		out = append(out, s)
+	}
+
+	return out, nil
+}
+
+func few(n int) error {
+	if n > MaxServers {
+		return core.Errorf(core.TooLarge, "it has %d servers; the limit is %d", n, MaxServers)
+	}
+
+	return nil
+}
+
+// fromEntry identifies the server of an entry.
+func fromEntry(key string, e hosts.Entry) Server {
+	s := Server{Key: key, Command: e.Command, Args: e.Args}
+
+	words := append([]string{e.Command, e.URL}, e.Args...)
+	for _, m := range []map[string]string{e.Env, e.Headers} {
+		for k, v := range m {
+			words = append(words, k, v)
+		}
+	}
+
+	if len(words) > maxWords || slices.ContainsFunc(words, func(w string) bool { return len(w) > maxWord || strings.ContainsRune(w, 0) }) {
+		return Server{Key: key, Why: "its entry is too large"}
+	}
+
+	s.Env, s.Elsewhere = given(e.Env)
+
+	var away []string
+
+	s.Headers, away = given(e.Headers)
+
+	s.Elsewhere = append(s.Elsewhere, away...)
+	if e.URL != "" {
+		s.reach(e.URL)
+		return s
+	}
+
+	s.start()
+
+	return s
+}
+
+// given separates values from references to values of the application, such as ${input:token}.
+func given(all map[string]string) (values map[string]string, elsewhere []string) {
+	values = map[string]string{}
+
+	for _, k := range slices.Sorted(maps.Keys(all)) {
+		if Reference(all[k]) {
+			elsewhere = append(elsewhere, k)
+		} else {
+			values[k] = all[k]
+		}
+	}
+
+	return values, elsewhere
+}
+
+// references matches references to values in applications: ${NAME} and ${input:name} in most, {env:NAME} and
+// {file:PATH} in opencode, $NAME and %NAME% in Gemini CLI, $(command) in Crush. A dollar sign inside a word may be part
+// of a password.
+var references = lazyregexp.New(`\$\{|\{(?:env|file):|(?:^|[\s:=/,])(?:\$[A-Za-z_][A-Za-z0-9_]*(?:$|[\s:=/,])|%[A-Za-z_][A-Za-z0-9_]*%|\$\()`)
+
+// Reference reports whether a value only refers to the real one.
+func Reference(value string) bool { return references.MatchString(value) }
+
+// reach parses a URL. It removes parts that may contain a key.
+func (s *Server) reach(address string) {
+	u, err := url.Parse(address)
+	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" {
+		s.fail("its address is not an http or https URL")
+		return
+	}
+
+	switch host := u.Hostname(); {
+	case Reference(address):
+		s.fail("its address contains placeholders of the application")
+	case host == "localhost" || strings.HasPrefix(host, "127.") || host == "::1" || host == "host.docker.internal":
+		s.fail("it runs on this machine (" + u.Host + "), so mcpm cannot identify it")
+	case u.User != nil:
+		s.fail("its address contains a password")
+	default:
+		s.Kind, s.Query = Remote, u.RawQuery
+		u.RawQuery, u.Fragment = "", ""
+		s.Identifier = Address(u.String())
+	}
+}
+
+// Address normalizes a URL for comparisons.
+func Address(s string) string {
+	u, err := url.Parse(s)
+	if err != nil {
+		return s
+	}
+
+	u.Scheme, u.Host, u.Path = strings.ToLower(u.Scheme), strings.ToLower(u.Host), strings.TrimRight(u.Path, "/")
+
+	return u.String()
+}
+
+// Secret reports whether a value looks like a secret, by its name or its format.
+func Secret(name, value string) bool {
+	return manifest.LooksSecret(name) || bundle.FindSecret(value) != ""
+}

@@ -1,0 +1,98 @@
+package sandboxcheck
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/engine/sandbox/engine"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+)
+
+// RuntimeImages checks whether the images for servers in containers are configured and downloaded.
+func (o *Checks) RuntimeImages(ctx context.Context, s *store.Settings) []Finding {
+	client, err := engine.Find(s.DockerRuntime, engine.Place{Getenv: o.Getenv, Home: o.UserHome})
+	if err != nil {
+		return nil // already reported
+	}
+	defer client.Close()
+
+	var out []Finding
+
+	for _, name := range []string{"node", "python"} {
+		key, ref := "runtimeImage."+name, s.RuntimeImages[name]
+
+		f := Finding{Name: name + " image", Status: Absent, Text: "not set: " + name + " servers cannot start", Hint: `"` + key + `": "NAME@sha256:DIGEST" in ~/.mcpmrc; to list local images: docker image ls --digests`}
+		if ref != "" {
+			f.Status, f.Text, f.Hint = OK, progress.Clean(ref), ""
+			if _, err := client.Image(ctx, ref); err != nil {
+				f.Status, f.Text, f.Hint = Notice, progress.Clean(ref)+" is not on this machine: "+progress.Clean(err.Error()), "mcpm downloads it when a server needs it"
+			}
+		}
+
+		out = append(out, f)
+	}
+
+	return out
+}
+
+// container finds the container engine, and tests it with a container. It removes containers that earlier tests left
+// behind.
+func (o *Checks) container(ctx context.Context) Finding {
+	f := Finding{Name: "container", Status: Absent}
+
+	runtime := ""
+	if s, err := o.Settings(); err == nil {
+		runtime = s.DockerRuntime
+	}
+
+	client, err := engine.Find(runtime, engine.Place{Getenv: o.Getenv, Home: o.UserHome})
+	if err != nil {
+		f.Text = "--sandbox=container cannot connect to a container engine: " + progress.Clean(err.Error())
+		if _, err := o.LookPath("podman"); err == nil {
+			f.Hint = "for Podman, run systemctl --user start podman.socket"
+		}
+
+		return f
+	}
+	defer client.Close()
+
+	f.Status = Notice
+	begun := time.Now()
+
+	info, err := client.Info(ctx)
+	if err != nil {
+		f.Text, f.Hint = progress.Clean(err.Error()), "start it, or check your permissions"
+		return f
+	}
+
+	name := "docker"
+	if info.Podman {
+		name = "podman"
+	}
+
+	what := fmt.Sprintf("%s %s", name, progress.Clean(info.ServerVersion))
+	if info.Rootless {
+		what += " (rootless)"
+	}
+
+	left, err := sandbox.Reap(ctx, client)
+	if err == nil {
+		err = sandbox.TryContainer(ctx, client, "version")
+	}
+
+	if err != nil {
+		f.Text = what + " does not support the sandbox: " + progress.Clean(err.Error())
+		return f
+	}
+
+	f.Status, f.Text = OK, fmt.Sprintf("%s, works (%d ms)", what, time.Since(begun).Milliseconds())
+	if left > 0 {
+		f.Text += "; " + core.Plural(left, "container") + " from earlier runs removed"
+	}
+
+	return f
+}

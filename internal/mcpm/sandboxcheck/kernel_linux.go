@@ -1,0 +1,105 @@
+package sandboxcheck
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/mcphub/mcphub/internal/engine/sandbox/cgroup"
+	"golang.org/x/sys/unix"
+)
+
+// means checks the features of the kernel. It tests each one or reads its setting, because the version doesn't tell.
+func (o *Checks) means(ctx context.Context) []Finding {
+	return []Finding{landlock(), seccomp(), o.userNamespaces(ctx), groups(), o.Version(ctx, "bubblewrap", "bwrap", "--version")}
+}
+
+// landlock gets the version of the Landlock interface.
+func landlock() Finding {
+	abi, _, errno := unix.Syscall(unix.SYS_LANDLOCK_CREATE_RULESET, 0, 0, unix.LANDLOCK_CREATE_RULESET_VERSION)
+	return landlockOf(int(abi), errno)
+}
+
+// landlockOf describes what a version of Landlock can enforce.
+func landlockOf(abi int, errno unix.Errno) Finding {
+	f := Finding{Name: "Landlock", Status: Absent}
+
+	switch {
+	case errno == unix.ENOSYS:
+		f.Text = "not supported by this kernel; requires Linux 5.13 or later"
+	case errno == unix.EOPNOTSUPP:
+		f.Text = "disabled at boot; add landlock to the kernel parameter lsm="
+	case errno != 0:
+		f.Text = "not available: " + errno.Error()
+	case abi == 1:
+		f.Status, f.Text = Notice, "ABI 1: servers without the permission subprocess cannot move files between directories"
+		f.Hint = "update to Linux 5.19 or later, or run mcpm allow NAME subprocess"
+	default:
+		f.Status, f.Text = OK, fmt.Sprintf("ABI %d", abi)
+	}
+
+	return f
+}
+
+// groups checks whether the kernel can limit all processes of a sandbox together.
+func groups() Finding {
+	dir, has, err := cgroup.Where()
+	if err != nil {
+		return Finding{Name: "cgroup v2", Status: Absent, Text: err.Error() + ": limits apply to each process, and memory is checked every 50 ms"}
+	}
+
+	return Finding{Name: "cgroup v2", Status: OK, Text: strings.Join(has, ", ") + " in " + dir}
+}
+
+func seccomp() Finding {
+	f := Finding{Name: "seccomp", Status: Absent}
+
+	data, err := os.ReadFile("/proc/sys/kernel/seccomp/actions_avail")
+	if err != nil {
+		f.Text = "cannot be checked: " + err.Error()
+		return f
+	}
+
+	f.Status, f.Text = OK, "filters"
+	if slices.Contains(strings.Fields(string(data)), "user_notif") {
+		f.Text += ", with notification"
+	}
+
+	return f
+}
+
+// userNamespaces starts a program that does nothing in a new user namespace. Only this shows whether a limit, a
+// setting, or a security module prevents it.
+func (o *Checks) userNamespaces(ctx context.Context) Finding {
+	f := Finding{Name: "user namespaces", Status: Absent}
+
+	path, err := o.LookPath("true")
+	if err != nil {
+		f.Text = "not tested: the program true is missing"
+		return f
+	}
+
+	cmd := exec.CommandContext(ctx, path)
+	cmd.Dir, cmd.Env = "/", []string{}
+
+	cmd.SysProcAttr = &syscall.SysProcAttr{
+		Cloneflags:  syscall.CLONE_NEWUSER,
+		UidMappings: []syscall.SysProcIDMap{{ContainerID: 0, HostID: os.Getuid(), Size: 1}},
+		GidMappings: []syscall.SysProcIDMap{{ContainerID: 0, HostID: os.Getgid(), Size: 1}},
+	}
+	if err := cmd.Run(); err != nil {
+		f.Text = "not allowed: " + err.Error()
+		return f
+	}
+
+	f.Status, f.Text = OK, "works"
+	if os.Geteuid() == 0 {
+		f.Text = "works as root"
+	}
+
+	return f
+}

@@ -1,0 +1,259 @@
+package snippet
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/modelcontextprotocol/registry/pkg/model"
+)
+
+var npmOptions = options{
+	valued: words("-p --package --registry --cache --loglevel --userconfig --prefix"),
+	flags:  words("--no-install --prefer-online --prefer-offline --offline --ignore-existing --verbose --bun -b -g --global --save-dev -D --legacy-peer-deps -f --force"),
+	plain:  words("-y --yes -q --quiet -s --silent --save -S --no-fund --no-audit"),
+}
+
+// npx reads the arguments of npx and programs like it.
+func (d *draft) npx(args []string) error {
+	given, rest, err := npmOptions.read("npx", args)
+	if err != nil {
+		return err
+	}
+
+	spec := ""
+
+	d.use(given, func(o option) bool {
+		switch {
+		case o.name == "--registry":
+			d.Registry, err = o.value, cmp.Or(err, checkURL(o.value))
+		case (o.name == "-p" || o.name == "--package") && spec != "":
+			err = core.Errorf(core.Invalid, "the command has two packages, %s and %s", shown(spec), shown(o.value)).WithHint("mcpm install npm:PACKAGE")
+		case o.name == "-p" || o.name == "--package":
+			spec = o.value
+		default:
+			return false
+		}
+
+		return true
+	})
+
+	if err != nil {
+		return err
+	}
+
+	if len(rest) > 0 && rest[0] == "--" {
+		rest = rest[1:]
+	}
+
+	switch {
+	case spec == "" && len(rest) == 0:
+		return noPackage("npx", "npm:PACKAGE")
+	case spec == "":
+		spec = rest[0]
+	case len(rest) > 0:
+		d.Command = rest[0]
+	}
+
+	if len(rest) > 0 {
+		d.Args = rest[1:]
+	}
+
+	return d.npmPackage(spec)
+}
+
+func noPackage(program, hint string) error {
+	return core.Errorf(core.Invalid, "the %s command names no package", program).WithHint("mcpm install %s", hint)
+}
+
+// npm reads npm exec, pnpm dlx and the like, and npm install.
+func (d *draft) npm(args []string) error {
+	for len(args) > 0 && slices.Contains([]string{"-s", "--silent", "-q", "--quiet", "-y", "--yes", "global"}, args[0]) {
+		args = args[1:]
+	}
+
+	switch {
+	case len(args) > 1 && slices.Contains([]string{"exec", "x", "dlx"}, args[0]):
+		return d.npx(args[1:])
+	case len(args) > 1 && slices.Contains([]string{"install", "i", "add"}, args[0]):
+		if err := d.npx(args[1:]); err != nil {
+			return err
+		}
+
+		return d.onlyPackage("npm:PACKAGE")
+	}
+
+	return localProject("npm:PACKAGE")
+}
+
+// onlyPackage rejects other words behind the package of an installation.
+func (d *draft) onlyPackage(hint string) error {
+	for _, a := range d.Args {
+		if !strings.HasPrefix(a, "-") {
+			return core.Errorf(core.Invalid, "the command installs several packages, %s and %s", shown(d.ID), shown(a)).WithHint("mcpm install %s", hint)
+		}
+	}
+
+	d.skip(d.Args...)
+	d.Args = nil
+
+	return nil
+}
+
+// deno reads deno run npm:PACKAGE.
+func (d *draft) deno(args []string) error {
+	i := slices.IndexFunc(args, func(a string) bool { return strings.HasPrefix(a, "npm:") })
+	if i < 1 || args[0] != "run" && args[0] != "x" || slices.ContainsFunc(args[1:i], func(a string) bool { return !strings.HasPrefix(a, "-") }) {
+		return local("deno", nil)
+	}
+
+	d.skip(args[1:i]...)
+	d.Args = args[i+1:]
+
+	return d.npmPackage(args[i][len("npm:"):])
+}
+
+var (
+	npmRE   = lazyregexp.New(`^((?:@[A-Za-z0-9~][\w.~-]*/)?[A-Za-z0-9~][\w.~-]*)(?:@([\w.+^~<>=|* -]+))?$`)
+	pypiRE  = lazyregexp.New(`^([A-Za-z0-9](?:[\w.-]*[A-Za-z0-9])?)\s*(\[[\w, .-]+\])?\s*(?:@\s*([\w.+!^~<>=*, -]+)|((?:===?|~=|!=|[<>]=?)[\w.+!<>=~*, -]+))?$`)
+	ownerRE = lazyregexp.New(`^[A-Za-z0-9][\w.-]*/[\w.-]+(?:#[\w./-]+)?$`)
+	imageRE = lazyregexp.New(`^[a-z0-9][a-z0-9._-]*(?::\d+)?(?:/[a-z0-9][a-z0-9._-]*)*(?::[\w][\w.-]*)?(?:@sha256:[a-f0-9]{64})?$`)
+)
+
+const maxName = 300 // characters of a package with its version
+
+// npmPackage reads PACKAGE[@RANGE], or a repository.
+func (d *draft) npmPackage(spec string) error {
+	if owner, ok := strings.CutPrefix(spec, "github:"); ok || ownerRE.MatchString(spec) {
+		if !ok {
+			owner = spec
+		}
+
+		return d.repository("git+" + model.RegistryURLGitHub + "/" + owner)
+	}
+
+	if gitLink(spec) {
+		return d.repository(spec)
+	}
+
+	parts := npmRE.FindStringSubmatch(spec)
+	if parts == nil || len(spec) > maxName {
+		return core.Errorf(core.Invalid, "%s is not an npm package", shown(spec)).WithHint("mcpm install npm:@scope/package@^1.2")
+	}
+
+	d.Type, d.ID, d.Version = model.RegistryTypeNPM, parts[1], strings.TrimSpace(parts[2])
+
+	return nil
+}
+
+var uvOptions = options{
+	valued: words("--from --spec --with -w -p --python --default-index --index-url -i --prerelease --python-preference --link-mode --cache-dir --refresh-package --color --directory --env-file"),
+	flags: words("-v --verbose --refresh --no-cache -n --native-tls --offline --upgrade -U --no-config " +
+		"--managed-python --no-managed-python --reinstall --force --user --break-system-packages --include-deps"),
+	plain: words("-q --quiet --isolated --no-progress"),
+}
+
+// uvx reads the arguments of uvx and pipx run.
+func (d *draft) uvx(args []string) error {
+	given, rest, err := uvOptions.read("uvx", args)
+	if err != nil {
+		return err
+	}
+
+	spec := ""
+
+	d.use(given, func(o option) bool {
+		switch o.name {
+		case "--from", "--spec":
+			spec = o.value
+		case "--with", "-w":
+			d.With = append(d.With, strings.Split(o.value, ",")...)
+		case "-p", "--python":
+			d.Python = o.value
+		case "--default-index", "--index-url", "-i":
+			d.Registry, err = o.value, cmp.Or(err, checkURL(o.value))
+		case "--directory":
+			d.dir = o.value
+		case "--env-file":
+			d.envFiles = append(d.envFiles, o.value)
+		default:
+			return false
+		}
+
+		return true
+	})
+
+	switch {
+	case err != nil:
+		return err
+	case len(rest) == 0:
+		return noPackage("uvx", "pypi:PACKAGE")
+	case spec == "":
+		spec = rest[0]
+	default:
+		d.Command = rest[0]
+	}
+
+	d.Args = rest[1:]
+
+	return d.pypiPackage(spec)
+}
+
+// uv reads uv tool run, uv tool install, and uv pip install. uv run starts a program of a project.
+func (d *draft) uv(args []string) error {
+	if len(args) > 1 && (args[0] == "tool" || args[0] == "pip") {
+		return d.pip(args[1:])
+	}
+
+	return localProject("pypi:PACKAGE")
+}
+
+// pip reads pipx run, pipx install, and pip install.
+func (d *draft) pip(args []string) error {
+	switch {
+	case len(args) > 1 && args[0] == "run":
+		return d.uvx(args[1:])
+	case len(args) > 1 && args[0] == "install":
+		if err := d.uvx(args[1:]); err != nil {
+			return err
+		}
+
+		return d.onlyPackage("pypi:PACKAGE")
+	}
+
+	return localProject("pypi:PACKAGE")
+}
+
+func localProject(hint string) error {
+	return core.Errorf(core.Invalid, "the command runs a local project, not a package").WithHint("mcpm install %s", hint)
+}
+
+// pypiPackage reads PACKAGE[EXTRAS][@RANGE or ==VERSION], or a repository.
+func (d *draft) pypiPackage(spec string) error {
+	if _, address, ok := strings.Cut(spec, "@"); ok && gitLink(strings.TrimSpace(address)) && !gitLink(spec) { // name @ git+https://...
+		spec = strings.TrimSpace(address)
+	}
+
+	if gitLink(spec) {
+		return d.repository(spec)
+	}
+
+	parts := pypiRE.FindStringSubmatch(spec)
+	if parts == nil || len(spec) > maxName {
+		return core.Errorf(core.Invalid, "%s is not a PyPI package", shown(spec)).WithHint("mcpm install pypi:package==1.2")
+	}
+
+	version := strings.TrimSpace(parts[3] + parts[4])
+	if exact := strings.TrimLeft(version, "="); !strings.ContainsAny(exact, "<>=~!*, ") {
+		version = exact
+	}
+
+	d.Type, d.ID, d.Extras, d.Version = model.RegistryTypePyPI, parts[1], parts[2], version
+	if d.Command = strings.TrimSuffix(d.Command, ".exe"); d.Command == d.ID {
+		d.Command = ""
+	}
+
+	return nil
+}

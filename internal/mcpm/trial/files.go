@@ -1,0 +1,116 @@
+package trial
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher/learn"
+	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+)
+
+// probes are files that programs only look for, to find out where they run. What a server says of itself must not depend on
+// whether it may read them.
+var probes = []string{"/.dockerenv", "/run/.containerenv", "/etc/machine-id", "/proc/", "/sys/"}
+
+// withoutProbes removes permissions that no server needs.
+func withoutProbes(p manifest.Permissions) manifest.Permissions {
+	p.Filesystem = slices.DeleteFunc(slices.Clone(p.Filesystem), func(f manifest.PathPermission) bool {
+		return f.Access == "read" && slices.ContainsFunc(probes, func(probe string) bool { return strings.HasPrefix(f.Path, probe) })
+	})
+
+	return p
+}
+
+// notProposed describes the hosts and files that a server tried to use, and that only the user can allow.
+func notProposed(l *learn.Learned) (out []string) {
+	for _, d := range l.Doubtful {
+		out = append(out, d.Rule+" ("+d.Reason+")")
+	}
+
+	for _, path := range l.Secrets {
+		if !strings.HasPrefix(path, "${workspace}/.env") { // libraries look for it in every project
+			out = append(out, path+" (it contains secrets)")
+		}
+	}
+
+	return out
+}
+
+// ownDirs returns permissions for the new directories with its name that a server created in the home directory. Without
+// them, its data would be lost when it ends.
+func ownDirs(name core.Name, home string, written []string) (out []manifest.PathPermission) {
+	for _, path := range written {
+		_, err := os.Lstat(path)
+		own := strings.Contains(strings.ReplaceAll(strings.ToLower(filepath.Base(path)), "_", "-"), core.Nickname(string(name)))
+
+		if f := (manifest.PathPermission{Path: Place{Home: home}.portable(path), Access: "write"}); err != nil && own && sandboxpolicy.DataDir(home, path) &&
+			!(learn.Place{Home: home}).Foreign(path) && !slices.Contains(out, f) {
+			out = append(out, f)
+		}
+	}
+
+	return out
+}
+
+// places are the words of parameters with a file or directory.
+var places = []string{"path", "paths", "file", "files", "filepath", "filepaths", "filename", "directory", "dir", "folder", "cwd", "workspace"}
+
+// projectFiles returns the permission that a server needs if its tools take files, which a start does not show: the project.
+// The user sees it before agreeing.
+func projectFiles(tools []core.Capability) manifest.Permissions {
+	if !slices.ContainsFunc(tools, takesFiles) {
+		return manifest.Permissions{}
+	}
+
+	return manifest.Permissions{Filesystem: []manifest.PathPermission{{Path: "${workspace}", Access: "write"}}}
+}
+
+func takesFiles(c core.Capability) bool {
+	var schema struct {
+		Properties map[string]struct {
+			Type        any    `json:"type"`
+			Description string `json:"description"`
+		} `json:"properties"`
+	}
+
+	if c.Type != core.Tool || json.Unmarshal(c.Schema, &schema) != nil {
+		return false
+	}
+
+	for name, p := range schema.Properties {
+		if p.Type != "string" && p.Type != "array" {
+			continue
+		}
+
+		if name == "uri" && strings.Contains(c.Description+p.Description, "file:") {
+			return true
+		}
+
+		words := split(name)
+		if len(words) > 0 && slices.Contains(places, words[len(words)-1]) && !strings.Contains(strings.ToLower(p.Description), "url path") {
+			return true
+		}
+	}
+
+	return false
+}
+
+// split returns the words of a name such as filePath, file_path, or FilePath in lower case.
+func split(name string) []string {
+	var b strings.Builder
+
+	for i, r := range name {
+		if r >= 'A' && r <= 'Z' && i > 0 {
+			b.WriteByte(' ')
+		}
+
+		b.WriteRune(r)
+	}
+
+	return strings.FieldsFunc(strings.ToLower(b.String()), func(r rune) bool { return r == ' ' || r == '_' || r == '-' })
+}

@@ -1,0 +1,35 @@
+package trial
+
+import (
+	"testing"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+)
+
+func TestProjectFiles(t *testing.T) {
+	for schema, want := range map[string]bool{
+		`{"properties": {"path": {"type": "string"}}}`:                                                     true,
+		`{"properties": {"filePaths": {"type": "array"}}}`:                                                 true,
+		`{"properties": {"repo_path": {"type": "string"}}}`:                                                true,
+		`{"properties": {"sourceDir": {"type": "string"}}}`:                                                true,
+		`{"properties": {"path": {"type": "number"}}}`:                                                     false,
+		`{"properties": {"path": {"type": "string", "description": "The URL path, such as /users/{id}"}}}`: false,
+		`{"properties": {"pathology": {"type": "string"}, "query": {"type": "string"}}}`:                   false,
+		`{"properties": {"uri": {"type": "string", "description": "http:, file: or data: URI"}}}`:          true,
+		`{"properties": []}`: false,
+		``:                   false,
+	} {
+		tools := []core.Capability{{Type: core.Prompt, Name: "p"}, {Type: core.Tool, Name: "t", Schema: []byte(schema)}}
+		if got := projectFiles(tools); (len(got.Filesystem) == 1) != want {
+			t.Errorf("%s: %+v", schema, got)
+		}
+	}
+}
+
+func TestWithoutProbes(t *testing.T) {
+	p := withoutProbes(manifest.Permissions{Filesystem: []manifest.PathPermission{{Path: "/.dockerenv", Access: "read"}, {Path: "/srv/data", Access: "read"}, {Path: "/.dockerenv", Access: "write"}}})
+	if len(p.Filesystem) != 2 || p.Filesystem[0].Path != "/srv/data" {
+		t.Errorf("%+v", p.Filesystem)
+	}
+}

@@ -1,0 +1,248 @@
+package trial
+
+import (
+	"cmp"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/mcpm/snippet"
+	"github.com/modelcontextprotocol/registry/pkg/model"
+)
+
+// OptionsOf returns what the user chose for a package, in the form for mcp.json. shared has the texts of the variables
+// and headers that others may see. FromOptions is its inverse.
+func OptionsOf(m *manifest.Manifest, shared map[string]string) *manifest.Options {
+	o := &manifest.Options{}
+	spec := m.Servers["default"]
+
+	text := func(in model.InputWithVariables) string {
+		for name, v := range in.Variables {
+			if in.Value = strings.ReplaceAll(in.Value, "{"+name+"}", reference(name)); v.IsSecret {
+				o.Secrets = append(o.Secrets, name)
+			}
+		}
+
+		return in.Value
+	}
+
+	keyed := func(list []model.KeyValueInput) map[string]string {
+		out := map[string]string{}
+
+		for _, kv := range list {
+			if out[kv.Name] = cmp.Or(text(kv.InputWithVariables), shared[kv.Name], reference(kv.Name)); kv.IsSecret {
+				o.Secrets = append(o.Secrets, kv.Name)
+			}
+		}
+
+		return out
+	}
+
+	if p := spec.Package; p != nil {
+		for _, a := range p.PackageArguments {
+			o.Args = append(o.Args, text(a.InputWithVariables))
+		}
+
+		for _, a := range p.RuntimeArguments {
+			o.Runner = append(o.Runner, strings.Trim(a.Name+"="+text(a.InputWithVariables), "="))
+		}
+
+		o.Env, o.Registry = keyed(p.EnvironmentVariables), p.RegistryBaseURL
+	}
+
+	if t := spec.Remote; t != nil {
+		_, query, _ := strings.Cut(t.URL, "?")
+		o.Query, o.Headers = text(model.InputWithVariables{Input: model.Input{Value: query}, Variables: t.Variables}), keyed(t.Headers)
+
+		if t.Type != model.TransportTypeStreamableHTTP {
+			o.Transport = t.Type
+		}
+	}
+
+	slices.Sort(o.Secrets)
+	o.Secrets, o.Permissions = slices.Compact(o.Secrets), ofSettings(m.Permissions)
+
+	return o
+}
+
+func reference(name string) string { return "${" + name + "}" }
+
+// ofSettings returns the permissions that depend on values. Others follow from the options, or from a start.
+func ofSettings(p *manifest.Permissions) (out *manifest.Permissions) {
+	if p == nil {
+		return nil
+	}
+
+	for _, f := range p.Filesystem {
+		if manifest.Personal(f.Path) {
+			out = widest(out, manifest.Permissions{Filesystem: []manifest.PathPermission{f}})
+		}
+	}
+
+	for _, rule := range cmp.Or(p.Network, &manifest.NetworkPermissions{}).Outbound {
+		if manifest.Personal(rule) {
+			out = widest(out, manifest.Permissions{Network: &manifest.NetworkPermissions{Outbound: []string{rule}}})
+		}
+	}
+
+	return out
+}
+
+// Described reports whether the manifest of a package is made from its options. Servers of hubs and repositories bring
+// their own.
+func Described(name core.Name) bool {
+	kind, _ := name.Package()
+	return kind != "" && kind != core.GitPackage
+}
+
+// FromOptions returns the request for a package with the options in a project's mcp.json.
+func FromOptions(name core.Name, o *manifest.Options, at Place) (*Request, error) {
+	r := &Request{Given: map[string]string{}, Options: o, at: at, written: true}
+
+	var err error
+	if r.Draft, err = manifest.Draft(name, ""); err != nil {
+		return nil, err
+	}
+
+	if p := o.Permissions; p != nil {
+		r.Draft.Permissions = widest(nil, *p)
+	}
+
+	kind, _ := name.Package()
+	s := snippet.Server{Type: kind, Args: o.Args}
+
+	if t := r.Draft.Servers["default"].Remote; t != nil {
+		t.Type, t.Headers = cmp.Or(o.Transport, t.Type), r.keyed(o.Headers, "")
+
+		if query := r.template(o.Query); o.Query != "" {
+			t.URL, t.Variables = t.URL+"?"+query.Value, query.Variables
+		}
+	} else if p := r.Draft.Servers["default"].Package; p != nil {
+		p.RegistryBaseURL, p.EnvironmentVariables = o.Registry, r.keyed(o.Env, accessOf(s))
+		r.arguments(p, s)
+		err = r.runner(p, o.Runner)
+	}
+
+	return r, err
+}
+
+// runner adds the options of npx, uvx, or docker.
+func (r *Request) runner(p *model.Package, words []string) error {
+	for _, word := range words {
+		name, text, _ := strings.Cut(word, "=")
+		a := model.Argument{Type: model.ArgumentTypeNamed, Name: name, InputWithVariables: r.template(text)}
+
+		switch {
+		case name == "-v":
+			m := snippet.Volume(text)
+			a.InputWithVariables = r.mount(m)
+		case strings.HasPrefix(word, "-"):
+		case p.RegistryType == model.RegistryTypeOCI: // it would be taken for the image
+			return core.Errorf(core.Invalid, "the runner option %.80q does not start with a dash", word).WithHint("write an option and its value as --NAME=VALUE")
+		default:
+			a = model.Argument{Type: model.ArgumentTypePositional, InputWithVariables: fixed(word)}
+		}
+
+		p.RuntimeArguments = append(p.RuntimeArguments, a)
+	}
+
+	return nil
+}
+
+// template converts a text of the options. Each ${NAME} in it becomes a setting.
+func (r *Request) template(text string) model.InputWithVariables {
+	variables := map[string]model.Input{}
+
+	text = manifest.Expand(text, func(name string) string {
+		variables[name] = model.Input{IsRequired: !manifest.KnownVariable(name), IsSecret: slices.Contains(r.Options.Secrets, name)}
+		return "{" + name + "}"
+	})
+	if len(variables) == 0 {
+		return fixed(text)
+	}
+
+	return model.InputWithVariables{Input: model.Input{Value: text}, Variables: variables}
+}
+
+// keyed converts variables or headers of the options.
+func (r *Request) keyed(all map[string]string, access string) (out []model.KeyValueInput) {
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		text, kv := all[name], model.KeyValueInput{Name: name}
+
+		switch _, whole := snippet.Variable(text); {
+		case !manifest.Personal(text):
+			r.Given[name] = r.at.places().Fill(text)
+			r.allowValue(text, access)
+			r.allowSetting(name, &kv.Input, text, "")
+		case whole || text == reference(name):
+			kv.IsRequired, kv.IsSecret = true, slices.Contains(r.Options.Secrets, name)
+		default:
+			kv.InputWithVariables = r.template(text)
+		}
+
+		out = append(out, kv)
+	}
+
+	return out
+}
+
+// Share returns a value as mcp.json has it. It returns false if the value may be a secret.
+func (at Place) Share(name, value string) (string, bool) {
+	if isSecret(name, value) || strings.Contains(value, "${") {
+		return "", false
+	}
+
+	if slices.ContainsFunc(split(strings.ToLower(name)), func(word string) bool { return slices.Contains(privateWords, word) }) {
+		return "", false
+	}
+
+	lines := strings.Split(value, "\n")
+	for i, line := range lines {
+		if scheme := strings.TrimSuffix(localURL.FindString(line), "/"); filepath.IsAbs(line[len(scheme):]) {
+			lines[i] = scheme + at.portable(line[len(scheme):])
+		}
+	}
+
+	if value = strings.Join(lines, "\n"); slices.ContainsFunc(strings.FieldsFunc(value, separates), opaque) {
+		return "", false
+	}
+
+	return value, true
+}
+
+// privateWords are in names whose values are kept out of a shared file, although they are not always secrets.
+var privateWords = strings.Fields("pass pwd pw auth cookie cookies session key keys pin jwt bearer dsn webhook signature headers private license cert salt")
+
+func separates(r rune) bool { return strings.ContainsRune("/\\ \n:?&=,.", r) }
+
+// opaque reports whether a word looks like a generated key.
+func opaque(word string) bool {
+	return len(word) >= 20 && strings.ContainsFunc(word, unicode.IsDigit) && strings.ContainsFunc(word, unicode.IsLetter)
+}
+
+// Locked returns the options of a locked server, or nil. Earlier releases only recorded them in the manifest of a package.
+func Locked(e *store.Locked) *manifest.Options {
+	if e == nil {
+		return nil
+	}
+
+	if e.Options != nil || !Described(e.Of("")) {
+		return e.Options
+	}
+
+	m, _, err := manifest.Parse(e.Described)
+	if err != nil { // a damaged one is described again
+		return nil
+	}
+
+	if o := OptionsOf(m, nil); !o.Empty() {
+		return o
+	}
+
+	return nil
+}

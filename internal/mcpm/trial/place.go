@@ -1,0 +1,124 @@
+package trial
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/mcpm/snippet"
+)
+
+// Place has the directories to which the paths in a command refer.
+type Place struct {
+	Dir       string // working directory
+	Workspace string // the project; "" for all projects
+	Home      string
+}
+
+var (
+	pathRE   = lazyregexp.New(`^(?:[/~]|\.\.?(?:$|[/\\])|[A-Za-z]:[/\\]|path/)`)
+	hereRE   = lazyregexp.New(`^(?:\$\{(?:workspace|workspaceFolder|workspaceRoot|PWD)\}|\$\(pwd\)|\$PWD\b)`)
+	homeRE   = lazyregexp.New(`^(?:\$\{(?:userHome|HOME|env:HOME)\}|\$HOME|~)(/|$)`)
+	localURL = lazyregexp.New(`^(?:sqlite3?|duckdb|file):/{2,4}`)
+)
+
+// Absolute is the path that a shell or an editor would make of a word.
+func (at Place) Absolute(word string) string { return at.absolute(word) }
+
+func (at Place) places() store.Places {
+	return store.Places{Workspace: cmp.Or(at.Workspace, at.Dir), Home: at.Home}
+}
+
+// absolute returns the path that a shell or an editor would make of a word.
+func (at Place) absolute(word string) string {
+	if front := homeRE.FindString(word); front != "" {
+		return filepath.Join(at.Home, word[len(front):])
+	}
+
+	if front := hereRE.FindString(word); strings.HasPrefix(front, "${workspace") {
+		return filepath.Join(at.places().Workspace, word[len(front):])
+	}
+
+	if word = hereRE.ReplaceAllString(word, "."); filepath.IsAbs(word) {
+		return filepath.Clean(word)
+	}
+
+	return filepath.Join(at.Dir, word)
+}
+
+// PathIn returns the absolute path in a word, and the start of a URL before it. The path or its directory must
+// exist, unless it is in the project, the home directory, or the temporary directory.
+func (at Place) PathIn(word string) (scheme, path string, ok bool) {
+	if scheme = strings.TrimSuffix(localURL.FindString(word), "/"); scheme != "" {
+		if word = word[len(scheme):]; strings.HasPrefix(word, "/$") { // file://${workspace}
+			scheme, word = scheme+"/", word[1:]
+		}
+	}
+
+	marked := pathRE.MatchString(word) || hereRE.MatchString(word) || homeRE.MatchString(word) || needsDirectory(word)
+	if !marked && !strings.ContainsAny(word, `./\`) {
+		return "", "", false // such as "stdio", even if there is a directory with that name
+	}
+
+	path = at.absolute(word)
+	if _, err := os.Stat(path); err == nil {
+		return scheme, path, true
+	}
+
+	parent := filepath.Dir(path)
+
+	_, err := os.Stat(parent)
+	if err == nil {
+		return scheme, path, marked && parent != filepath.Dir(parent) && !snippet.Placeholder(filepath.Base(path))
+	}
+
+	for _, dir := range []string{at.Workspace, at.Home, os.TempDir()} {
+		if rel, err := filepath.Rel(dir, path); dir != "" && err == nil && filepath.IsLocal(rel) {
+			return scheme, path, marked && !snippet.Placeholder("/"+filepath.ToSlash(rel))
+		}
+	}
+
+	return scheme, path, false
+}
+
+// needsDirectory reports whether a file is a database, which needs journals next to it, or is usually created by the server.
+func needsDirectory(path string) bool {
+	return slices.Contains([]string{".db", ".sqlite", ".sqlite3", ".duckdb", ".jsonl", ".log"}, strings.ToLower(filepath.Ext(path)))
+}
+
+// needed returns what a server must be able to change to use a path. It is "" for the system, and for a new file
+// directly in the home directory, which the user has not named: the server's own home directory keeps that. A new path
+// without an extension is taken for a directory, which is created at the start.
+func (at Place) needed(path string) string {
+	parent := filepath.Dir(path)
+	_, err := os.Stat(path)
+
+	switch {
+	case parent == path || sandboxpolicy.System(path) || strings.HasPrefix(path, "/dev/"):
+		return ""
+	case err != nil && !sandboxpolicy.LikeFile(path) && (parent == at.Home || !strings.HasPrefix(at.portable(path), "${workspace}")):
+		return path
+	case err != nil && parent == at.Home:
+		return ""
+	case err != nil || needsDirectory(path) && parent != at.Home:
+		return parent
+	}
+
+	return path
+}
+
+// portable returns a path in the syntax of mcp.json.
+func (at Place) portable(path string) string {
+	for _, v := range []struct{ name, dir string }{{"${workspace}", at.Workspace}, {"${HOME}", at.Home}} {
+		if rel, err := filepath.Rel(v.dir, path); v.dir != "" && err == nil && filepath.IsLocal(rel) {
+			return strings.TrimSuffix(v.name+"/"+filepath.ToSlash(rel), "/.")
+		}
+	}
+
+	return path
+}

@@ -1,0 +1,47 @@
+package trial
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/bundle"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+)
+
+// ProposeForSource adds the permissions that the files of a server's project seem to need to its manifest.
+func ProposeForSource(m *manifest.Manifest, dir string, files []bundle.File) {
+	u := uses{server: m.Name}
+
+	code := slices.DeleteFunc(slices.Clone(files), func(f bundle.File) bool {
+		return !slices.Contains([]string{".js", ".mjs", ".cjs", ".py", ".go"}, filepath.Ext(f.Path)) || isTest(filepath.Base(f.Path)) ||
+			strings.HasSuffix(f.Path, "_test.go") || strings.Contains(f.Path, "node_modules/") || strings.HasPrefix(f.Path, "vendor/")
+	})
+
+	for _, f := range code[:min(len(code), maxRead)] { // the author checks the proposal
+		if text, err := store.ReadFile(filepath.Join(dir, f.Path), maxSource); err == nil { // what cannot be read has no hosts
+			u.read(string(text))
+		}
+	}
+
+	if len(u.hosts) > maxHosts { // a script with all its dependencies has their addresses, too
+		u.hosts = nil
+	}
+
+	slices.Sort(u.hosts)
+	u.addTo(m)
+
+	m.Permissions = widest(m.Permissions, projectFiles(manifest.CapabilitiesOf(m)))
+}
+
+// ProposeForPackage is like ProposeForSource for a server that starts the package in e.
+func (t *Trial) ProposeForPackage(m *manifest.Manifest, e *store.Locked) error {
+	p := m.Servers["default"].Package
+
+	err := t.readCode(core.Name(p.RegistryType+":"+p.Identifier), m, e)
+	m.Permissions = widest(m.Permissions, projectFiles(manifest.CapabilitiesOf(m)))
+
+	return err
+}

@@ -1,0 +1,423 @@
+// Package trial describes packages that no hub describes. It starts a package once in the sandbox without permissions,
+// lists its tools, and records what it tries to access. The result is a manifest like those on a hub, with these tools
+// and the permissions that it needs, which the user can accept or refuse.
+package trial
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
+	"github.com/mcphub/mcphub/internal/engine/launcher/learn"
+	"github.com/mcphub/mcphub/internal/engine/launcher/sandboxpolicy"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/engine/values"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/modelcontextprotocol/registry/pkg/model"
+)
+
+// Trial describes packages. It implements versions.Unlisted.
+type Trial struct {
+	BeforeStart func(context.Context) // gets the recalls before a package is started; may be nil
+
+	Launcher *launcher.Launcher
+	Project  store.Project
+	Version  string // of mcpm
+	Report   progress.Reporter
+
+	// Known returns the manifest of an earlier version, with its arguments, settings, and permissions. It may be nil.
+	Known func(name core.Name) *manifest.Manifest
+
+	Request *Request // what the user asks for now, or nil
+	NoStart bool     // only read the code
+}
+
+// Offer returns the versions of a package.
+func (t *Trial) Offer(ctx context.Context, name core.Name) (*resolve.Offer, error) {
+	return t.Launcher.Packages.Offer(ctx, name)
+}
+
+// Describe downloads and starts a version of a package, and returns its manifest and its locked packages.
+func (t *Trial) Describe(ctx context.Context, name core.Name, version string) (*manifest.Manifest, *store.Locked, error) {
+	kind, identifier := name.Package()
+	if kind == core.GitPackage {
+		return t.fromRepository(ctx, name, version)
+	}
+
+	m, err := t.draft(name, version)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	if kind == core.RemotePackage {
+		return m, nil, nil // it may need a sign-in first
+	}
+
+	if p := m.Servers["default"].Package; kind == core.MCPBPackage && p != nil {
+		if p.FileSHA256, err = t.Launcher.Packages.ArchiveDigest(ctx, identifier); err != nil {
+			return nil, nil, err
+		}
+	}
+
+	e := &store.Locked{Version: version}
+
+	for _, prepare := range []func() error{
+		func() error { return t.Launcher.Packages.Lock(ctx, m, e, nil) },
+		func() error { return t.Launcher.Packages.Fetch(ctx, e) },
+	} {
+		if err := prepare(); err != nil {
+			return nil, nil, err
+		}
+	}
+
+	if err := t.readCode(name, m, e); err != nil {
+		return nil, nil, err
+	}
+
+	if on, err := t.Launcher.SandboxedByDefault(); err != nil || !on || t.NoStart {
+		return m, e, err // it must not start without a sandbox before the user agrees
+	}
+
+	return m, e, t.start(ctx, name, m, e)
+}
+
+// readCode adds permissions for what the code of a package uses.
+func (t *Trial) readCode(name core.Name, m *manifest.Manifest, e *store.Locked) error {
+	for i := range e.Artifacts {
+		art := &e.Artifacts[i]
+		if !art.Here(store.Platform) {
+			continue
+		}
+
+		tree, err := t.Launcher.Packages.OpenArtifact(art, false)
+		if err != nil {
+			return err
+		}
+
+		usesIn(tree.Dir, name).addTo(m)
+	}
+
+	return nil
+}
+
+// draft returns the manifest of a version without what only a start shows.
+func (t *Trial) draft(name core.Name, version string) (*manifest.Manifest, error) {
+	if r := t.Request; r != nil {
+		return next(r.Draft, version), nil
+	}
+
+	if t.Known != nil {
+		if m := t.Known(name); m != nil {
+			return next(m, version), nil
+		}
+	}
+
+	return manifest.Draft(name, version)
+}
+
+// next returns the manifest of another version of a package.
+func next(old *manifest.Manifest, version string) *manifest.Manifest {
+	m := *old
+	m.Version, m.Servers = version, maps.Clone(old.Servers)
+
+	for key, spec := range m.Servers {
+		if p := spec.Package; p != nil && (p.RegistryType == model.RegistryTypeNPM || p.RegistryType == model.RegistryTypePyPI) {
+			changed := *p
+			changed.Version = version
+			spec.Package = &changed
+		}
+
+		spec.Capabilities = nil
+		m.Servers[key] = spec
+	}
+
+	return &m
+}
+
+// start starts a server, and adds what it shows to the manifest.
+func (t *Trial) start(ctx context.Context, name core.Name, m *manifest.Manifest, e *store.Locked) error {
+	if t.BeforeStart != nil {
+		t.BeforeStart(ctx)
+	}
+
+	if recalls := t.Launcher.Recalls(&launcher.Installed{Name: name, Locked: e}); len(recalls) > 0 {
+		return nil // the installation refuses it, and explains why
+	}
+
+	defer t.Report.Progress("starting "+name.String()+" in the sandbox", 0).Done()
+
+	ctx, cancel := context.WithTimeout(ctx, launcher.StartTime)
+	defer cancel()
+
+	ready, err := t.Launcher.Packages.Ready(m, e)
+	if err != nil {
+		return err
+	}
+
+	tried := *ready
+	tried.Permissions = t.existing(t.before(m)) // until the user agrees
+
+	first, err := t.once(ctx, name, &tried, e)
+	if err == nil && first.report == nil && first.needs.Subprocess && len(first.missing) == 0 { // such as git
+		tried.Permissions = widest(t.existing(t.before(m)), manifest.Permissions{Subprocess: true})
+		first, err = t.once(ctx, name, &tried, e)
+	}
+
+	if err != nil || len(first.missing) > 0 { // the user is asked for these values
+		return err
+	}
+
+	m.Permissions = widest(m.Permissions, first.needs)
+
+	if len(first.refused) > 0 {
+		t.Report.Warnf("%s also tried to use %s. mcpm does not propose this; if the server needs it, use mcpm allow", name, progress.Clean(core.Some(first.refused, maxHosts)))
+	}
+
+	if first.report == nil {
+		if asked := settingsIn(first.failure, t.getenv(m)); t.asked() && first.needs.Network == nil {
+			ask(m, first.key, asked)
+		}
+
+		return nil // it may need its permissions. The start after the user agrees decides
+	}
+
+	m.Permissions = widest(m.Permissions, projectFiles(first.report.Capabilities))
+
+	spec := m.Servers[first.key]
+	spec.Capabilities = manifest.Declare(first.report.Capabilities)
+	m.Servers[first.key] = spec
+
+	return nil
+}
+
+// asked reports whether the description of a package comes from the user, and not from the files of a project, which may
+// be untrusted.
+func (t *Trial) asked() bool { return t.Request != nil && !t.Request.written }
+
+// before returns the permissions of a server before the user agrees: to read files that the user named.
+func (t *Trial) before(m *manifest.Manifest) *manifest.Permissions {
+	if !t.asked() {
+		return nil
+	}
+
+	return readOnly(m.Permissions)
+}
+
+// existing removes the permissions for new directories, which are only created after the user agrees.
+func (t *Trial) existing(p *manifest.Permissions) *manifest.Permissions {
+	if p != nil {
+		p.Filesystem = slices.DeleteFunc(p.Filesystem, func(f manifest.PathPermission) bool {
+			_, err := os.Stat(t.Request.at.absolute(f.Path))
+			return err != nil && !manifest.Personal(f.Path)
+		})
+	}
+
+	return p
+}
+
+// getenv returns the variables for a server. The files of a project cannot ask for any.
+func (t *Trial) getenv(m *manifest.Manifest) func(string) string {
+	settings := map[string]bool{}
+
+	for _, spec := range m.Servers {
+		for _, in := range values.InputsOf(m, spec) {
+			settings[in.Name] = true
+		}
+	}
+
+	return func(key string) string {
+		if r := t.Request; r != nil && r.Given[key] != "" {
+			return r.Given[key]
+		}
+
+		if settings[key] && !t.asked() {
+			return ""
+		}
+
+		return t.Launcher.Getenv(key)
+	}
+}
+
+// outcome is what one start shows.
+type outcome struct {
+	key     string // of the entry that started
+	missing []manifest.Missing
+	report  *transport.Report // nil if it did not answer
+	failure error             // why it did not answer
+	needs   manifest.Permissions
+	refused []string // what it tried to use, and is never proposed
+}
+
+// once starts a server with the permissions in its manifest.
+func (t *Trial) once(ctx context.Context, name core.Name, m *manifest.Manifest, e *store.Locked) (*outcome, error) {
+	ln := *t.Launcher
+	ln.Getenv = t.getenv(m)
+
+	options := launcher.Options{Locked: e, Confined: true, Fleeting: true}
+	if r := t.Request; r != nil {
+		options.Values, options.InArgs = r.Given, r.InArgs
+	}
+
+	l, err := ln.Launch(ctx, t.Project, name, m, options)
+	if core.KindOf(err) == core.Forbidden { // such as a container that mounts a directory to write
+		return &outcome{failure: err}, nil
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	o := &outcome{key: l.Key, missing: l.Missing}
+	if len(l.Missing) > 0 {
+		return o, nil
+	}
+
+	sandboxpolicy.SetPath(l.Server, ln.Getenv("PATH")) // also record programs that it would start
+
+	var seen learn.Recorder
+
+	seen.Into(l.Server.Sandbox, l.Server.Reads, l.Server.Sandbox.Container == nil)
+
+	o.report, o.failure = transport.Inspect(ctx, l.Server, nil, "mcpm", t.Version)
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return nil, ctx.Err()
+	}
+
+	place, err := ln.LearnPlace(t.Project, l.Server)
+	if err != nil {
+		return nil, err
+	}
+
+	place.Server = string(name)
+	learned := seen.Learned(place, nil)
+
+	o.needs, o.refused = withoutProbes(learned.Permissions), notProposed(learned)
+	o.needs.Filesystem = append(o.needs.Filesystem, ownDirs(name, place.Home, seen.Written())...)
+
+	return o, nil
+}
+
+// variable matches names of environment variables in messages. Single words could be anything.
+var variable = lazyregexp.New(`\b[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+\b`)
+
+// complaint matches lines about a missing value, unlike those of a stack trace.
+var complaint = lazyregexp.New(`(?i)requir|missing|\bset\b|provide|variable|\benv|KeyError|not (found|defined|configured)`)
+
+// settingsIn returns the environment variables that a server misses, according to its output.
+func settingsIn(err error, getenv func(string) string) []string {
+	var known *core.Error
+	if !errors.As(err, &known) {
+		return nil
+	}
+
+	var out []string
+
+	for _, issue := range known.Issues {
+		if !complaint.MatchString(issue.Message) {
+			continue
+		}
+
+		for _, name := range variable.FindAllString(issue.Message, -1) {
+			if getenv(name) == "" && !slices.Contains(out, name) && !isCode(name) && len(out) < maxAsked {
+				out = append(out, name)
+			}
+		}
+	}
+
+	return out
+}
+
+const maxAsked = 5 // settings that are found in a message
+
+// isCode reports whether a word in a message is an error code, which looks like a variable.
+func isCode(name string) bool {
+	return slices.ContainsFunc([]string{"ERR_", "ERROR_", "UNSUPPORTED_", "INVALID_", "UNKNOWN_", "MODULE_NOT_"}, func(front string) bool { return strings.HasPrefix(name, front) }) ||
+		strings.HasSuffix(name, "_ERROR") || strings.HasSuffix(name, "_NOT_FOUND") || name == "NODE_OPTIONS"
+}
+
+// ask adds settings to an entry.
+func ask(m *manifest.Manifest, key string, names []string) {
+	spec := m.Servers[key]
+	if spec.Package == nil {
+		return
+	}
+
+	p := *spec.Package
+
+	for i, name := range names {
+		kv := model.KeyValueInput{Name: name}
+		kv.IsRequired, kv.IsSecret = i == 0, manifest.LooksSecret(name) // the others are often alternatives
+		p.EnvironmentVariables = append(slices.Clone(p.EnvironmentVariables), kv)
+	}
+
+	spec.Package = &p
+	m.Servers[key] = spec
+}
+
+// covers reports whether one permission includes another.
+func covers(o, f manifest.PathPermission) bool {
+	return (o.Access == f.Access || o.Access == "write") && (o.Path == f.Path || strings.HasPrefix(f.Path, strings.TrimRight(o.Path, "/")+"/"))
+}
+
+// readOnly returns permissions that change nothing: files can only be read, and there is no network.
+func readOnly(p *manifest.Permissions) *manifest.Permissions {
+	if p == nil {
+		return nil
+	}
+
+	out := *p
+	out.Network, out.Filesystem = nil, slices.Clone(p.Filesystem)
+
+	for i := range out.Filesystem {
+		out.Filesystem[i].Access = "read"
+	}
+
+	return &out
+}
+
+// widest returns the permissions of both.
+func widest(old *manifest.Permissions, seen manifest.Permissions) *manifest.Permissions {
+	out := seen
+
+	if old == nil {
+		old = &manifest.Permissions{}
+	}
+
+	hosts := []string{}
+
+	for _, p := range []*manifest.Permissions{old, &seen} {
+		if p.Network != nil {
+			hosts = append(hosts, p.Network.Outbound...)
+		}
+	}
+
+	if slices.Sort(hosts); len(hosts) > 0 {
+		out.Network = &manifest.NetworkPermissions{Outbound: slices.Compact(hosts)}
+	}
+
+	out.Filesystem = slices.Clone(old.Filesystem)
+
+	for _, f := range seen.Filesystem {
+		if !slices.ContainsFunc(old.Filesystem, func(o manifest.PathPermission) bool { return covers(o, f) }) {
+			out.Filesystem = append(out.Filesystem, f)
+		}
+	}
+
+	out.Subprocess = out.Subprocess || old.Subprocess
+	out.Environment, out.Secrets, out.Resources = old.Environment, old.Secrets, old.Resources
+
+	if out.Network == nil && len(out.Filesystem) == 0 && !out.Subprocess && len(out.Environment)+len(out.Secrets) == 0 && out.Resources == nil {
+		return nil
+	}
+
+	return &out
+}

@@ -1,0 +1,188 @@
+// Package verify checks what hubs send against their trust roots, their transparency logs, and policies. It remembers
+// the root and the newest checkpoint of each hub on this machine, which is how it notices a hub that changes its history.
+package verify
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+)
+
+// maxKept is the maximum size of the files about a hub.
+const maxKept = 1 << 20
+
+// Keeper keeps what this machine knows about hubs. It is safe for concurrent use.
+type Keeper struct {
+	store.Machine
+	Now    func() time.Time
+	Report progress.Reporter
+
+	mu   sync.Mutex
+	hubs map[string]*known
+}
+
+// known is what this machine knows about one hub.
+type known struct {
+	url, dir string
+
+	mu    sync.Mutex
+	root  *proof.Root          // nil before the first contact
+	heads [2]*proof.Checkpoint // see headFiles
+}
+
+const rootFile = "root.json"
+
+// at returns the hub at an address without reading its files.
+func (k *Keeper) at(url string) (*known, error) {
+	home, err := k.Home()
+	if err != nil {
+		return nil, err
+	}
+
+	url = strings.TrimRight(url, "/")
+	name := strings.TrimPrefix(digest.SHA256([]byte(url)), "sha256:")[:16]
+
+	return &known{url: url, dir: filepath.Join(home.Dir, "trust", name)}, nil
+}
+
+// hub reads the files of a hub once.
+func (k *Keeper) hub(url string) (*known, error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+
+	h, err := k.at(url)
+	if err != nil {
+		return nil, err
+	}
+
+	if read := k.hubs[h.url]; read != nil {
+		return read, nil
+	}
+
+	text, err := store.ReadFile(filepath.Join(h.dir, rootFile), maxKept)
+	if err != nil {
+		return nil, err
+	}
+
+	if text != nil {
+		if h.root, err = proof.ParseRoot(text); err != nil {
+			return nil, h.damaged(rootFile, err)
+		}
+
+		if err := h.readHeads(); err != nil {
+			return nil, err
+		}
+	}
+
+	if k.hubs == nil {
+		k.hubs = map[string]*known{}
+	}
+
+	k.hubs[h.url] = h
+
+	return h, nil
+}
+
+func (h *known) resetCommand() string { return "mcpm trust reset --registry " + h.url }
+
+// blame adds the hub to an error about its evidence.
+func (h *known) blame(err error) error {
+	e, ok := errors.AsType[*core.Error](err)
+	if !ok || e.Kind != core.Integrity {
+		return err
+	}
+
+	out := proof.Broken("%s: %s", h.url, e.Message).WithIssues(e.Issues).WithCause(e.Err)
+	if e.Hint != "" {
+		return out.WithHint("%s", e.Hint)
+	}
+
+	return out.WithHint("ask the operator of the hub. If they confirm that it was set up again or restored from a backup: %s", h.resetCommand())
+}
+
+// adopt stores a root unless a newer one is known. The caller holds h.mu.
+func (h *known) adopt(root *proof.Root) error {
+	if h.root != nil && root.Origin != h.root.Origin {
+		return proof.OtherHub(h.root.Origin, root.Origin)
+	}
+
+	if h.root != nil && root.Version <= h.root.Version {
+		return nil
+	}
+
+	if err := store.WriteFile(filepath.Join(h.dir, rootFile), root.Bytes(), 0o600); err != nil {
+		return err
+	}
+
+	h.root = root
+
+	return nil
+}
+
+// Root returns the trust root of a hub. With a client, it first asks for newer versions, and trusts the first root that
+// it sees. It fails with NotFound if no root is known, and with Integrity if the hub is not the known one.
+func (k *Keeper) Root(ctx context.Context, url string, c *wire.Client) (*proof.Root, error) {
+	h, err := k.hub(url)
+	if err != nil {
+		return nil, err
+	}
+
+	h.mu.Lock()
+	defer h.mu.Unlock()
+
+	if c != nil {
+		if err := h.update(ctx, c); err != nil {
+			return nil, h.blame(err)
+		}
+	}
+
+	if h.root == nil {
+		return nil, core.Errorf(core.NotFound, "no trust root is known for %s", h.url)
+	}
+
+	return h.root, nil
+}
+
+func (h *known) update(ctx context.Context, c *wire.Client) error {
+	answer, err := c.TrustRoots(ctx)
+
+	switch {
+	case core.KindOf(err) == core.NotFound && h.root != nil:
+		return proof.Broken("the hub had a trust root, and now has none")
+	case core.KindOf(err) == core.NotFound:
+		return nil
+	case err != nil:
+		return err
+	}
+
+	var newer []json.RawMessage
+
+	switch {
+	case h.root == nil:
+		newer = answer.Roots
+	case answer.Origin != h.root.Origin:
+		return proof.OtherHub(h.root.Origin, answer.Origin)
+	case len(answer.Roots) < h.root.Version:
+		return proof.Broken("the trust root went back from version %d to %d", h.root.Version, len(answer.Roots))
+	default:
+		newer = answer.Roots[h.root.Version:]
+	}
+
+	root, err := proof.Follow(h.root, newer)
+	if err != nil {
+		return err
+	}
+
+	return h.adopt(root)
+}

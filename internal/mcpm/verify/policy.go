@@ -1,0 +1,138 @@
+package verify
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+)
+
+// HubPolicies parses the policies that a hub sent. It fails if this mcpm does not know one of their rules.
+func HubPolicies(sent []wire.HubPolicy) ([]*proof.Policy, error) {
+	var all []*proof.Policy
+
+	for _, p := range sent {
+		list, err := proof.ParsePolicies(p.Rules, progress.Clean(p.Source))
+		if err != nil {
+			return nil, store.Refused("%v", err).WithHint("it may need a newer mcpm: mcpm upgrade")
+		}
+
+		all = append(all, list...)
+	}
+
+	return all, nil
+}
+
+func (k *Keeper) needsWitnesses(name core.Name) (bool, error) {
+	s, err := k.Settings()
+	if err != nil {
+		return false, err
+	}
+
+	return slices.ContainsFunc(s.Policies, func(p *proof.Policy) bool { return len(p.Witnesses) > 0 && p.Applies(name.String()) }), nil
+}
+
+// violations returns the rules that a version does not pass, including those with an exception.
+func (k *Keeper) violations(name core.Name, version string, r *Result) ([]proof.Violation, error) {
+	s, err := k.Settings()
+	if err != nil {
+		return nil, err
+	}
+
+	var all []proof.Violation
+	for _, p := range slices.Concat(s.Policies, r.Policies) {
+		all = append(all, p.Check(proof.Facts{Name: name.String(), Version: version, Published: r.Published, Logged: r.Logged, Live: r.Live, Now: k.Now()})...)
+	}
+
+	if kind, _ := name.Package(); kind == core.NPMPackage || kind == core.PyPIPackage { // see Settings.NewestRelease
+		all = slices.DeleteFunc(all, func(v proof.Violation) bool { return v.Rule == proof.RuleAge })
+	}
+
+	if !r.Published.IsZero() && s.Excepted(name.String(), r.Published) {
+		all = append(all, proof.Violation{Source: s.From("minimumReleaseAge"), Rule: proof.RuleAge, Why: "it was published on " + proof.ShowTime(r.Published),
+			Exception: &proof.Exception{Reason: "it is in minimumReleaseAgeExclude"}})
+	}
+
+	return all, nil
+}
+
+func unexcused(v proof.Violation) bool { return v.Exception == nil }
+
+// Passes reports whether Admit would accept a version.
+func (k *Keeper) Passes(name core.Name, version string, r *Result) bool {
+	all, err := k.violations(name, version, r)
+	return err == nil && !slices.ContainsFunc(all, unexcused)
+}
+
+// Admit applies the policies of this machine and of the hub to a version. It fails with store.RefusedKind and the rule. It
+// logs each exception that the version needs, and fails if it cannot.
+func (k *Keeper) Admit(name core.Name, version string, r *Result) error {
+	all, err := k.violations(name, version, r)
+	if err != nil {
+		return err
+	}
+
+	if first := slices.IndexFunc(all, unexcused); first >= 0 {
+		e := store.Refused("%s %s is refused: %s", name, version, all[first])
+
+		for _, v := range all[first+1:] {
+			if unexcused(v) {
+				e.Issues = append(e.Issues, core.Issue{Message: "also: " + v.String(), Code: v.Rule})
+			}
+		}
+
+		return e.WithHint("choose another version, or add an exception for the rule %s to the policy of %s", all[first].Rule, all[first].Source)
+	}
+
+	for _, v := range all {
+		if err := k.logException(name, version, v); err != nil {
+			return err
+		}
+
+		k.Report.Warnf("%s %s passes the rule %s by an exception: %s", name, version, v.Rule, progress.Clean(v.Exception.Reason))
+	}
+
+	return nil
+}
+
+// ExceptionLog returns the file that has a line of JSON for each use of an exception.
+func ExceptionLog(h store.Home) string { return filepath.Join(h.Dir, "trust", "exceptions.jsonl") }
+
+func (k *Keeper) logException(name core.Name, version string, v proof.Violation) error {
+	h, err := k.Home()
+	if err != nil {
+		return err
+	}
+
+	line := core.JSON(map[string]string{"time": k.Now().UTC().Format(time.RFC3339), "server": name.String(), "version": version,
+		"rule": v.Rule, "policy": v.Source, "finding": v.Why, "reason": v.Exception.Reason, "project": k.Dir})
+
+	if err := appendLine(ExceptionLog(h), line); err != nil {
+		return store.Refused("%s %s needs an exception from the rule %s, which cannot be logged: %v", name, version, v.Rule, err).
+			WithHint("make %s writable", ExceptionLog(h))
+	}
+
+	return nil
+}
+
+func appendLine(file string, line []byte) error {
+	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+		return err
+	}
+
+	f, err := os.OpenFile(file, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+
+	_, err = f.Write(append(line, '\n'))
+
+	return errors.Join(err, f.Close())
+}

@@ -1,0 +1,358 @@
+package verify
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/format/wire"
+)
+
+// Result is what is proven about a version. The zero value is nothing.
+type Result struct {
+	Proof  *proof.Proof  // for the lockfile; nil if there is none
+	Logged *proof.Logged // nil unless the proof is verified
+
+	Live      bool            // it is from the hub, not from a lockfile
+	Renew     bool            // the proof in the lockfile is from a history that the user gave up
+	Published time.Time       // as the hub says without proof
+	Policies  []*proof.Policy // that the hub sent
+}
+
+// Request asks a hub for a version.
+type Request struct {
+	Name    core.Name
+	Version string
+	Command string        // see wire.Client.Version
+	Locked  *store.Locked // any version of the server in the lockfile, or nil
+}
+
+// exchange is one request for a proof.
+type exchange struct {
+	*known
+	Request
+	client *wire.Client
+	now    func() time.Time
+
+	query   wire.ProofQuery
+	trusted *proof.Root          // when the request was sent
+	seen    [2]*proof.Checkpoint // likewise
+	pinned  *proof.Logged        // from the lockfile, or nil
+}
+
+// Version returns a version from a hub, and verifies that it is in the hub's log, and that the log still has all that this
+// machine and the lockfile saw before. That takes no further request, unless the log grows in the meantime. It fails with
+// Integrity and the reason.
+func (k *Keeper) Version(ctx context.Context, c *wire.Client, r Request) (*wire.VersionDetail, *Result, error) {
+	h, err := k.hub(c.Base())
+	if err != nil {
+		return nil, nil, err
+	}
+
+	x := &exchange{known: h, Request: r, client: c, now: k.Now}
+	if x.query.Witnessed, err = k.needsWitnesses(r.Name); err != nil {
+		return nil, nil, err
+	}
+
+	if r.Locked != nil && r.Locked.Log != nil {
+		if x.pinned, err = included(r.Name, r.Locked); err != nil {
+			return nil, nil, err
+		}
+	}
+
+	h.mu.Lock()
+	x.prepare()
+	h.mu.Unlock()
+
+	d, err := c.ProvenVersion(ctx, string(r.Name), r.Version, r.Command, x.query)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	result := &Result{Live: true}
+	if d.PublishedAt != nil {
+		result.Published = *d.PublishedAt
+	}
+
+	if result.Policies, err = HubPolicies(d.Policies); err != nil {
+		return nil, nil, err
+	}
+
+	h.mu.Lock()
+	defer h.mu.Unlock()
+
+	if err := x.verify(ctx, d, result); err != nil {
+		return nil, nil, h.blame(err)
+	}
+
+	return d, result, nil
+}
+
+// prepare notes what is known now, and asks for proofs from there.
+func (x *exchange) prepare() {
+	x.trusted, x.seen = x.root, x.heads
+	x.query.Root, x.query.Since = 0, nil
+
+	if x.root != nil {
+		x.query.Root = x.root.Version
+	}
+
+	for _, c := range x.seen {
+		if c != nil {
+			x.query.Since = append(x.query.Since, c.Tree.N)
+		}
+	}
+
+	if x.pinned != nil {
+		x.query.Since = append(x.query.Since, x.pinned.Checkpoint.Tree.N)
+	}
+}
+
+func (x *exchange) verify(ctx context.Context, d *wire.VersionDetail, result *Result) (err error) {
+	p := d.Proof
+	if p == nil {
+		if x.root != nil || x.pinned != nil && x.Locked.Registry == x.url && !x.forgives(x.pinned.Checkpoint) {
+			return proof.Broken("the hub had a transparency log, but sent no proof for %s %s", x.Name, x.Version)
+		}
+
+		result.Renew = true
+
+		return nil
+	}
+
+	if err := x.open(p, d, result); err != nil {
+		return err
+	}
+
+	c := result.Logged.Checkpoint
+
+	if head := x.heads[logOf(c)]; head != x.seen[logOf(c)] && head.Tree != c.Tree {
+		// Another request has brought another checkpoint. A third one must extend both; the lock keeps further ones out.
+		first := c
+
+		x.prepare()
+		x.query.Since = append(x.query.Since, first.Tree.N)
+
+		if p, err = x.client.Proof(ctx, string(x.Name), x.Version, x.query); err != nil {
+			return err
+		}
+
+		if err := x.open(p, d, result); err != nil {
+			return err
+		}
+
+		c = result.Logged.Checkpoint
+		if err := extends(p, c, first); err != nil {
+			return x.conflict(err, "this machine", first, c)
+		}
+	}
+
+	if err := extends(p, c, x.heads[logOf(c)]); err != nil {
+		return x.conflict(err, "this machine", x.heads[logOf(c)], c)
+	}
+
+	if result.Renew, err = x.compareLockfile(p, c); err != nil {
+		return err
+	}
+
+	if err := x.adopt(x.trusted); err != nil {
+		return err
+	}
+
+	return x.advance(c)
+}
+
+// open verifies a proof by itself. It moves x.trusted to the newest root.
+func (x *exchange) open(p *wire.Proof, d *wire.VersionDetail, result *Result) error {
+	// Before the keys, so that a new hub at the same address gets the right message.
+	c, err := proof.ParseCheckpoint(p.Checkpoint)
+	if err != nil {
+		return err
+	}
+
+	if x.root != nil && c.Hub() != x.root.Origin {
+		return proof.OtherHub(x.root.Origin, c.Hub())
+	}
+
+	if x.trusted, err = proof.Follow(x.trusted, p.Roots); err != nil {
+		return err
+	}
+
+	about := func(err error) error {
+		return proof.Broken("%s %s: %v", x.Name, x.Version, err).WithCause(err).
+			WithHint("try again; if the problem persists, do not install it, and tell the operator of the hub")
+	}
+
+	statement, err := x.trusted.OpenBundle(p.Signature)
+	if err != nil {
+		return about(err)
+	}
+
+	proof := &proof.Proof{Index: p.Index, Salt: p.Salt, Statement: string(statement), Hashes: p.Hashes, Checkpoint: p.Checkpoint, Checked: string(p.Checked)}
+
+	logged, err := proof.Included()
+	if err != nil {
+		return about(err)
+	}
+
+	if err := x.trusted.VerifyProof(proof, logged); err != nil {
+		return about(err)
+	}
+
+	if err := logged.Checkpoint.Fresh(x.now()); err != nil {
+		return err
+	}
+
+	bundle := ""
+	if d.Bundle != nil {
+		bundle = d.Bundle.Integrity
+	}
+
+	if err := logged.Matches(x.Version, d.ManifestDigest, bundle); err != nil {
+		return about(err)
+	}
+
+	if (d.Bundle == nil) != (logged.Statement.Bundle() == "") {
+		return about(errors.New("the log and the hub disagree on whether it has a bundle"))
+	}
+
+	result.Proof, result.Logged = proof, logged
+
+	return nil
+}
+
+// compareLockfile checks the log against what the author of the lockfile saw, which is how different logs for different
+// people come to light.
+func (x *exchange) compareLockfile(p *wire.Proof, c *proof.Checkpoint) (renew bool, err error) {
+	if x.pinned == nil {
+		return false, nil
+	}
+
+	old := x.pinned.Checkpoint
+
+	switch {
+	case old.Hub() == c.Hub():
+	case x.Locked.Registry != x.url: // a mirror has its own log
+		return false, nil
+	case x.forgives(old):
+		return true, nil
+	default:
+		return false, proof.Broken("mcpm-lock.json is from the hub %.80s, but this is %s", old.Hub(), c.Hub())
+	}
+
+	invalid := x.trusted.VerifyCheckpoint(old)
+	inconsistent := extends(p, c, old)
+
+	switch {
+	case invalid == nil && inconsistent == nil:
+		return false, nil
+	case errors.Is(invalid, proof.ErrRevoked) && inconsistent == nil, x.forgives(old):
+		return true, nil
+	case invalid != nil && !errors.Is(invalid, proof.ErrRevoked):
+		return false, badLock(x.Name, x.Locked, invalid)
+	}
+
+	return false, x.conflict(fmt.Errorf("it shows another log than it showed the author of mcpm-lock.json: %w", inconsistent), "lockfile", old, c)
+}
+
+func badLock(name core.Name, e *store.Locked, err error) *core.Error {
+	return proof.Broken("the proof of %s %s in mcpm-lock.json is invalid: %v", name, e.Version, err).WithCause(err).
+		WithHint("restore mcpm-lock.json from version control")
+}
+
+// included checks that the proof of a lockfile entry is about that entry, and leads to its checkpoint.
+func included(name core.Name, e *store.Locked) (*proof.Logged, error) {
+	bundle := ""
+	if b := e.Bundle(); b != nil {
+		bundle = b.Integrity
+	}
+
+	logged, err := e.Log.Included()
+	if err == nil {
+		err = logged.Matches(e.Version, e.Manifest, bundle)
+	}
+
+	if err != nil {
+		return nil, badLock(name, e, err)
+	}
+
+	return logged, nil
+}
+
+// Locked verifies the proof in a lockfile entry without a network. Without a proof, or without a valid key for it on this
+// machine, nothing is proven, but that is no error.
+func (k *Keeper) Locked(name core.Name, e *store.Locked) (*Result, error) {
+	result := &Result{Proof: e.Log}
+	if e.Log == nil {
+		return result, nil
+	}
+
+	logged, err := included(name, e)
+	if err != nil {
+		return nil, err
+	}
+
+	h, err := k.hub(e.Registry)
+	if err != nil {
+		return nil, err
+	}
+
+	h.mu.Lock()
+	defer h.mu.Unlock()
+
+	if h.root == nil {
+		return result, nil
+	}
+
+	c := logged.Checkpoint
+
+	err = h.root.VerifyProof(e.Log, logged)
+	if head := h.heads[logOf(c)]; err == nil && head != nil && head.Tree.N == c.Tree.N && head.Tree != c.Tree && !h.forgives(c) {
+		return nil, h.blame(proof.Broken("it showed this machine another log than the author of mcpm-lock.json: %v", c.Extends(head, nil)))
+	}
+
+	switch {
+	case err == nil:
+		result.Logged = logged
+	case errors.Is(err, proof.ErrRevoked) || h.forgives(c):
+	case c.Hub() != h.root.Origin:
+		return nil, h.blame(proof.Broken("mcpm-lock.json is from the hub %.80s, but this machine knows %s", c.Hub(), h.root.Origin))
+	case errors.Is(err, proof.ErrUnknownKey):
+		return nil, badLock(name, e, err).WithHint("if the hub has new keys, run mcpm trust while it is reachable; otherwise, restore mcpm-lock.json from version control")
+	default:
+		return nil, badLock(name, e, err)
+	}
+
+	return result, nil
+}
+
+// credentialWords complete "published by NAME".
+var credentialWords = map[string]string{proof.Passkey: " with a passkey", proof.MFA: " with a second factor", proof.APIKey: " with an API key", proof.CI: " in CI"}
+
+// Label says what is proven, for people. It can contain text from the hub.
+func (r *Result) Label() string {
+	switch {
+	case r.Logged == nil && r.Live:
+		return "Not verified: the hub has no transparency log."
+	case r.Logged == nil:
+		return "Not verified: the lockfile has no proof that this machine can check."
+	}
+
+	entry, p := fmt.Sprintf("Verified: log entry %d", r.Logged.Index), r.Logged.Statement.Predicate
+	if r.Logged.Checkpoint.Restricted() {
+		entry = fmt.Sprintf("Verified: entry %d in the log of restricted servers", r.Logged.Index)
+	}
+
+	switch {
+	case p.Imported:
+		return entry + ". It is a copy, so the hub does not certify its publisher."
+	case p.Publisher == "":
+		return entry + ". Its publisher is unknown."
+	}
+
+	return entry + ", published by " + p.Publisher + credentialWords[p.Credential] + "."
+}

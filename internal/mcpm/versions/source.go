@@ -1,0 +1,416 @@
+// Package versions provides the versions of servers and their dependencies: from their hub, from the lockfile, or
+// offline from other projects on this machine.
+package versions
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"sync"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/verify"
+)
+
+// Source provides versions for the resolver. For locked versions, it uses the dependencies in the lockfile instead of a
+// request. It is safe for concurrent use.
+type Source struct {
+	store.Machine
+	Client  func(core.Name) (*wire.Client, error) // returns the client for the hub of a server
+	Report  progress.Reporter
+	Keeper  *verify.Keeper // nil creates one
+	Lock    *store.Lockfile
+	Command string // sent to the hub with each version request: "install" counts as an install
+	Shelf   bool   // with --offline, use what other projects on this machine have locked
+
+	Unlisted Unlisted // packages that no hub describes
+
+	mu      sync.Mutex
+	offers  map[core.Name]*resolve.Offer
+	fetched map[core.Name]map[string]*Fetched
+}
+
+// Unlisted provides packages that no hub describes.
+type Unlisted interface {
+	Offer(ctx context.Context, name core.Name) (*resolve.Offer, error)
+
+	// Describe returns the manifest of a version, and its locked packages if it has some.
+	Describe(ctx context.Context, name core.Name, version string) (*manifest.Manifest, *store.Locked, error)
+}
+
+// Fetched is a version from the hub, verified with its digest.
+type Fetched struct {
+	Detail    *wire.VersionDetail
+	Canonical []byte
+	Manifest  *manifest.Manifest
+	Registry  string
+	Shelf     *Entry        // project that has it locked, if no hub was used
+	Locked    *store.Locked // its packages, if they are known already
+	Trust     verify.Result
+	Security  *wire.Security // the hub's scan, once a command has asked for it
+}
+
+// shelved returns the versions of a server in other projects, in offline mode.
+func (p *Source) shelved(name core.Name) ([]Entry, error) {
+	if !p.Shelf || !p.Offline {
+		return nil, nil
+	}
+
+	h, err := p.Home()
+	if err != nil {
+		return nil, err
+	}
+
+	s, err := p.Settings()
+	if err != nil {
+		return nil, err
+	}
+
+	return Find(h, name, s.RegistryFor(name), store.Platform)
+}
+
+// Offer implements resolve.Provider.
+func (p *Source) Offer(ctx context.Context, name core.Name) (*resolve.Offer, error) {
+	p.mu.Lock()
+	known := p.offers[name]
+	p.mu.Unlock()
+
+	if known != nil {
+		return known, nil
+	}
+
+	if list, err := p.shelved(name); err != nil || len(list) > 0 {
+		return Offer(name, list), err
+	}
+
+	if name.Unlisted() {
+		return p.Unlisted.Offer(ctx, name)
+	}
+
+	c, err := p.Client(name)
+	if err != nil {
+		return nil, err
+	}
+
+	list, err := c.Versions(ctx, string(name))
+	if err != nil {
+		if s, serr := p.Settings(); serr == nil && s.Scopes[name.Scope()] != "" {
+			err = &resolve.ElsewhereError{Registry: s.RegistryFor(name), Err: err}
+		}
+
+		return nil, p.NotFound(err, name)
+	}
+
+	s, err := p.Settings()
+	if err != nil {
+		return nil, err
+	}
+
+	if now, err := core.ParseName(list.Name); err == nil && now.Claim() != name.Claim() {
+		p.Report.Notef("%s was renamed to %s. The old name keeps working.\n", name, now)
+	}
+
+	policies, err := agePolicies(s, list)
+	if err != nil {
+		return nil, err
+	}
+
+	o := &resolve.Offer{Name: name, DistTags: list.DistTags}
+	for _, v := range list.Versions {
+		rv := resolve.Version{Version: v.Version, State: v.State, Message: v.Message}
+		if v.PublishedAt != nil {
+			rv.PublishedAt = *v.PublishedAt
+		}
+
+		if newest := s.NewestRelease("", string(name)); v.State.Resolvable() && !newest.IsZero() && !rv.PublishedAt.Before(newest) {
+			rv.State, rv.Message = resolve.TooNew, "published on "+rv.PublishedAt.UTC().Format(time.DateOnly)+", see your minimumReleaseAge"
+		}
+
+		if policy := tooNewFor(policies, name, v.Version, rv.PublishedAt, p.Verifier().Now()); policy != nil && rv.State.Resolvable() {
+			rv.State, rv.Message = resolve.TooNew, "published on "+rv.PublishedAt.UTC().Format(time.DateOnly)+", see the rule minimumReleaseAge in the policy of "+policy.Source
+		}
+
+		o.Versions = append(o.Versions, rv)
+	}
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	if p.offers == nil {
+		p.offers = map[core.Name]*resolve.Offer{}
+	}
+
+	p.offers[name] = o
+
+	return o, nil
+}
+
+// Needs implements resolve.Provider. Locked versions were already accepted on this machine, so their required runtimes
+// and applications are not checked again.
+func (p *Source) Needs(ctx context.Context, name core.Name, version string) (resolve.Needs, error) {
+	if e := p.locked(name, version); e != nil {
+		return resolve.Needs{Dependencies: e.Dependencies}, nil
+	}
+
+	if kind, _ := name.Package(); kind != "" && kind != core.GitPackage { // its packages are part of it
+		return resolve.Needs{}, nil
+	}
+
+	f, err := p.Fetch(ctx, name, version)
+	if err != nil {
+		return resolve.Needs{}, err
+	}
+
+	m := f.Manifest
+
+	return resolve.Needs{Dependencies: m.Dependencies, Requires: resolve.Requires{Engines: m.Engines, Hosts: m.Hosts, Platforms: m.Platforms}}, nil
+}
+
+func (p *Source) locked(name core.Name, version string) *store.Locked {
+	if p.Lock == nil {
+		return nil
+	}
+	for id, e := range p.Lock.Servers { // another version may be installed under an alias
+		if e.Version == version && e.Of(id) == name {
+			return e
+		}
+	}
+
+	return nil
+}
+
+// Fetch returns a version. Each is requested once.
+func (p *Source) Fetch(ctx context.Context, name core.Name, version string) (*Fetched, error) {
+	return p.FetchLocked(ctx, name, version, p.anyLocked(name, version))
+}
+
+// FetchLocked is like Fetch. It compares the hub's log with the one in a lockfile entry of the server, which may be nil.
+func (p *Source) FetchLocked(ctx context.Context, name core.Name, version string, locked *store.Locked) (*Fetched, error) {
+	p.mu.Lock()
+	known := p.fetched[name][version]
+	p.mu.Unlock()
+
+	if known != nil {
+		return known, nil
+	}
+
+	list, err := p.shelved(name)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, e := range list {
+		if e.Version != version {
+			continue
+		}
+
+		proven, err := p.Verifier().Locked(name, e.Locked)
+		if err != nil {
+			return nil, err
+		}
+
+		return &Fetched{Detail: e.Detail(name), Manifest: e.Manifest, Registry: e.Registry, Shelf: &e, Trust: *proven}, nil
+	}
+
+	if name.Unlisted() {
+		m, packages, err := p.Unlisted.Describe(ctx, name, version)
+		if err != nil {
+			return nil, err
+		}
+
+		return p.keep(name, version, Described(m, packages)), nil
+	}
+
+	c, err := p.Client(name)
+	if err != nil {
+		return nil, err
+	}
+
+	d, proven, err := p.Verifier().Version(ctx, c, verify.Request{Name: name, Version: version, Command: p.Command, Locked: locked})
+	if err != nil {
+		return nil, err
+	}
+
+	f := &Fetched{Detail: d, Registry: c.Base(), Trust: *proven}
+	if f.Manifest, f.Canonical, err = checkManifest(d.Manifest, d.ManifestDigest); err != nil {
+		return nil, core.Errorf(core.KindOf(err), "%s %s: %s", name, version, err.Error()).
+			WithHint("try again; if the problem persists, contact the operator of %s", c.Base())
+	}
+
+	if d.Version.Version != version {
+		return nil, core.Errorf(core.Integrity, "the hub returned the wrong version: expected %s %s, got %s", name, version, progress.Clean(d.Version.Version)).
+			WithHint("contact the operator of %s", c.Base())
+	}
+
+	if err := f.checkLoggedName(); err != nil {
+		return nil, err
+	}
+
+	return p.keep(name, version, f), nil
+}
+
+// keep remembers a version for the next request.
+func (p *Source) keep(name core.Name, version string, f *Fetched) *Fetched {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	if p.fetched == nil {
+		p.fetched = map[core.Name]map[string]*Fetched{}
+	}
+
+	if p.fetched[name] == nil {
+		p.fetched[name] = map[string]*Fetched{}
+	}
+
+	p.fetched[name][version] = f
+
+	return f
+}
+
+// FromLock returns a locked package that no hub describes. Another start could show other tools and permissions than
+// those that the project agreed on.
+func FromLock(e *store.Locked) (*Fetched, error) {
+	m, _, err := manifest.Parse(e.Described)
+	if err != nil {
+		return nil, err
+	}
+
+	return Described(m, e), nil
+}
+
+// Described returns a version whose manifest was written on this machine.
+func Described(m *manifest.Manifest, e *store.Locked) *Fetched {
+	canonical := m.Canonical()
+	d := &wire.VersionDetail{Manifest: canonical}
+	d.Name, d.Version.Version, d.State, d.ManifestDigest = m.Name, m.Version, core.Published, digest.SHA256(canonical)
+
+	for _, c := range manifest.CapabilitiesOf(m) {
+		switch c.Type {
+		case core.Tool:
+			d.Tools++
+		case core.Resource:
+			d.Resources++
+		case core.Prompt:
+			d.Prompts++
+		}
+	}
+
+	if e != nil && e.Bundle() != nil {
+		d.Bundle = &wire.Bundle{Integrity: e.Bundle().Integrity, Size: e.Bundle().Size}
+	}
+
+	return &Fetched{Detail: d, Canonical: canonical, Manifest: m, Locked: e}
+}
+
+// checkManifest verifies a manifest with its digest. JSON responses may escape its bytes ("<" as \u003c), in which case
+// it compares the canonical form.
+func checkManifest(raw json.RawMessage, want string) (*manifest.Manifest, []byte, error) {
+	m, _, err := manifest.Parse(raw)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	if digest.SHA256(raw) == want {
+		return m, raw, nil
+	}
+
+	if canonical := m.Canonical(); digest.SHA256(canonical) == want {
+		return m, canonical, nil
+	}
+
+	return nil, nil, core.Errorf(core.Integrity, "its manifest does not match the digest %s", progress.Clean(want))
+}
+
+// Find returns the version of a server for a range. Exact versions are found in any state.
+func (p *Source) Find(ctx context.Context, name core.Name, r resolve.Range) (string, error) {
+	o, err := p.Offer(ctx, name)
+	if err != nil {
+		return "", err
+	}
+
+	for _, v := range o.Versions { // exact versions are shown in any state
+		if v.Version == r.String() {
+			return v.Version, nil
+		}
+	}
+	// Only this server matters, so ignore dependencies.
+	s, err := resolve.Solver{Provider: alone{p}}.Resolve(ctx, []resolve.Root{{Name: name, Range: r.String()}}, nil)
+	if err != nil {
+		return "", err
+	}
+
+	return s[0].Version, nil
+}
+
+// alone is a provider without dependencies.
+type alone struct{ *Source }
+
+func (alone) Needs(context.Context, core.Name, string) (resolve.Needs, error) {
+	return resolve.Needs{}, nil
+}
+
+// NotFound adds a hint to an error about a server that its registry does not have.
+func (p *Source) NotFound(err error, name core.Name) error {
+	if core.KindOf(err) != core.NotFound {
+		return err
+	}
+
+	if s, serr := p.Settings(); serr == nil && s.Scopes[name.Scope()] != "" {
+		at := s.RegistryFor(name)
+
+		return core.Errorf(core.NotFound, "%s is not on %s, the hub of its scope", name, at).About(name.String()).
+			WithHint("mcpm search %s --registry %s", name.Base(), at).WithCause(err)
+	}
+
+	return core.Errorf(core.NotFound, "%s is not on this hub", name).About(name.String()).WithHint("mcpm search %s", name.Base()).WithCause(err)
+}
+
+// FetchBundle downloads the bundle of a server into the store.
+func (p *Source) FetchBundle(ctx context.Context, h store.Home, name core.Name, version string, b store.Artifact) error {
+	if kind, _ := name.Package(); kind == core.GitPackage { // describing it packs the files of the commit again
+		if _, _, err := p.Unlisted.Describe(ctx, name, version); err != nil || h.HasBundle(b) {
+			return err
+		}
+
+		return core.Errorf(core.Integrity, "the files of the commit %s do not match the lockfile", version).WithHint("restore mcpm-lock.json from version control")
+	}
+
+	c, err := p.Client(name)
+	if err != nil {
+		return err
+	}
+
+	bar := p.Report.Progress(name.String(), b.Size)
+	defer bar.Done()
+
+	return h.SaveBundle(b, func(from int64) (io.ReadCloser, error) {
+		body, _, err := c.Bundle(ctx, string(name), version, from)
+		if err != nil {
+			return nil, err
+		}
+
+		return &meter{ReadCloser: body, n: from, report: bar.Set}, nil
+	})
+}
+
+// meter is a reader that reports progress.
+type meter struct {
+	io.ReadCloser
+	n      int64
+	report func(int64)
+}
+
+func (m *meter) Read(p []byte) (int, error) {
+	n, err := m.ReadCloser.Read(p)
+	m.n += int64(n)
+	m.report(m.n)
+
+	return n, err
+}
