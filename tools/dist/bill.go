@@ -9,7 +9,7 @@ import (
 )
 
 // bill writes a bill of materials in the format of CycloneDX: the modules that are linked into a program.
-func (r *release) bill(name, program string) error {
+func (r *dist) bill(name, program string) error {
 	info, err := buildinfo.ReadFile(program)
 	if err != nil {
 		return err

@@ -19,7 +19,7 @@ import (
 
 // image builds a container image of the hub for Linux, as an archive with an OCI layout. It contains nothing but the
 // program, which has certificate authorities of its own.
-func (r *release) image() error {
+func (r *dist) image() error {
 	index := mutate.IndexMediaType(empty.Index, types.OCIImageIndex)
 
 	var loadable layers.Manifest
@@ -93,7 +93,7 @@ func (r *release) image() error {
 // user is the number of the user that runs the hub.
 const user = 65532
 
-func (r *release) imageFor(t target) (v1.Image, error) {
+func (r *dist) imageFor(t target) (v1.Image, error) {
 	program, err := os.ReadFile(r.built("mcphub", t))
 	if err != nil {
 		return nil, err

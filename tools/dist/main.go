@@ -25,8 +25,8 @@ const (
 	summary  = "The package manager for MCP servers"
 )
 
-// release is what all parts of a release need.
-type release struct {
+// dist has the settings that all parts of a release need.
+type dist struct {
 	ctx     context.Context
 	root    string // of the source
 	out     string
@@ -71,7 +71,7 @@ func run(ctx context.Context) error {
 
 	flag.Parse()
 
-	r := &release{ctx: ctx, root: ".", out: *out, version: number(*version), url: strings.TrimRight(*at, "/")}
+	r := &dist{ctx: ctx, root: ".", out: *out, version: number(*version), url: strings.TrimRight(*at, "/")}
 	if r.url == "" {
 		r.url = homepage + "/releases/download/v" + r.version
 	}
@@ -111,7 +111,7 @@ func number(version string) string {
 }
 
 // readTime sets the time of all files: that of the commit, or SOURCE_DATE_EPOCH.
-func (r *release) readTime() error {
+func (r *dist) readTime() error {
 	text := os.Getenv("SOURCE_DATE_EPOCH")
 	if text == "" {
 		out, err := exec.CommandContext(r.ctx, "git", "log", "-1", "--format=%ct").Output()
@@ -133,7 +133,7 @@ func (r *release) readTime() error {
 }
 
 // checksums lists all files that people download.
-func (r *release) checksums() error {
+func (r *dist) checksums() error {
 	var lines []string
 
 	entries, err := os.ReadDir(r.out)
@@ -160,7 +160,7 @@ func (r *release) checksums() error {
 }
 
 // sum returns the SHA-256 of a file of the release in hex.
-func (r *release) sum(name string) (string, error) {
+func (r *dist) sum(name string) (string, error) {
 	raw, err := os.ReadFile(filepath.Join(r.out, name))
 	sum := sha256.Sum256(raw)
 

@@ -15,7 +15,7 @@ import (
 var templates embed.FS
 
 // manifests writes what Homebrew, Scoop, Chocolatey, and winget need to know, and the installers.
-func (r *release) manifests() error {
+func (r *dist) manifests() error {
 	all, err := template.New("").Funcs(template.FuncMap{
 		"archive": func(system, arch string) string { return r.archiveName("mcpm", target{system, arch}) },
 		"sum":     func(system, arch string) (string, error) { return r.sum(r.archiveName("mcpm", target{system, arch})) },
@@ -58,7 +58,7 @@ func (r *release) manifests() error {
 }
 
 // complete reports whether the release has all archives that a manifest names.
-func (r *release) complete(name string) bool {
+func (r *dist) complete(name string) bool {
 	systems := []string{"windows"}
 	if name == "mcpm.rb" {
 		systems = []string{"linux", "darwin"}

@@ -12,7 +12,7 @@ var launcher []byte
 
 // npm builds the npm package mcpm. npm installs the package with the program for the machine beside it, so that no script
 // has to run.
-func (r *release) npm() error {
+func (r *dist) npm() error {
 	dir := filepath.Join(r.out, "npm")
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err

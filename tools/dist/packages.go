@@ -14,7 +14,7 @@ import (
 const maintainer = "mcphub maintainers <mcphub@users.noreply.github.com>"
 
 // packages builds the packages of mcpm for Linux distributions.
-func (r *release) packages(t target, files []file) error {
+func (r *dist) packages(t target, files []file) error {
 	var inside []file
 
 	for _, f := range files {
@@ -40,7 +40,7 @@ func (r *release) packages(t target, files []file) error {
 }
 
 // deb returns a package for Debian and Ubuntu: an ar archive with a version, the metadata, and the files.
-func (r *release) deb(t target, files []file) ([]byte, error) {
+func (r *dist) deb(t target, files []file) ([]byte, error) {
 	size := 0
 
 	data := make([]file, 0, len(files))
@@ -80,7 +80,7 @@ func (r *release) deb(t target, files []file) ([]byte, error) {
 }
 
 // rpm returns a package for Fedora, Red Hat, and SUSE.
-func (r *release) rpm(t target, files []file) ([]byte, error) {
+func (r *dist) rpm(t target, files []file) ([]byte, error) {
 	out, err := rpmpack.NewRPM(rpmpack.RPMMetaData{
 		Name: "mcpm", Version: strings.Replace(r.version, "-", "~", 1), Release: "1", Summary: summary, Description: summary, URL: homepage, Licence: "Apache-2.0",
 		Arch: map[string]string{"amd64": "x86_64", "arm64": "aarch64"}[t.arch], OS: "linux", BuildTime: r.time, BuildHost: "localhost", Compressor: "gzip",

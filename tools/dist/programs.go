@@ -10,7 +10,7 @@ import (
 )
 
 // programs builds both programs for each target, and their archives, packages, and bills of materials.
-func (r *release) programs() error {
+func (r *dist) programs() error {
 	if err := os.MkdirAll(r.out, 0o755); err != nil {
 		return err
 	}
@@ -74,11 +74,11 @@ func (r *release) programs() error {
 }
 
 // built returns where the program for a target is built.
-func (r *release) built(name string, t target) string {
+func (r *dist) built(name string, t target) string {
 	return filepath.Join(r.root, "bin", "dist", t.String(), t.program(name))
 }
 
-func (r *release) build(name string, t target) (string, error) {
+func (r *dist) build(name string, t target) (string, error) {
 	flags := "-s -w -X github.com/mcphub/mcphub/internal/mcpm/cli/app.version=" + r.version
 	if name == "mcphub" {
 		flags = "-s -w -X main.version=" + r.version
@@ -98,7 +98,7 @@ func (r *release) build(name string, t target) (string, error) {
 }
 
 // archiveName returns the name of an archive. The installers depend on it.
-func (r *release) archiveName(name string, t target) string {
+func (r *dist) archiveName(name string, t target) string {
 	end := ".tar.gz"
 	if t.os == "windows" {
 		end = ".zip"
@@ -107,7 +107,7 @@ func (r *release) archiveName(name string, t target) string {
 	return name + "_" + r.version + "_" + t.String() + end
 }
 
-func (r *release) archive(name string, t target, files []file) error {
+func (r *dist) archive(name string, t target, files []file) error {
 	pack := tarball
 	if t.os == "windows" {
 		pack = zipFile
@@ -122,7 +122,7 @@ func (r *release) archive(name string, t target, files []file) error {
 }
 
 // extras returns the manual pages and the completions of mcpm.
-func (r *release) extras() ([]file, error) {
+func (r *dist) extras() ([]file, error) {
 	dir, err := os.MkdirTemp("", "dist-*")
 	if err != nil {
 		return nil, err
