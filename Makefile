@@ -71,7 +71,7 @@ catalog: ## update the servers of the starter catalog, and report what changed
 
 man: ## write the manual pages of mcpm into bin/man, for packages
 	@mkdir -p bin/man
-	go run ./docs/reference man bin/man
+	go run ./tools/reference man bin/man
 
 fuzz: ## run each fuzz target for FUZZTIME
 	scripts/fuzz.sh $(FUZZTIME)

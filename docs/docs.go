@@ -3,9 +3,9 @@ package docs
 
 import "embed"
 
-//go:generate go run ./reference
+//go:generate go run ../tools/reference
 
 // Files are the pages of the manual.
 //
-//go:embed *.md
+//go:embed *.md */*.md
 var Files embed.FS

@@ -32,7 +32,7 @@ func TestAuthors(t *testing.T) {
 
 	build, modules, _ := strings.Cut(strings.TrimSpace(string(caches)), "\n")
 
-	page, err := os.ReadFile("../docs/first-server.md")
+	page, err := os.ReadFile("../docs/start/first-server.md")
 	if err != nil {
 		t.Fatal(err)
 	}

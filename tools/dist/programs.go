@@ -129,7 +129,7 @@ func (r *dist) extras() ([]file, error) {
 	}
 	defer os.RemoveAll(dir)
 
-	if out, err := exec.CommandContext(r.ctx, "go", "run", "./docs/reference", "man", dir).CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(r.ctx, "go", "run", "./tools/reference", "man", dir).CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("manual pages: %w\n%s", err, out)
 	}
 

@@ -45,7 +45,7 @@ func main() {
 func pages() map[string]string {
 	using, others := commands()
 
-	return map[string]string{"cli.md": using, "cli-publishing.md": others, "mcp-json.md": format()}
+	return map[string]string{"reference/cli.md": using, "reference/cli-publishing.md": others, "reference/mcp-json.md": format()}
 }
 
 // columns is the width of the texts: a page of the manual shows 80 columns without scrolling.
@@ -75,7 +75,7 @@ func commands() (using, others string) {
 
 	root := cli.Root(world(new(bytes.Buffer)))
 
-	b.WriteString("# Commands\n\nAll commands of mcpm, as `mcpm COMMAND --help` describes them. The [guide](mcpm.md) shows how to use them. " +
+	b.WriteString("# Commands\n\nAll commands of mcpm, as `mcpm COMMAND --help` describes them. The [guide](../start/mcpm.md) shows how to use them. " +
 		"Those for publishing, accounts, and settings have [their own page](cli-publishing.md). Both are generated from the program.\n\n## Overview\n\n```text\n")
 
 	var all []*cobra.Command
