@@ -150,7 +150,7 @@ start_engines() {
 	command -v gnome-keyring-daemon >/dev/null || install gnome-keyring dbus
 }
 
-# The test of the example in docs/operate/hub.md starts its own nginx.
+# The test of the example in docs/operate/deploy.md starts its own nginx.
 start_nginx() {
 	command -v nginx >/dev/null || [ -x /usr/sbin/nginx ] || RUNLEVEL=1 install nginx
 }

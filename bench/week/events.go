@@ -44,7 +44,7 @@ func (s *site) deploy(ctx context.Context) error {
 	return s.expect(ctx, s.hubs[0], "log", "shutting down; finishing open requests")
 }
 
-// roll restarts the hubs as docs/operate/hub.md says.
+// roll restarts the hubs as docs/operate/several-hubs.md says.
 func (s *site) roll(ctx context.Context, flags ...string) error {
 	for _, h := range s.hubs {
 		if err := h.end(syscall.SIGTERM); err != nil {

@@ -1,7 +1,7 @@
 //go:build linux
 
 // Command week runs a week in the life of a hub in a few minutes: two hubs under load behind the nginx configuration of
-// docs/operate/hub.md, on their own PostgreSQL with a standby, through the troubles that operators meet. It fails if a read
+// docs/operate/deploy.md, on their own PostgreSQL with a standby, through the troubles that operators meet. It fails if a read
 // fails, a publish is lost, or a cause is not reported. Run it as root, which a small disk needs, in the repository.
 package main
 

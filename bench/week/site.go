@@ -104,7 +104,7 @@ func (s *site) startHubs(ctx context.Context) (err error) {
 		s.hubs = append(s.hubs, h)
 	}
 
-	if err := s.proxy.start(ctx, filepath.Join(s.root, "docs", "operate", "hub.md"), s.hubs[0].addr, s.hubs[1].addr); err != nil {
+	if err := s.proxy.start(ctx, filepath.Join(s.root, "docs", "operate", "deploy.md"), s.hubs[0].addr, s.hubs[1].addr); err != nil {
 		return err
 	}
 

@@ -14,7 +14,7 @@ import (
 	"testing"
 )
 
-// TestManual runs the nginx configuration of docs/operate/hub.md through the rolling restart and the failover described there.
+// TestManual runs the nginx configuration of docs/operate/deploy.md through the rolling restart and the failover described there.
 func TestManual(t *testing.T) {
 	_, noNginx := nginxProgram()
 	_, noPostgres := postgresBin()

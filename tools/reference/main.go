@@ -100,7 +100,8 @@ func commands() (using, others string) {
 		"```\n\nMany commands take these. Their usage lines name them:\n\n```text\n" + usages(sharedFlags(all), nil) + "```\n")
 	slices.SortFunc(all, func(a, b *cobra.Command) int { return strings.Compare(a.CommandPath(), b.CommandPath()) })
 
-	rest.WriteString("# Commands for publishing and accounts\n\n[Commands](cli.md) has the overview, the common flags, and the commands that find and use servers.\n")
+	rest.WriteString("# More commands\n\nThese commands publish servers, sign in, and maintain mcpm itself. " +
+		"[Commands](cli.md) has the overview, the common flags, and the commands that find and use servers.\n")
 
 	for _, c := range all {
 		page := &rest

@@ -3,6 +3,7 @@ package web
 import (
 	"net/http"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/docs"
@@ -17,57 +18,98 @@ type manual struct {
 	pages []manualPage
 }
 
+// manualGroup is a folder of the manual, with the pages for one kind of reader.
+type manualGroup struct{ Folder, Title string }
+
+// manualGroups are in the same order as in README.md.
+var manualGroups = []manualGroup{
+	{"start", "Get started"},
+	{"use", "Use servers"},
+	{"publish", "Publish servers"},
+	{"security", "Security"},
+	{"operate", "Operate a hub"},
+	{"reference", "Reference"},
+	{"design", "Design"},
+}
+
 type manualPage struct {
-	Slug, Title, Lede string
+	Folder, Slug, Title, Lede string
 	markdown.Page
 	Sections []manualSection // for searching
 }
 
 type manualSection struct{ ID, Title, Text string }
 
-// manualFiles are the pages in their order, with a summary of each. The address of a page is its file name in lower case.
+// manualFiles are the pages in their order, with a summary of each. The address of a page is its file name in lower
+// case, without the folder, so a page can move to another group without breaking links.
 var manualFiles = []struct{ name, lede string }{
 	{"start/mcpm.md", "Install, run, update, and configure MCP servers."},
-	{"use/hosts.md", "Add servers to Claude, Cursor, VS Code, and other AI applications."},
+	{"start/first-server.md", "From an empty folder to a published server in five minutes."},
+	{"start/hub.md", "Start a hub on your machine in five minutes."},
+	{"start/glossary.md", "The terms of this manual."},
 	{"use/install.md", "Install from the command or JSON in a README, an archive, or a Git repository."},
+	{"use/hosts.md", "Add servers to Claude, Cursor, VS Code, and other AI applications."},
 	{"use/migrate.md", "Import servers that you set up by hand or with other tools."},
 	{"use/secrets.md", "Set the values and secrets that servers need."},
+	{"use/running.md", "How mcpm starts servers, and how to sign in to remote servers."},
+	{"use/gateway.md", "Use all servers of a project as one MCP server."},
+	{"use/assistants.md", "Search for and install servers from a conversation."},
+	{"use/search.md", "Search words, filters, ranking, metadata, and quality."},
 	{"use/versions.md", "Version ranges, conflicts, aliases, and overrides."},
 	{"use/lockfile.md", "What mcpm-lock.json records, what mcpm checks, and how to undo changes."},
 	{"use/packages.md", "Package types that mcpm installs: npm, PyPI, container images, and archives."},
-	{"use/running.md", "How mcpm starts servers, and how to sign in to remote servers."},
-	{"security/sandbox.md", "What a server can access, and how to change it."},
-	{"security/guard.md", "Changed tools, secrets in messages, rules, and the log."},
-	{"security/security.md", "Scans, the security score, moderation, and alerts."},
-	{"reference/checks.md", "What each check of a scan looks for."},
-	{"security/advisories.md", "mcpm audit, recalls, and the advisories of a hub."},
-	{"security/trust.md", "Signatures, the transparency log, attestations, and policies."},
-	{"use/gateway.md", "Use all servers of a project as one MCP server."},
-	{"use/assistants.md", "Search for and install servers from a conversation."},
 	{"use/export.md", "Bills of materials, container images, and other formats."},
-	{"reference/settings.md", "Settings files, environment variables, exit codes, and privacy."},
-	{"use/search.md", "Search words, filters, ranking, metadata, and quality."},
-	{"start/first-server.md", "From an empty folder to a published server in five minutes."},
+	{"use/accounts.md", "Sign up, sign in, add a passkey, and recover your account."},
 	{"publish/publishing.md", "From mcp.json to a published version."},
-	{"publish/ci.md", "Trusted publishing, staged versions, and API keys with limits."},
-	{"publish/organizations.md", "Roles, teams, private servers, transfers, and the audit log."},
-	{"use/accounts.md", "Sign-up, passkeys, second factors, email, and recovery."},
-	{"use/sign-in.md", "Single sign-on, mcpm login, and the hub as an OAuth server."},
 	{"publish/images.md", "Push and pull container images."},
 	{"publish/workspaces.md", "Several servers in one repository."},
-	{"reference/mcp-json.md", "Every field of mcp.json, with an example."},
+	{"publish/ci.md", "Trusted publishing and staged versions."},
+	{"publish/namespaces.md", "Verify a namespace, limit API keys, and use mcp-publisher."},
+	{"publish/organizations.md", "Roles, teams, private servers, transfers, and the audit log."},
+	{"publish/write-advisory.md", "Tell users that versions of your server are vulnerable."},
+	{"security/overview.md", "The threat model: what is protected, from whom, and the limits."},
+	{"security/sandbox.md", "What a server can access, and how to change it."},
+	{"security/guard.md", "Changed tools, secrets in messages, rules, and the log."},
+	{"security/scans.md", "mcpm scan, the security score, reports, and alerts."},
+	{"security/advisories.md", "mcpm audit, and recalls that stop installed servers."},
+	{"security/trust.md", "What mcpm verifies, attestations, and reproducible builds."},
+	{"security/policies.md", "Rules for what may be installed."},
+	{"operate/deploy.md", "Settings, TLS, downloads of mcpm, and the playground."},
+	{"operate/several-hubs.md", "PostgreSQL, rolling restarts, and database failover."},
+	{"operate/storage.md", "S3, search engines, and the image registry."},
+	{"operate/monitoring.md", "Health checks and metrics."},
+	{"operate/backup.md", "Back up, restore, and upgrade a hub."},
+	{"operate/users.md", "Sign-up, email, second factors, and resets."},
+	{"operate/sso.md", "GitHub, Google, Okta, Entra ID, and other identity providers."},
+	{"operate/import.md", "Copy the servers of other registries, and remove servers."},
+	{"operate/moderation.md", "Configure scans, and decide about held and reported versions."},
+	{"operate/osv.md", "Download or import OSV, and mirror the advisories of other hubs."},
+	{"operate/keys.md", "Rotate keys, and set up witnesses, attestations, and rebuilds."},
 	{"reference/cli.md", "The commands of mcpm, with their flags."},
 	{"reference/cli-publishing.md", "The commands of mcpm for publishing, accounts, and settings."},
+	{"reference/settings.md", "Settings files, environment variables, exit codes, and privacy."},
+	{"reference/mcp-json.md", "Every field of mcp.json, with an example."},
+	{"reference/checks.md", "What each check of a scan looks for."},
 	{"reference/http-api.md", "Generate a client, publish, and read with the JSON API."},
-	{"operate/hub.md", "Settings, search engines, monitoring, imports, and backups."},
-	{"start/glossary.md", "The terms of this manual."},
+	{"reference/oauth.md", "Endpoints, clients, and tokens for applications that sign in to a hub."},
 	{"ARCHITECTURE.md", "How the programs are built."},
 }
 
 // movedPages are former addresses of the manual, and the pages that have their content now.
-var movedPages = map[string]string{"cli-publish": "cli", "formats": "mcp-json", "score": "search#metadata", "topics": "mcpm"}
+var movedPages = map[string]string{
+	"cli-publish": "cli", "formats": "mcp-json", "score": "search#metadata", "security": "scans", "sign-in": "accounts#sign-in", "topics": "mcpm",
+}
 
 func slugOf(file string) string { return strings.ToLower(strings.TrimSuffix(path.Base(file), ".md")) }
+
+// folderOf returns the group of a file. ARCHITECTURE.md is at the top, where contributors look for it, and belongs to the design.
+func folderOf(file string) string {
+	if folder, _, ok := strings.Cut(file, "/"); ok {
+		return folder
+	}
+
+	return "design"
+}
 
 // newManual renders the manual for a hub under a path prefix.
 func newManual(prefix string) *manual {
@@ -103,7 +145,8 @@ func newManual(prefix string) *manual {
 		}
 
 		title, body, _ := strings.Cut(strings.TrimPrefix(string(text), "# "), "\n")
-		p := manualPage{Slug: slugOf(f.name), Title: title, Lede: f.lede, Page: markdown.Render(body, markdown.Options{Link: link, Trusted: true})}
+		p := manualPage{Folder: folderOf(f.name), Slug: slugOf(f.name), Title: title, Lede: f.lede}
+		p.Page = markdown.Render(body, markdown.Options{Link: link, Trusted: true})
 		p.Sections = sectionsOf(p)
 		m.pages = append(m.pages, p)
 	}
@@ -111,7 +154,7 @@ func newManual(prefix string) *manual {
 	return m
 }
 
-// sectionsOf parts the text of a page at its headings.
+// sectionsOf splits the text of a page at its headings.
 func sectionsOf(p manualPage) []manualSection {
 	rest := p.Text
 
@@ -191,6 +234,11 @@ type docsView struct {
 	Find   string
 	Hits   []manualHit
 	Paging paging
+}
+
+// in returns the pages of a group.
+func (v *docsView) in(g manualGroup) []manualPage {
+	return slices.DeleteFunc(slices.Clone(v.Pages), func(p manualPage) bool { return p.Folder != g.Folder })
 }
 
 func (s *site) docs(w http.ResponseWriter, r *http.Request) error {

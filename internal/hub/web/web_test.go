@@ -321,7 +321,7 @@ func TestAnchors(t *testing.T) {
 // TestMovedPages checks that former addresses of the manual lead to pages that exist.
 func TestMovedPages(t *testing.T) {
 	s := newSite(t)
-	for _, slug := range []string{"cli-publish", "formats", "score", "topics"} {
+	for _, slug := range []string{"cli-publish", "formats", "score", "security", "sign-in", "topics"} {
 		w := s.send("GET", "/docs/"+slug, nil)
 
 		target, fragment, _ := strings.Cut(strings.TrimPrefix(w.Header().Get("Location"), "/tools"), "#")

@@ -23,7 +23,7 @@ func (s *Service) Metadata() map[string]any {
 		"device_authorization_endpoint": s.BaseURL + "/oauth/device",
 		"registration_endpoint":         s.BaseURL + "/oauth/register",
 		"revocation_endpoint":           s.BaseURL + "/oauth/revoke",
-		"service_documentation":         s.BaseURL + "/docs/sign-in",
+		"service_documentation":         s.BaseURL + "/docs/oauth",
 
 		"scopes_supported":         []core.Scope{core.ScopeRead, core.ScopePublish},
 		"response_types_supported": []string{"code"},
