@@ -1,12 +1,12 @@
 package launcher
 
 import (
-	"context"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/store/grants"
 	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/lib/progress"
@@ -155,9 +155,8 @@ func (ln *Launcher) remember(in *Installed, rule string, answer Answer) error {
 		}
 
 		list := append(values.List(stored, values.Refused), rule)
-		_, err = ln.Values.Set(context.Background(), in.Project, in.Name, map[string]string{values.Refused: values.TextOf(list)}, nil, nil)
 
-		return err
+		return h.SetValues(in.Project, in.Name, map[string]store.Value{values.Refused: {Text: values.TextOf(list), Plain: true}}, nil)
 	}
 
 	return nil

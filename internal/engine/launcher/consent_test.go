@@ -7,7 +7,6 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/store/grants"
-	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 )
 
@@ -23,7 +22,7 @@ func (p *person) Refused(string, string) {}
 func TestPermits(t *testing.T) {
 	h := store.Home{Dir: t.TempDir()}
 	machine := store.Machine{Home: func() (store.Home, error) { return h, nil }, Getenv: func(string) string { return "" }}
-	ln := &Launcher{Machine: machine, Values: &values.Store{Machine: machine, Report: progress.Silent}, Report: progress.Silent}
+	ln := &Launcher{Machine: machine, Report: progress.Silent}
 	p := store.Project{Dir: t.TempDir()}
 	supervise := func(in *Installed) *Supervisor { return &Supervisor{ln: ln, in: in, decided: map[string]bool{}} }
 	denial := func(host string) egress.Denial {

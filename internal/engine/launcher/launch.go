@@ -26,8 +26,23 @@ type Launcher struct {
 	store.Machine
 	OS       string // GOOS
 	Packages *packages.Manager
-	Values   *values.Store
+	Secrets  Secrets // Secrets is nil on a hub, which stores no secrets for servers.
+	Recalls  Recalls // Recalls is nil on a hub, which also starts recalled servers to scan them.
 	Report   progress.Reporter
+}
+
+// Secrets is the place of a user's secrets.
+type Secrets interface {
+	// Reveal returns the text of stored values, including secrets.
+	Reveal(ctx context.Context, p store.Project, name core.Name, stored map[string]store.Value) (map[string]string, error)
+	// MoveSecrets moves secrets that are still stored as plain text to a safe place.
+	MoveSecrets(ctx context.Context, p store.Project, name core.Name, inputs []values.Input) error
+}
+
+// Recalls knows the servers that must not run.
+type Recalls interface {
+	// Refusal returns an error if a server was recalled. It uses no network.
+	Refusal(name core.Name, locked *store.Locked) error
 }
 
 // Options are the options for starting a server.
@@ -271,11 +286,11 @@ func (ln *Launcher) stored(ctx context.Context, p store.Project, name core.Name,
 	}
 
 	kept, err := h.Values(p, name)
-	if err != nil || o.Peek || !slices.ContainsFunc(inputs, func(in values.Input) bool { return in.Secret && kept[in.Name].Plain }) {
+	if err != nil || o.Peek || ln.Secrets == nil || !slices.ContainsFunc(inputs, func(in values.Input) bool { return in.Secret && kept[in.Name].Plain }) {
 		return kept, err
 	}
 
-	if err := ln.Values.MoveSecrets(ctx, p, name, inputs); err != nil {
+	if err := ln.Secrets.MoveSecrets(ctx, p, name, inputs); err != nil {
 		ln.Report.Warnf("%v", err) // the server can still start
 	}
 
@@ -310,7 +325,7 @@ func (ln *Launcher) valuesOf(ctx context.Context, p store.Project, name core.Nam
 		}
 	}
 
-	vars, err := ln.Values.Reveal(ctx, p, name, needed)
+	vars, err := ln.reveal(ctx, p, name, needed)
 	if err != nil {
 		return nil, err
 	}
@@ -330,7 +345,7 @@ func (ln *Launcher) dereference(ctx context.Context, inputs []values.Input, vars
 
 		if inputs[i].Secret = true; o.Peek || o.Fleeting {
 			vars[in.Name] = anyValue(in)
-		} else if vars[in.Name], err = ln.Values.Dereference(ctx, in.Name, vars[in.Name]); err != nil {
+		} else if vars[in.Name], err = values.Dereference(ctx, ln.Machine, in.Name, vars[in.Name]); err != nil {
 			return err
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/packages"
 	"github.com/mcphub/mcphub/internal/engine/store"
-	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 )
@@ -27,7 +26,7 @@ func newLauncher(t *testing.T, env map[string]string) *Launcher {
 	}
 
 	return &Launcher{
-		Machine: m, OS: "linux", Report: progress.Silent, Values: &values.Store{Machine: m, Report: progress.Silent},
+		Machine: m, OS: "linux", Report: progress.Silent,
 		Packages: &packages.Manager{Machine: m, Report: progress.Silent, Engines: &packages.Engines{}},
 	}
 }

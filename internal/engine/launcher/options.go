@@ -1,6 +1,7 @@
 package launcher
 
 import (
+	"context"
 	"slices"
 	"strings"
 
@@ -61,4 +62,21 @@ func (ln *Launcher) withOptions(p store.Project, name core.Name, m *manifest.Man
 	}
 
 	return stored, args, nil
+}
+
+// reveal returns the text of stored values. Without a place for secrets, only plain values exist.
+func (ln *Launcher) reveal(ctx context.Context, p store.Project, name core.Name, stored map[string]store.Value) (map[string]string, error) {
+	if ln.Secrets != nil {
+		return ln.Secrets.Reveal(ctx, p, name, stored)
+	}
+
+	plain := map[string]string{}
+
+	for key, v := range stored {
+		if v.Plain {
+			plain[key] = v.Text
+		}
+	}
+
+	return plain, nil
 }

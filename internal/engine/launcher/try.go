@@ -35,8 +35,10 @@ func (ln *Launcher) Try(ctx context.Context, in *Installed, a Attempt) (bool, er
 		return false, err
 	}
 
-	if recalls := ln.Recalls(in); len(recalls) > 0 {
-		return false, store.Refused("it was recalled: %s", recalls[0].Title()).WithHint("see %s", recalls[0].Page())
+	if ln.Recalls != nil {
+		if err := ln.Recalls.Refusal(in.Name, in.Locked); err != nil {
+			return false, err
+		}
 	}
 
 	c, err := ln.Confinement(in, Asked{})

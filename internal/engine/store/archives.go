@@ -27,13 +27,13 @@ func (h Home) WithArchive(sha256 string, open Download, use func(f *os.File, siz
 		return core.Errorf(core.Invalid, "%.80q is not a SHA-256 digest", sha256)
 	}
 
-	unlock, err := h.lock("archive-" + sha256[:16])
+	unlock, err := h.Lock("archive-" + sha256[:16])
 	if err != nil {
 		return err
 	}
 	defer unlock()
 
-	path := h.path("store", archivesDir, partPrefix+sha256)
+	path := h.Path("store", archivesDir, partPrefix+sha256)
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
 	}

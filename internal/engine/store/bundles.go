@@ -39,7 +39,7 @@ func (h Home) SaveBundle(a Artifact, open Download) (err error) {
 		return err
 	}
 
-	unlock, err := h.lock("store-" + filepath.Base(dir)[:16])
+	unlock, err := h.Lock("store-" + filepath.Base(dir)[:16])
 	if err != nil {
 		return err
 	}

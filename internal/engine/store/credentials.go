@@ -16,12 +16,12 @@ type Credential struct {
 	ExpiresAt    time.Time `json:"expiresAt,omitzero"`
 }
 
-func (h Home) credentialsPath() string { return h.path("credentials.json") }
+func (h Home) credentialsPath() string { return h.Path("credentials.json") }
 
 // Credential returns the stored credential for a registry, or the zero Credential.
 func (h Home) Credential(registry string) (Credential, error) {
 	all := map[string]Credential{}
-	err := readJSON(h.credentialsPath(), &all)
+	err := ReadJSON(h.credentialsPath(), &all)
 
 	return all[registry], err
 }
@@ -29,7 +29,7 @@ func (h Home) Credential(registry string) (Credential, error) {
 // SetCredential stores the credential for a registry in a file that only the owner can read. The zero Credential
 // removes it.
 func (h Home) SetCredential(registry string, c Credential) error {
-	unlock, err := h.lock("credentials")
+	unlock, err := h.Lock("credentials")
 	if err != nil {
 		return err
 	}
@@ -40,7 +40,7 @@ func (h Home) SetCredential(registry string, c Credential) error {
 
 func (h Home) putCredential(registry string, c Credential) error {
 	all := map[string]Credential{}
-	if err := readJSON(h.credentialsPath(), &all); err != nil {
+	if err := ReadJSON(h.credentialsPath(), &all); err != nil {
 		return err
 	}
 
@@ -50,7 +50,7 @@ func (h Home) putCredential(registry string, c Credential) error {
 		all[registry] = c
 	}
 
-	return writeJSON(h.credentialsPath(), all, 0o600)
+	return WriteJSON(h.credentialsPath(), all, 0o600)
 }
 
 // AccessToken returns a valid token for a registry, or "" if not signed in. It calls renew if the session is about to
@@ -63,7 +63,7 @@ func (h Home) AccessToken(ctx context.Context, registry, rejected string, now ti
 		return c.bearer(), err
 	}
 
-	unlock, err := h.lock("credentials")
+	unlock, err := h.Lock("credentials")
 	if err != nil {
 		return "", err
 	}

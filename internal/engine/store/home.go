@@ -1,10 +1,11 @@
 // Package store manages mcpm's files on this machine: MCPM_HOME (credentials, settings of servers, the store of
-// manifests and bundles), .mcpmrc, lockfiles, and the configuration files of AI applications. All writes are atomic,
-// and concurrent processes are safe.
+// manifests and bundles), .mcpmrc, and lockfiles. All writes are atomic, and concurrent processes are safe.
 package store
 
 import (
 	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"io/fs"
@@ -49,14 +50,15 @@ func OpenHome(getenv func(string) string, userHome string) (Home, error) {
 	return Home{abs}, nil
 }
 
-func (h Home) path(elem ...string) string { return filepath.Join(append([]string{h.Dir}, elem...)...) }
+// Path returns the path of a file in the home.
+func (h Home) Path(elem ...string) string { return filepath.Join(append([]string{h.Dir}, elem...)...) }
 
 // Global returns the project of globally installed servers.
-func (h Home) Global() Project { return Project{Dir: h.path("global"), Global: true} }
+func (h Home) Global() Project { return Project{Dir: h.Path("global"), Global: true} }
 
-// lock acquires the named lock of this home, and waits if another process has it. The returned function releases it.
-func (h Home) lock(name string) (func(), error) {
-	dir := h.path("locks")
+// Lock acquires the named lock of this home, and waits if another process has it. The returned function releases it.
+func (h Home) Lock(name string) (func(), error) {
+	dir := h.Path("locks")
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, writeError(dir, err)
 	}
@@ -85,7 +87,7 @@ func (p Project) Lock() string { return filepath.Join(p.Owner().Dir, LockFile) }
 // Guard locks a project's mcp.json and lockfile, so that concurrent commands do not mix their changes. The members of a
 // workspace share one lock.
 func (h Home) Guard(p Project) (func(), error) {
-	return h.lock("project-" + shortHash(p.Owner().Dir))
+	return h.Lock("project-" + ShortHash(p.Owner().Dir))
 }
 
 // ReadFile reads a file of at most limit bytes. It returns nil without an error if the file does not exist.
@@ -251,8 +253,8 @@ func diskError(err error) error {
 	return core.Errorf(core.Invalid, "%v", err).WithCause(err)
 }
 
-// readJSON reads one of mcpm's JSON files into out. If the file does not exist, out stays unchanged.
-func readJSON(path string, out any) error {
+// ReadJSON reads one of mcpm's JSON files into out. If the file does not exist, out stays unchanged.
+func ReadJSON(path string, out any) error {
 	data, err := ReadFile(path, 16<<20)
 	if err != nil || data == nil {
 		return err
@@ -266,11 +268,18 @@ func readJSON(path string, out any) error {
 	return nil
 }
 
-func writeJSON(path string, v any, perm fs.FileMode) error {
+// WriteJSON replaces one of mcpm's JSON files.
+func WriteJSON(path string, v any, perm fs.FileMode) error {
 	data, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
 		return err
 	}
 
 	return WriteFile(path, append(data, '\n'), perm)
+}
+
+// ShortHash returns a short hash of a path for file names.
+func ShortHash(s string) string {
+	sum := sha256.Sum256([]byte(s))
+	return hex.EncodeToString(sum[:6])
 }

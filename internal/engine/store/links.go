@@ -9,13 +9,13 @@ import (
 // links is the content of links.json: the linked working copies by project directory and server.
 type links map[string]map[core.Name]string
 
-func (h Home) linksPath() string { return h.path("links.json") }
+func (h Home) linksPath() string { return h.Path("links.json") }
 
 // Links returns the directories of the linked working copies in a project, by server name. They are specific to the
 // user and machine: project files cannot create links.
 func (h Home) Links(p Project) (map[core.Name]string, error) {
 	all := links{}
-	err := readJSON(h.linksPath(), &all)
+	err := ReadJSON(h.linksPath(), &all)
 
 	return all[p.Dir], err
 }
@@ -23,14 +23,14 @@ func (h Home) Links(p Project) (map[core.Name]string, error) {
 // Link links the working copy in dir as a server in a project, or removes the link if dir is "". It reports whether
 // anything changed.
 func (h Home) Link(p Project, name core.Name, dir string) (bool, error) {
-	unlock, err := h.lock("links")
+	unlock, err := h.Lock("links")
 	if err != nil {
 		return false, err
 	}
 	defer unlock()
 
 	all := links{}
-	if err := readJSON(h.linksPath(), &all); err != nil || all[p.Dir][name] == dir {
+	if err := ReadJSON(h.linksPath(), &all); err != nil || all[p.Dir][name] == dir {
 		return false, err
 	}
 
@@ -47,5 +47,5 @@ func (h Home) Link(p Project, name core.Name, dir string) (bool, error) {
 		delete(all, p.Dir)
 	}
 
-	return true, writeJSON(h.linksPath(), all, 0o600)
+	return true, WriteJSON(h.linksPath(), all, 0o600)
 }

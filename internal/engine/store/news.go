@@ -11,12 +11,12 @@ type News struct {
 	Told     time.Time `json:"told,omitzero"` // time of the last notice to the user
 }
 
-func (h Home) newsPath() string { return h.path("news.json") }
+func (h Home) newsPath() string { return h.Path("news.json") }
 
 // News returns the stored response, or an empty one if it cannot be read.
 func (h Home) News() News {
 	var n News
-	if err := readJSON(h.newsPath(), &n); err != nil {
+	if err := ReadJSON(h.newsPath(), &n); err != nil {
 		return News{}
 	}
 
@@ -24,4 +24,4 @@ func (h Home) News() News {
 }
 
 // SetNews stores a response.
-func (h Home) SetNews(n News) error { return writeJSON(h.newsPath(), n, 0o600) }
+func (h Home) SetNews(n News) error { return WriteJSON(h.newsPath(), n, 0o600) }

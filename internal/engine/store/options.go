@@ -11,7 +11,7 @@ import (
 )
 
 func (h Home) optionsMark(e *Locked) string {
-	return h.path("options", strings.TrimPrefix(digest.SHA256(append([]byte(e.Manifest), e.Options.JSON()...)), "sha256:"))
+	return h.Path("options", strings.TrimPrefix(digest.SHA256(append([]byte(e.Manifest), e.Options.JSON()...)), "sha256:"))
 }
 
 // AcceptOptions records that the user installed the servers of a lockfile with their options.

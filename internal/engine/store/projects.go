@@ -13,7 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
 )
 
-func (h Home) projectsPath() string { return h.path("projects.json") }
+func (h Home) projectsPath() string { return h.Path("projects.json") }
 
 // Remember records that a project has a lockfile, so that GC keeps what it needs.
 func (h Home) Remember(p Project) error {
@@ -21,24 +21,24 @@ func (h Home) Remember(p Project) error {
 		return nil // always known
 	}
 
-	unlock, err := h.lock("projects")
+	unlock, err := h.Lock("projects")
 	if err != nil {
 		return err
 	}
 	defer unlock()
 
 	var dirs []string
-	if err := readJSON(h.projectsPath(), &dirs); err != nil || slices.Contains(dirs, p.Owner().Dir) {
+	if err := ReadJSON(h.projectsPath(), &dirs); err != nil || slices.Contains(dirs, p.Owner().Dir) {
 		return err
 	}
 
-	return writeJSON(h.projectsPath(), append(dirs, p.Owner().Dir), 0o600)
+	return WriteJSON(h.projectsPath(), append(dirs, p.Owner().Dir), 0o600)
 }
 
 // Projects returns the projects with a lockfile, the global one first.
 func (h Home) Projects() ([]Project, error) {
 	var dirs []string
-	if err := readJSON(h.projectsPath(), &dirs); err != nil {
+	if err := ReadJSON(h.projectsPath(), &dirs); err != nil {
 		return nil, err
 	}
 
@@ -54,7 +54,7 @@ func (h Home) Projects() ([]Project, error) {
 func (h Home) Gone() []string {
 	var dirs []string
 
-	_ = readJSON(h.projectsPath(), &dirs) // Remember and Projects report the error
+	_ = ReadJSON(h.projectsPath(), &dirs) // Remember and Projects report the error
 
 	return slices.DeleteFunc(dirs, func(dir string) bool { return isFile(Project{Dir: dir}.Lock()) || isFile(Project{Dir: dir}.Manifest()) })
 }
@@ -62,7 +62,7 @@ func (h Home) Gone() []string {
 // GC removes what no known lockfile needs, or everything, and returns the result. With dry it only counts. Other
 // processes wait before they create trees.
 func (h Home) GC(platform string, all, dry bool) (contentstore.Freed, error) {
-	unlock, err := h.lock("projects")
+	unlock, err := h.Lock("projects")
 	if err != nil {
 		return contentstore.Freed{}, err
 	}
@@ -121,7 +121,7 @@ func (h Home) wanted(platform string) (map[string]bool, error) {
 
 // sweep removes the manifests, bundles or downloads that keep rejects.
 func (h Home) sweep(freed *contentstore.Freed, dir string, keep func(id string) bool, dry bool) error {
-	entries, err := os.ReadDir(h.path("store", dir))
+	entries, err := os.ReadDir(h.Path("store", dir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -132,7 +132,7 @@ func (h Home) sweep(freed *contentstore.Freed, dir string, keep func(id string) 
 			continue
 		}
 
-		path := h.path("store", dir, e.Name())
+		path := h.Path("store", dir, e.Name())
 		freed.Files++
 		freed.Bytes += contentstore.SizeOf(path)
 

@@ -273,3 +273,16 @@ func TestUnknownSettings(t *testing.T) {
 		t.Errorf("%q", s.Unknown)
 	}
 }
+
+func TestHostSettingsRefused(t *testing.T) {
+	for _, tt := range []struct{ text, want string }{
+		{`{"hosts": ["cursor"]}`, `.mcpmrc: "hosts" must be an object`},
+		{`{"hosts": {"cursor": "no"}}`, `.mcpmrc: hosts.cursor must be true or false`},
+		{`{"hostPaths": {"cursor": "mcp.json"}}`, `.mcpmrc: hostPaths.cursor must be an absolute path or start with ~/`},
+		{`{"hostPaths": {"cursor": 1}}`, `.mcpmrc: hostPaths.cursor must be an absolute path or start with ~/`},
+	} {
+		if _, err := store.ParseRC([]byte(tt.text), ".mcpmrc"); err == nil || err.Error() != tt.want {
+			t.Errorf("%s: %v", tt.text, err)
+		}
+	}
+}

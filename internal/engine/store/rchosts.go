@@ -1,15 +1,16 @@
 package store
 
 import (
-	"io/fs"
+	"errors"
 	"path/filepath"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store/hostchoice"
 )
 
-// projectHosts reads the "hosts" of a project's .mcpmrc. The global project has none, and the file in the home
+// ProjectHosts reads the "hosts" of a project's .mcpmrc. The global project has none, and the file in the home
 // directory belongs to the user.
-func projectHosts(p Project, userHome string) (map[string]hostchoice.Place, error) {
+func ProjectHosts(p Project, userHome string) (map[string]hostchoice.Place, error) {
 	file := filepath.Join(p.Dir, RCFile)
 	if p.Global || userHome != "" && file == filepath.Join(userHome, RCFile) {
 		return nil, nil
@@ -28,15 +29,12 @@ func projectHosts(p Project, userHome string) (map[string]hostchoice.Place, erro
 	return s.ByProject, nil
 }
 
-// EditRC sets a member of an object in a .mcpmrc, or removes it if value is nil. Comments and order are preserved. New
-// files get perm.
-func EditRC(file, key, member string, value any, perm fs.FileMode) error {
-	return EditFile(file, 1<<20, perm, func(text []byte) ([]byte, error) {
-		out, err := hostchoice.Edit(text, key, member, value)
-		if err != nil {
-			return nil, inFile(file, err)
-		}
+// InFile adds the file to the error of an edit and keeps its hint.
+func InFile(path string, err error) error {
+	out := core.Errorf(core.Invalid, "%s: %s", path, err.Error()).WithCause(err)
+	if e := (*core.Error)(nil); errors.As(err, &e) {
+		out.Hint = e.Hint
+	}
 
-		return out, nil
-	})
+	return out
 }

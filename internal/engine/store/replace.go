@@ -121,7 +121,7 @@ func changed(path string) error {
 // EditFile replaces the text of a file with the result of edit; nil means no file. It starts over if another program
 // changes the file in the meantime, so that no change is lost.
 func EditFile(path string, limit int64, perm fs.FileMode, edit func(text []byte) ([]byte, error)) error {
-	return untilUnchanged(func() error {
+	return UntilUnchanged(func() error {
 		was, err := ReadFile(path, limit)
 		if err != nil {
 			return err
@@ -136,8 +136,8 @@ func EditFile(path string, limit int64, perm fs.FileMode, edit func(text []byte)
 	})
 }
 
-// untilUnchanged repeats an edit while other programs change the file.
-func untilUnchanged(edit func() error) error {
+// UntilUnchanged repeats an edit while other programs change the file.
+func UntilUnchanged(edit func() error) error {
 	const tries = 10
 
 	var err error

@@ -15,11 +15,11 @@ import (
 )
 
 // SavedDir returns the directory with the files that servers had saved next to their code when that was removed.
-func (h Home) SavedDir() string { return h.path("saved") }
+func (h Home) SavedDir() string { return h.Path("saved") }
 
 // removeBundleDir removes an unpacked bundle, except the files that were added or changed. Call it before its archive is removed.
 func (h Home) removeBundleDir(dir string) error {
-	if isDir(dir) && filepath.Dir(dir) == h.path("store", "sha512") {
+	if isDir(dir) && filepath.Dir(dir) == h.Path("store", "sha512") {
 		shipped, _ := sumsIn(dir + ".tgz") // without its archive, any file may have been changed
 		if err := contentstore.Rescue(dir, shipped, h.SavedDir()); err != nil {
 			return err

@@ -15,7 +15,7 @@ import (
 // store/sha512/<hex>/. They never change.
 
 func (h Home) manifestPath(want string) string {
-	return h.path("store", "sha256", strings.TrimPrefix(want, "sha256:")+".json")
+	return h.Path("store", "sha256", strings.TrimPrefix(want, "sha256:")+".json")
 }
 
 // SaveManifest stores the canonical manifest of a version. It fails with Integrity if the digest does not match.
@@ -43,7 +43,7 @@ func (h Home) SaveName(want string, server core.Name, m *manifest.Manifest) erro
 }
 
 func (h Home) namePath(want string, server core.Name) string {
-	return h.path("store", "names", strings.TrimPrefix(digest.SHA256([]byte(want+" "+string(server))), "sha256:"))
+	return h.Path("store", "names", strings.TrimPrefix(digest.SHA256([]byte(want+" "+string(server))), "sha256:"))
 }
 
 // ManifestOf returns the manifest of a lockfile entry. For a renamed server, it has the name that the lockfile uses.
@@ -96,7 +96,7 @@ func (h Home) bundlePath(integrity string) (string, error) {
 		return "", core.Errorf(core.Invalid, "%.120q is not a valid digest", integrity)
 	}
 
-	return h.path("store", "sha512", hex.EncodeToString(sum)), nil
+	return h.Path("store", "sha512", hex.EncodeToString(sum)), nil
 }
 
 // Complete reports whether the store has everything that a locked server needs on a platform.

@@ -12,7 +12,7 @@ import (
 
 // Trees returns the part of the store with npm and PyPI packages.
 func (h Home) Trees() contentstore.Store {
-	return contentstore.Store{Dir: h.path("store", "packages"), Saved: h.SavedDir()}
+	return contentstore.Store{Dir: h.Path("store", "packages"), Saved: h.SavedDir()}
 }
 
 // ID returns the name of a tree in the store, from its content and platform.
@@ -22,7 +22,7 @@ func (t *Tree) ID(platform string) string {
 }
 
 // LockTree locks a tree, and waits if another process is creating it.
-func (h Home) LockTree(id string) (unlock func(), err error) { return h.lock("tree-" + id) }
+func (h Home) LockTree(id string) (unlock func(), err error) { return h.Lock("tree-" + id) }
 
 // Fingerprint identifies the manifest and all files of a locked server, in whichever project it is.
 func (l *Locked) Fingerprint() string {

@@ -69,9 +69,10 @@ func (v *Value) UnmarshalJSON(data []byte) error {
 type values map[string]map[core.Name]map[string]Value
 
 // ValuesPath returns the path of the file with configured values.
-func (h Home) ValuesPath() string { return h.path("config.json") }
+func (h Home) ValuesPath() string { return h.Path("config.json") }
 
-func (p Project) valuesKey() string {
+// Key identifies the project in the files of the home. It is "" for the global project.
+func (p Project) Key() string {
 	if p.Global {
 		return ""
 	}
@@ -83,7 +84,7 @@ func (p Project) valuesKey() string {
 // projects, with Global set, unless they have their own.
 func (h Home) Values(p Project, name core.Name) (map[string]Value, error) {
 	all := values{}
-	if err := readJSON(h.ValuesPath(), &all); err != nil {
+	if err := ReadJSON(h.ValuesPath(), &all); err != nil {
 		return nil, err
 	}
 
@@ -98,7 +99,7 @@ func (h Home) Values(p Project, name core.Name) (map[string]Value, error) {
 		return out, nil
 	}
 
-	for k, v := range all[p.valuesKey()][name] {
+	for k, v := range all[p.Key()][name] {
 		if shared := out[k]; !v.Set() && shared.Set() { // only allows the value set for all projects as an argument
 			shared.InArgs = true
 			v = shared
@@ -114,9 +115,9 @@ func (h Home) Values(p Project, name core.Name) (map[string]Value, error) {
 // OwnValues returns only values that were configured in this project, or for all projects.
 func (h Home) OwnValues(p Project, name core.Name) (map[string]Value, error) {
 	all := values{}
-	err := readJSON(h.ValuesPath(), &all)
+	err := ReadJSON(h.ValuesPath(), &all)
 
-	return all[p.valuesKey()][name], err
+	return all[p.Key()][name], err
 }
 
 // Stored is a value of config.json with its project and server.
@@ -130,7 +131,7 @@ type Stored struct {
 // AllValues returns the configured values of all servers and projects, sorted.
 func (h Home) AllValues() ([]Stored, error) {
 	all := values{}
-	if err := readJSON(h.ValuesPath(), &all); err != nil {
+	if err := ReadJSON(h.ValuesPath(), &all); err != nil {
 		return nil, err
 	}
 
@@ -154,18 +155,18 @@ func (h Home) AllValues() ([]Stored, error) {
 
 // SetValues stores values of a server in a project and removes those in unset. Only the owner can read the file.
 func (h Home) SetValues(p Project, name core.Name, set map[string]Value, unset []string) error {
-	unlock, err := h.lock("config")
+	unlock, err := h.Lock("config")
 	if err != nil {
 		return err
 	}
 	defer unlock()
 
 	all := values{}
-	if err := readJSON(h.ValuesPath(), &all); err != nil {
+	if err := ReadJSON(h.ValuesPath(), &all); err != nil {
 		return err
 	}
 
-	key := p.valuesKey()
+	key := p.Key()
 	if all[key] == nil {
 		all[key] = map[core.Name]map[string]Value{}
 	}
@@ -185,5 +186,5 @@ func (h Home) SetValues(p Project, name core.Name, set map[string]Value, unset [
 		delete(all, key)
 	}
 
-	return writeJSON(h.ValuesPath(), all, 0o600)
+	return WriteJSON(h.ValuesPath(), all, 0o600)
 }

@@ -1,4 +1,4 @@
-// Package values determines the settings of servers, and stores their values.
+// Package values determines the settings of servers.
 package values
 
 import (

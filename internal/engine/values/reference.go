@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 )
@@ -35,10 +36,10 @@ func lookup(value string) []string {
 func IsReference(value string) bool { return lookup(value) != nil }
 
 // Dereference asks a password manager for a secret. The reference must come from the user, never from a manifest.
-func (st *Store) Dereference(ctx context.Context, input, reference string) (string, error) {
+func Dereference(ctx context.Context, m store.Machine, input, reference string) (string, error) {
 	command := lookup(reference)
 
-	program, err := st.LookPath(command[0])
+	program, err := m.LookPath(command[0])
 	if err != nil {
 		return "", core.Errorf(core.NotFound, "%s refers to %s, but %s is not on your PATH", input, progress.Clean(reference), command[0]).
 			WithHint("install the command line of your password manager, or store the value itself")
@@ -48,7 +49,7 @@ func (st *Store) Dereference(ctx context.Context, input, reference string) (stri
 	defer cancel()
 
 	cmd := exec.CommandContext(ctx, program, command[1:]...)
-	cmd.Dir, cmd.Env, cmd.WaitDelay = os.TempDir(), st.Environ(), time.Second
+	cmd.Dir, cmd.Env, cmd.WaitDelay = os.TempDir(), m.Environ(), time.Second
 
 	out, err := cmd.Output()
 	if err == nil && len(out) > 0 && len(out) <= manifest.Max {

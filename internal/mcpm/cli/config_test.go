@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/secret"
+	"github.com/mcphub/mcphub/internal/mcpm/secret"
 )
 
 // ring is a keychain in memory. If it has an error, it does not respond.

@@ -14,10 +14,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/mcphub/mcphub/internal/engine/packages/npm/npmtest"
-	"github.com/mcphub/mcphub/internal/engine/secret"
 	"github.com/mcphub/mcphub/internal/mcpm/cli"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
+	"github.com/mcphub/mcphub/internal/mcpm/secret"
 )
 
 var update = flag.Bool("update", false, "write the golden files")

@@ -22,6 +22,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/manifest/workspace"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 )
 
 const (
@@ -41,8 +42,8 @@ type Generation struct {
 
 	Members map[string]Member `json:"members,omitempty"` // members of a workspace, by directory
 
-	Hosts   *store.Selection  `json:"hosts,omitempty"`   // nil in generations of earlier releases
-	Entries []store.HostEntry `json:"entries,omitempty"` // as they were when the project left this generation
+	Hosts   *hostconfig.Selection `json:"hosts,omitempty"`   // nil in generations of earlier releases
+	Entries []hostconfig.Entry    `json:"entries,omitempty"` // as they were when the project left this generation
 }
 
 // Member has the files of a workspace member. Missing files are nil.
@@ -102,11 +103,11 @@ func (l Log) snapshot(p store.Project) (Generation, error) {
 		g.Members[dir] = Member{Manifest: read(member.Manifest()), Lock: read(member.OwnLock())}
 	}
 
-	if chosen, e := l.home.Selection(p); e == nil { // the commands that change applications report the error
+	if chosen, e := hostconfig.ReadSelection(l.home, p); e == nil { // the commands that change applications report the error
 		g.Hosts = &chosen
 	}
 
-	g.Entries = l.home.HostEntries(p)
+	g.Entries = hostconfig.Entries(l.home, p)
 
 	if err == nil && total > maxFile/2 {
 		err = core.Errorf(core.TooLarge, "the files of %s have %d bytes; the limit for a generation is %d", p.Dir, total, maxFile/2)

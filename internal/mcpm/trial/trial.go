@@ -149,7 +149,7 @@ func (t *Trial) start(ctx context.Context, name core.Name, m *manifest.Manifest,
 		t.BeforeStart(ctx)
 	}
 
-	if recalls := t.Launcher.Recalls(&launcher.Installed{Name: name, Locked: e}); len(recalls) > 0 {
+	if t.Launcher.Recalls.Refusal(name, e) != nil {
 		return nil // the installation refuses it, and explains why
 	}
 

@@ -21,7 +21,6 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/scan/prepare"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/transport"
-	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 )
@@ -47,7 +46,7 @@ func (o *observation) launch(ctx context.Context, pm *packages.Manager, s *prepa
 		return map[string]string{"PATH": path, "USER": "dev", "TMPDIR": "/tmp"}[name]
 	}
 
-	ln := &launcher.Launcher{Machine: machine, OS: runtime.GOOS, Packages: pm, Values: &values.Store{Machine: machine, Report: progress.Silent}, Report: progress.Silent}
+	ln := &launcher.Launcher{Machine: machine, OS: runtime.GOOS, Packages: pm, Report: progress.Silent}
 	project := store.Project{Dir: o.workspace}
 
 	options := launcher.Options{Bundle: s.Bundle, Packed: s.Locked, Confined: true, Fleeting: true, Values: map[string]string{}}

@@ -3,17 +3,12 @@
 package hostchoice
 
 import (
-	"encoding/json"
-	"errors"
-	"io/fs"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/format/hosts/edit"
 )
 
 // Others is the key in "hosts" of .mcpmrc for all other applications.
@@ -146,50 +141,4 @@ func (c *Choices) NamedHosts(project bool) []string {
 	}
 
 	return slices.Sorted(maps.Keys(c.ByUser))
-}
-
-// Edit sets a member of an object in the text of a .mcpmrc, or removes it if value is nil. Comments and order are
-// preserved.
-func Edit(text []byte, key, member string, value any) ([]byte, error) {
-	spot := edit.Spot{Language: "json", Key: key}
-
-	text, err := edit.Remove(text, spot, member, edit.Undo{KeyAdded: true}, value == nil)
-	if err != nil || value == nil {
-		return text, err
-	}
-
-	raw, err := json.Marshal(value)
-	if err != nil {
-		return nil, err
-	}
-
-	out, _, err := edit.Insert(text, spot, member, raw)
-
-	return out, err
-}
-
-// Within rejects a path that leaves a directory through a link, so that a repository cannot make mcpm write elsewhere.
-func Within(dir, path string) error {
-	root, err := filepath.EvalSymlinks(dir)
-	if err != nil {
-		return err
-	}
-
-	at := path
-
-	real, err := filepath.EvalSymlinks(at)
-	for errors.Is(err, fs.ErrNotExist) && at != dir {
-		if _, e := os.Lstat(at); e == nil { // a broken link
-			break
-		}
-
-		at = filepath.Dir(at)
-		real, err = filepath.EvalSymlinks(at)
-	}
-
-	if err != nil || real != root && !strings.HasPrefix(real, root+string(filepath.Separator)) {
-		return core.Errorf(core.Forbidden, "%s links to a file outside the project %s", path, dir).WithHint("replace the link with a file").WithCause(err)
-	}
-
-	return nil
 }

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/recalls"
 	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/recalls"
 )
 
 // AdvisoryPatience is how long a command waits for a list of recalls before it uses the one that it has.
@@ -76,3 +76,6 @@ func (a *App) beforeTrial(ctx context.Context) {
 		_ = a.UpdateRecalls(ctx, s.Registry) // an unreachable hub prevents no installation
 	}
 }
+
+// Recalls returns the recalls that this machine has downloaded.
+func (a *App) Recalls() recalls.Local { return recalls.Local{Machine: a.Machine()} }

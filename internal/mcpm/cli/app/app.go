@@ -15,13 +15,14 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/packages/build"
 	"github.com/mcphub/mcphub/internal/engine/project"
 	"github.com/mcphub/mcphub/internal/engine/store"
-	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/format/hosts"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/mcphub/mcphub/internal/mcpm/installer"
 	"github.com/mcphub/mcphub/internal/mcpm/trial"
+	"github.com/mcphub/mcphub/internal/mcpm/valuestore"
 	"github.com/mcphub/mcphub/internal/mcpm/verify"
 	"github.com/mcphub/mcphub/internal/mcpm/versions"
 )
@@ -67,7 +68,7 @@ func NewApp(env *Env) *App {
 	})
 	a.Store = sync.OnceValues(func() (store.Home, error) { return store.OpenHome(a.Getenv, a.Env.UserHome) })
 	a.engines.Installed = func(name string) []string { return env.programs().All(name) }
-	a.wsl = sync.OnceValue(func() hosts.WSL { return a.Machine().FindWSL() })
+	a.wsl = sync.OnceValue(func() hosts.WSL { return hostconfig.FindWSL(a.Machine()) })
 	a.builds.Home, a.builds.Ask = a.Store, a.askToBuild
 
 	return a
@@ -170,13 +171,13 @@ func (a *App) Packages() *packages.Manager {
 }
 
 // Values returns the store of the values for servers.
-func (a *App) Values() *values.Store {
-	return &values.Store{Machine: a.Machine(), Report: a.IO, Keychain: a.Keychain}
+func (a *App) Values() *valuestore.Store {
+	return &valuestore.Store{Machine: a.Machine(), Report: a.IO, Keychain: a.Keychain}
 }
 
 // Launcher returns the launcher of this machine.
 func (a *App) Launcher() *launcher.Launcher {
-	return &launcher.Launcher{Machine: a.Machine(), OS: a.OS, Packages: a.Packages(), Values: a.Values(), Report: a.IO}
+	return &launcher.Launcher{Machine: a.Machine(), OS: a.OS, Packages: a.Packages(), Secrets: a.Values(), Recalls: a.Recalls(), Report: a.IO}
 }
 
 // Versions returns the source of server versions. lock may be nil.
@@ -358,7 +359,7 @@ func findDir(pattern string) string {
 }
 
 // Registrar returns what edits the configuration files of AI applications.
-func (a *App) Registrar(dryRun bool) (*store.Registrar, error) {
+func (a *App) Registrar(dryRun bool) (*hostconfig.Registrar, error) {
 	h, err := a.Store()
 	if err != nil {
 		return nil, err
@@ -369,7 +370,7 @@ func (a *App) Registrar(dryRun bool) (*store.Registrar, error) {
 		return nil, err
 	}
 
-	r := &store.Registrar{
+	r := &hostconfig.Registrar{
 		Home: h, Command: a.Exe, DryRun: dryRun, Takes: s.TakesHost, Now: a.Now,
 		Env: hosts.Env{OS: a.OS, Home: a.Env.UserHome, Getenv: a.Getenv, Override: s.HostPaths, Find: findDir},
 	}

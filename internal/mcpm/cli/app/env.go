@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"github.com/cli/browser"
-	"github.com/mcphub/mcphub/internal/engine/secret"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/certs"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
 	"github.com/mcphub/mcphub/internal/mcpm/runtimes"
+	"github.com/mcphub/mcphub/internal/mcpm/secret"
 )
 
 var version string // set when mcpm is built

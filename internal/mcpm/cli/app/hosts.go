@@ -8,6 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/hosts"
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/format/manifest/workspace"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 )
 
 // FindHost returns an AI application by ID or name. For an unknown one, it fails with NotFound and suggests a similar
@@ -41,8 +42,8 @@ func FindHost(s string) (hosts.Host, error) {
 
 // WantOf returns the servers that AI applications should have: those in mcp.json that are installed. It also returns
 // those that are not installed.
-func WantOf(p store.Project) (store.Want, []core.Name, error) {
-	w := store.Want{Project: p}
+func WantOf(p store.Project) (hostconfig.Want, []core.Name, error) {
+	w := hostconfig.Want{Project: p}
 
 	m, _, err := store.ReadManifest(p)
 	if err != nil || m == nil {

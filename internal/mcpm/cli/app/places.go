@@ -6,14 +6,14 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/secret"
-	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
+	"github.com/mcphub/mcphub/internal/mcpm/secret"
+	"github.com/mcphub/mcphub/internal/mcpm/valuestore"
 )
 
 // TellPlaces prints where secrets were stored, once for each place and reason. It mentions a place other than the
 // keychain even with -q, and explains it the first time.
-func TellPlaces(io *term.IO, done values.Stored) {
+func TellPlaces(io *term.IO, done valuestore.Stored) {
 	by := map[string][]string{} // by the reason, "" for the keychain
 
 	for _, k := range slices.Sorted(maps.Keys(done.Kept)) {

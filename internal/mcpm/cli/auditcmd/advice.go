@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/recalls"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/format/resolve"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/recalls"
 )
 
 // adviceTime limits how long an audit asks npm and PyPI whether a fix is possible.

@@ -10,12 +10,12 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/recalls"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/workspaces"
+	"github.com/mcphub/mcphub/internal/mcpm/recalls"
 	"github.com/spf13/cobra"
 )
 

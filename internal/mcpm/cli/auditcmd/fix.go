@@ -6,10 +6,10 @@ import (
 	"sync"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/recalls"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/recalls"
 )
 
 // wanted says what a fix must avoid.

@@ -6,13 +6,13 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/recalls"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
+	"github.com/mcphub/mcphub/internal/mcpm/recalls"
 )
 
 // outcome is the result of an audit, and its JSON.

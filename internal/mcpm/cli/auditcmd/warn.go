@@ -4,10 +4,10 @@ import (
 	"context"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/engine/recalls"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
+	"github.com/mcphub/mcphub/internal/mcpm/recalls"
 	"github.com/spf13/cobra"
 )
 

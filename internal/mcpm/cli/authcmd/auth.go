@@ -13,11 +13,11 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/engine/transport"
-	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
+	"github.com/mcphub/mcphub/internal/mcpm/valuestore"
 	"github.com/modelcontextprotocol/go-sdk/auth"
 	"github.com/modelcontextprotocol/go-sdk/oauthex"
 	"github.com/spf13/cobra"
@@ -123,7 +123,7 @@ func (o *authOptions) run(ctx context.Context, name string) error {
 		return err
 	}
 
-	return o.told(in.Name, "signedIn", fmt.Sprintf("Signed in to %s. The token is stored in %s.", in.Name, values.PlaceName(stored.Kept[kept].Place)))
+	return o.told(in.Name, "signedIn", fmt.Sprintf("Signed in to %s. The token is stored in %s.", in.Name, valuestore.PlaceName(stored.Kept[kept].Place)))
 }
 
 func (o *authOptions) told(name core.Name, state, text string) error {

@@ -15,9 +15,9 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
-	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/valuestore"
 	"golang.org/x/oauth2"
 )
 
@@ -84,10 +84,10 @@ func (k keeper) read(ctx context.Context) (*session, error) {
 	return s, nil
 }
 
-func (k keeper) write(ctx context.Context, s *session) (values.Stored, error) {
+func (k keeper) write(ctx context.Context, s *session) (valuestore.Stored, error) {
 	text, err := json.Marshal(s)
 	if err != nil {
-		return values.Stored{}, err
+		return valuestore.Stored{}, err
 	}
 
 	return k.Values().Set(ctx, k.project, k.name, map[string]string{kept: string(text)}, []string{kept}, nil)

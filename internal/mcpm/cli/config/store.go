@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/guardcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/valuestore"
 )
 
 // store applies --set, --unset, and --in-args. It makes all changes or none.
@@ -194,7 +195,7 @@ func (o *configOptions) apply(ctx context.Context, s *server, set map[string]str
 }
 
 // told prints what changed, and where each secret is stored.
-func (o *configOptions) told(s *server, before map[string]store.Value, set map[string]string, unset []string, done values.Stored) {
+func (o *configOptions) told(s *server, before map[string]store.Value, set map[string]string, unset []string, done valuestore.Stored) {
 	where := ""
 	if s.project.Global {
 		where = " for all projects"
@@ -242,7 +243,7 @@ func (o *configOptions) allowInArgs(s *server) error {
 		return err
 	}
 
-	if err := values.AllowInArgs(h, s.project, s.name, o.inArgs); err != nil {
+	if err := valuestore.AllowInArgs(h, s.project, s.name, o.inArgs); err != nil {
 		return err
 	}
 

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/cache"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 )
 
 // mend repairs problems, and prints each step before it starts. It returns what it repaired. It warns about failures,
@@ -64,7 +64,7 @@ func (o *doctorOptions) mendHosts() (done []string) {
 		return fail(err)
 	}
 
-	tell := func(changes []store.Change) {
+	tell := func(changes []hostconfig.Change) {
 		for _, c := range changes {
 			switch c.Action {
 			case "added", "updated", "removed":

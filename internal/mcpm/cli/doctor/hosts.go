@@ -18,6 +18,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest/workspace"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/mcphub/mcphub/internal/mcpm/sandboxcheck"
 )
 
@@ -40,7 +41,7 @@ type machine struct {
 	home     store.Home
 }
 
-func (o *doctorOptions) machine(r *store.Registrar) (*machine, error) {
+func (o *doctorOptions) machine(r *hostconfig.Registrar) (*machine, error) {
 	m := &machine{locks: map[string]*store.Lockfile{}, recorded: map[place][]string{}, edited: map[string]map[place]string{}, gone: map[string]map[place]bool{}, global: r.Home.Global(), home: r.Home}
 
 	projects, err := o.projects()

@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/secret"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/mcpm/migrate"
+	"github.com/mcphub/mcphub/internal/mcpm/secret"
 )
 
 // damagedValues finds values that an earlier mcpm stored incorrectly, because the piped file was not in UTF-8. It

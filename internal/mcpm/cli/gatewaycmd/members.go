@@ -322,7 +322,7 @@ func (m *members) launch(ctx context.Context, kept *memory) (*launcher.Installed
 		return nil, nil, nil, err
 	}
 
-	if recalls := m.o.Launcher().Recalls(in); len(recalls) > 0 { // since the members were read
+	if recalls := m.o.Recalls().Of(in.Name, in.Locked); len(recalls) > 0 { // since the members were read
 		return nil, nil, nil, recall.Explain(m.o.App, in, recalls)
 	}
 

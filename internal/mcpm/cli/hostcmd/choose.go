@@ -9,6 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store/hostchoice"
 	"github.com/mcphub/mcphub/internal/format/hosts"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/spf13/cobra"
 )
 
@@ -129,12 +130,12 @@ func (o *chooseOptions) note(file string, perm permission, ids []string) error {
 		}
 
 		for _, id := range s.NamedHosts(o.project) {
-			if err := store.EditRC(file, "hosts", id, nil, perm); err != nil {
+			if err := hostconfig.EditRC(file, "hosts", id, nil, perm); err != nil {
 				return err
 			}
 		}
 
-		if err := store.EditRC(file, "hosts", hostchoice.Others, false, perm); err != nil {
+		if err := hostconfig.EditRC(file, "hosts", hostchoice.Others, false, perm); err != nil {
 			return err
 		}
 	}
@@ -145,7 +146,7 @@ func (o *chooseOptions) note(file string, perm permission, ids []string) error {
 			choice = hostchoice.ProjectFile
 		}
 
-		if err := store.EditRC(file, "hosts", id, choice, perm); err != nil {
+		if err := hostconfig.EditRC(file, "hosts", id, choice, perm); err != nil {
 			return err
 		}
 	}
@@ -264,7 +265,7 @@ func it(n int) string {
 }
 
 // suppose makes the registrar work as if the choice were stored.
-func (o *chooseOptions) suppose(r *store.Registrar, chosen []hosts.Host) {
+func (o *chooseOptions) suppose(r *hostconfig.Registrar, chosen []hosts.Host) {
 	choice := map[string]bool{}
 	if o.only {
 		choice[hostchoice.Others] = false
@@ -303,10 +304,10 @@ func (o *chooseOptions) suppose(r *store.Registrar, chosen []hosts.Host) {
 }
 
 // wants returns the servers that the choice affects: those of this project, or of all projects on this machine.
-func (o *chooseOptions) wants() ([]store.Want, error) {
+func (o *chooseOptions) wants() ([]hostconfig.Want, error) {
 	if o.project {
 		w, _, err := app.WantOf(store.FindProject(o.Dir))
-		return []store.Want{w}, err
+		return []hostconfig.Want{w}, err
 	}
 
 	return everywhere(o.App)

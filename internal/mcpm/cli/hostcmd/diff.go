@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/rogpeppe/go-internal/diff"
 	"github.com/spf13/cobra"
 )
@@ -105,7 +105,7 @@ func (o *diffOptions) run() error {
 }
 
 // diffOf returns a diff with masked secrets, or a note that says why there is none.
-func diffOf(a *app.App, e store.FileEdit) diffJSON {
+func diffOf(a *app.App, e hostconfig.FileEdit) diffJSON {
 	out := diffJSON{Host: e.Host.ID, File: e.Path}
 	before, err := masked(e.Host, e.Before)
 

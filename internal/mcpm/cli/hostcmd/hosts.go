@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/spf13/cobra"
 )
 
@@ -86,7 +87,7 @@ func home(a *app.App, path string) string {
 
 // scopes are the projects that a command works on: the current one if it has an mcp.json, and the global one.
 type scopes struct {
-	wants   []store.Want
+	wants   []hostconfig.Want
 	missing []core.Name // in mcp.json, but not installed
 }
 

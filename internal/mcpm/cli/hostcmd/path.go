@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/hosts"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/spf13/cobra"
 )
 
@@ -104,7 +105,7 @@ func (o *pathOptions) check(h hosts.Host, file string) (string, error) {
 
 	file = filepath.Clean(file)
 
-	text, err := store.ReadFile(file, store.MaxHostFile)
+	text, err := store.ReadFile(file, hostconfig.MaxFile)
 	if err != nil {
 		return "", err
 	}
@@ -146,7 +147,7 @@ func (o *pathOptions) move(h hosts.Host, value any) error {
 	}
 
 	rc := filepath.Join(o.Env.UserHome, store.RCFile)
-	if err := store.EditRC(rc, "hostPaths", h.ID, value, 0o600); err != nil {
+	if err := hostconfig.EditRC(rc, "hostPaths", h.ID, value, 0o600); err != nil {
 		return err
 	}
 
@@ -177,7 +178,7 @@ func (o *pathOptions) move(h hosts.Host, value any) error {
 
 // everywhere returns the servers that the AI applications should have from all projects on this machine. For projects
 // that are unreadable or missing, it keeps the existing entries.
-func everywhere(a *app.App) ([]store.Want, error) {
+func everywhere(a *app.App) ([]hostconfig.Want, error) {
 	h, err := a.Store()
 	if err != nil {
 		return nil, err
@@ -198,15 +199,15 @@ func everywhere(a *app.App) ([]store.Want, error) {
 		return nil, err
 	}
 
-	known := map[store.Project]store.Want{}
+	known := map[store.Project]hostconfig.Want{}
 	for _, w := range recorded {
 		known[w.Project] = w
 		projects = append(projects, w.Project)
 	}
 
-	var wants []store.Want
+	var wants []hostconfig.Want
 	for _, p := range projects {
-		if slices.ContainsFunc(wants, func(w store.Want) bool { return w.Project == p }) {
+		if slices.ContainsFunc(wants, func(w hostconfig.Want) bool { return w.Project == p }) {
 			continue
 		}
 
@@ -216,7 +217,7 @@ func everywhere(a *app.App) ([]store.Want, error) {
 		}
 
 		if _, away := os.Stat(p.Dir); err != nil || away != nil {
-			w = store.Want{Project: p, Servers: known[p].Servers}
+			w = hostconfig.Want{Project: p, Servers: known[p].Servers}
 		}
 
 		wants = append(wants, w)

@@ -10,6 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/hosts"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/spf13/cobra"
 )
 
@@ -95,21 +96,21 @@ func (o *restoreOptions) run(ctx context.Context) error {
 }
 
 // choose returns the named backup, or the newest one that differs.
-func (o *restoreOptions) choose(r *store.Registrar, h hosts.Host, all []store.Backup) (store.Backup, store.FileEdit, error) {
-	e := store.FileEdit{Host: h, Path: h.UserPath(r.Env)}
+func (o *restoreOptions) choose(r *hostconfig.Registrar, h hosts.Host, all []hostconfig.Backup) (hostconfig.Backup, hostconfig.FileEdit, error) {
+	e := hostconfig.FileEdit{Host: h, Path: h.UserPath(r.Env)}
 
-	none := store.Backup{}
+	none := hostconfig.Backup{}
 	if len(all) == 0 {
 		return none, e, core.Errorf(core.NotFound, "%s has no backups", h.Name).WithHint("mcpm makes a backup when it changes the file")
 	}
 
 	var err error
-	if e.Before, err = store.ReadFile(e.Path, store.MaxHostFile); err != nil {
+	if e.Before, err = store.ReadFile(e.Path, hostconfig.MaxFile); err != nil {
 		return none, e, err
 	}
 
 	named := len(o.args) == 2
-	if named && !slices.ContainsFunc(all, func(b store.Backup) bool { return b.ID == o.args[1] }) {
+	if named && !slices.ContainsFunc(all, func(b hostconfig.Backup) bool { return b.ID == o.args[1] }) {
 		return none, e, core.Errorf(core.NotFound, "no backup %q for %s", o.args[1], h.Name).WithHint("mcpm hosts restore %s --list", h.ID)
 	}
 
@@ -118,7 +119,7 @@ func (o *restoreOptions) choose(r *store.Registrar, h hosts.Host, all []store.Ba
 			continue
 		}
 
-		if e.After, err = store.ReadFile(b.Path, store.MaxHostFile); err != nil {
+		if e.After, err = store.ReadFile(b.Path, hostconfig.MaxFile); err != nil {
 			return none, e, err
 		}
 
@@ -130,7 +131,7 @@ func (o *restoreOptions) choose(r *store.Registrar, h hosts.Host, all []store.Ba
 	return none, e, core.Errorf(core.Conflict, "%s is already the same as the backup", e.Path).WithHint("to list all backups: mcpm hosts restore %s --list", h.ID)
 }
 
-func (o *restoreOptions) consent(ctx context.Context, path string, b store.Backup) error {
+func (o *restoreOptions) consent(ctx context.Context, path string, b hostconfig.Backup) error {
 	switch {
 	case o.yes || o.dryRun:
 		return nil
@@ -146,15 +147,15 @@ func (o *restoreOptions) consent(ctx context.Context, path string, b store.Backu
 	return err
 }
 
-func when(b store.Backup) string {
-	if b.ID == store.FirstBackup {
+func when(b hostconfig.Backup) string {
+	if b.ID == hostconfig.FirstBackup {
 		return "to the original version"
 	}
 
 	return "to the version of " + b.Time.UTC().Format("2006-01-02 15:04:05 UTC")
 }
 
-func (o *restoreOptions) show(h hosts.Host, all []store.Backup) error {
+func (o *restoreOptions) show(h hosts.Host, all []hostconfig.Backup) error {
 	type backupJSON struct {
 		ID   string `json:"id"`
 		Time string `json:"time"`

@@ -4,9 +4,9 @@ import (
 	"fmt"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/spf13/cobra"
 )
 
@@ -86,7 +86,7 @@ func isAre(n int, one, many string) string {
 }
 
 // step updates the files for one project, and returns the changes.
-func step(a *app.App, global, force, dry bool) ([]store.Change, []store.FileEdit, error) {
+func step(a *app.App, global, force, dry bool) ([]hostconfig.Change, []hostconfig.FileEdit, error) {
 	sc, err := read(a, global)
 	if err != nil {
 		return nil, nil, err
@@ -106,7 +106,7 @@ func step(a *app.App, global, force, dry bool) ([]store.Change, []store.FileEdit
 }
 
 // registrar fails if entries could not start mcpm.
-func registrar(a *app.App, dry bool) (*store.Registrar, error) {
+func registrar(a *app.App, dry bool) (*hostconfig.Registrar, error) {
 	r, err := a.Registrar(dry)
 	if err == nil && r.Command == "" {
 		return nil, core.Errorf(core.NotFound, "cannot determine the path of mcpm, which AI applications need").WithHint("run mcpm with its full path")
@@ -116,7 +116,7 @@ func registrar(a *app.App, dry bool) (*store.Registrar, error) {
 }
 
 // count counts the entries that are out of date, that could not be changed, and that were edited by hand.
-func count(changes []store.Change) (drift, failed, edited int) {
+func count(changes []hostconfig.Change) (drift, failed, edited int) {
 	for _, c := range changes {
 		switch c.Action {
 		case "added", "updated", "removed":
@@ -141,7 +141,7 @@ type changeJSON struct {
 	Error  string `json:"error,omitempty"`
 }
 
-func asJSON(changes []store.Change, quiet bool) []changeJSON {
+func asJSON(changes []hostconfig.Change, quiet bool) []changeJSON {
 	out := []changeJSON{}
 
 	for _, c := range changes {
@@ -165,7 +165,7 @@ func asJSON(changes []store.Change, quiet bool) []changeJSON {
 }
 
 // show prints a line for each changed entry, grouped by application, followed by what to do there.
-func show(a *app.App, changes []store.Change, dry bool) {
+func show(a *app.App, changes []hostconfig.Change, dry bool) {
 	host, after, told := "", "", map[string]bool{}
 
 	end := func() {

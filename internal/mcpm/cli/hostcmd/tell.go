@@ -6,15 +6,15 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/store"
-	"github.com/mcphub/mcphub/internal/engine/store/hostrecord"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig/hostrecord"
 )
 
 // Tell prints what changed in the AI applications: a line for added servers, one for removed ones, and a warning for
 // each file that could not be changed.
-func Tell(a *app.App, changes []store.Change, dryRun bool) {
+func Tell(a *app.App, changes []hostconfig.Change, dryRun bool) {
 	by := map[string][]string{}
 	after := map[string][]string{}
 

@@ -15,6 +15,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/guardcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/workspaces"
 	"github.com/mcphub/mcphub/internal/mcpm/trial"
+	"github.com/mcphub/mcphub/internal/mcpm/valuestore"
 )
 
 // Bring installs servers for another command: it asks like mcpm install, writes mcp.json and the lockfile, and returns
@@ -133,7 +134,7 @@ func KeepEntry(ctx context.Context, a *app.App, p store.Project, name core.Name,
 		return err
 	}
 
-	return values.FromEntry(h, p, name, slices.Collect(maps.Keys(given)))
+	return valuestore.FromEntry(h, p, name, slices.Collect(maps.Keys(given)))
 }
 
 func keep(ctx context.Context, a *app.App, in *launcher.Installed, given map[string]string, secret func(name, value string) bool) error {

@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/migrate"
 	"github.com/mcphub/mcphub/internal/mcpm/snippet"
+	"github.com/mcphub/mcphub/internal/mcpm/valuestore"
 )
 
 // setup has the values of a server that is being installed. They are stored once it is.
@@ -160,7 +161,7 @@ func (pl *plan) keepSetups(ctx context.Context, a *app.App, h store.Home) error 
 			return err
 		}
 
-		if err := values.FromEntry(h, p, id, s.given); err != nil {
+		if err := valuestore.FromEntry(h, p, id, s.given); err != nil {
 			return err
 		}
 
@@ -168,7 +169,7 @@ func (pl *plan) keepSetups(ctx context.Context, a *app.App, h store.Home) error 
 			continue
 		}
 
-		if err := values.AllowInArgs(h, p, id, s.inArgs); err != nil {
+		if err := valuestore.AllowInArgs(h, p, id, s.inArgs); err != nil {
 			return err
 		}
 

@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/mcphub/mcphub/internal/mcpm/trial"
 )
 
@@ -113,7 +114,7 @@ func TellLacking(a *app.App, p store.Project, lock *store.Lockfile) {
 			own = append(own, o.Args...)
 		}
 
-		for _, e := range h.HostEntries(p) {
+		for _, e := range hostconfig.Entries(h, p) {
 			if i := slices.Index(e.Words, "--"); i >= 0 && e.Server == id && e.Project == p.Dir {
 				own = append(own, e.Words[i+1:]...)
 			}

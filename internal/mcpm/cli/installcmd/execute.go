@@ -19,6 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/permissions"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/workspaces"
 	"github.com/mcphub/mcphub/internal/mcpm/history"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"golang.org/x/sync/errgroup"
 )
 
@@ -321,7 +322,7 @@ func counts(a *app.App, st step) string {
 	return "   " + a.IO.Dim(text)
 }
 
-func summary(a *app.App, pl *plan, changes []store.Change, dryRun bool, seconds float64, verb string) {
+func summary(a *app.App, pl *plan, changes []hostconfig.Change, dryRun bool, seconds float64, verb string) {
 	touched := 0
 
 	for _, c := range changes {
@@ -388,7 +389,7 @@ func (pl *plan) flag() string {
 	return ""
 }
 
-func (pl *plan) answer(changes []store.Change, dryRun bool, seconds float64) changeJSON {
+func (pl *plan) answer(changes []hostconfig.Change, dryRun bool, seconds float64) changeJSON {
 	out := changeJSON{Installed: []installedJSON{}, Removed: []string{}, Hosts: []hostJSON{}, Beyond: pl.beyond, DryRun: dryRun, Seconds: seconds}
 	for _, st := range pl.steps {
 		j := installedJSON{Name: st.ID().String(), Version: st.Version, By: pl.next.Servers[st.ID()].Publisher, Asks: permissions.Of(st.new.Manifest), Tools: st.new.Detail.Tools, Members: pl.next.Servers[st.ID()].Members}

@@ -9,10 +9,11 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/hosts"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 )
 
 // hostFiles updates the files of AI applications, or with --no-hosts remembers which servers to leave out.
-func (o *apply) hostFiles(a *app.App, pl *plan) ([]store.Change, error) {
+func (o *apply) hostFiles(a *app.App, pl *plan) ([]hostconfig.Change, error) {
 	switch {
 	case !o.noHosts:
 		return syncHosts(a, pl, o.dryRun)
@@ -72,7 +73,7 @@ func (pt *part) added() ([]core.Name, error) {
 }
 
 // syncHosts updates the files of AI applications, so that they have exactly the servers in mcp.json.
-func syncHosts(a *app.App, pl *plan, dryRun bool) ([]store.Change, error) {
+func syncHosts(a *app.App, pl *plan, dryRun bool) ([]hostconfig.Change, error) {
 	r, err := a.Registrar(dryRun)
 	if err != nil {
 		return nil, err
@@ -82,7 +83,7 @@ func syncHosts(a *app.App, pl *plan, dryRun bool) ([]store.Change, error) {
 		return nil, core.Errorf(core.NotFound, "the path of the mcpm program is unknown, so AI applications cannot start it").WithHint("use --no-hosts")
 	}
 
-	var wants []store.Want
+	var wants []hostconfig.Want
 
 	for _, pt := range pl.on {
 		names, err := pl.direct([]*part{pt})
@@ -106,7 +107,7 @@ func syncHosts(a *app.App, pl *plan, dryRun bool) ([]store.Change, error) {
 			narrow(r, pt.Project, named, pl.hosts)
 		}
 
-		wants = append(wants, store.Want{Project: pt.Project, Servers: names})
+		wants = append(wants, hostconfig.Want{Project: pt.Project, Servers: names})
 	}
 
 	return r.Sync(wants...)
@@ -125,7 +126,7 @@ func (pl *plan) tellNoHost(a *app.App) {
 // allHosts removes a previous choice of --host.
 const allHosts = "all"
 
-func narrow(r *store.Registrar, p store.Project, names []core.Name, ids []string) {
+func narrow(r *hostconfig.Registrar, p store.Project, names []core.Name, ids []string) {
 	if slices.Contains(ids, allHosts) {
 		ids = nil
 	}

@@ -7,12 +7,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/engine/recalls"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
+	"github.com/mcphub/mcphub/internal/mcpm/recalls"
 	"golang.org/x/sync/errgroup"
 )
 

@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/hostcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/spf13/cobra"
 )
 
@@ -121,7 +122,7 @@ func (o *linkOptions) link(path string) error {
 		return err
 	}
 
-	changes, err := o.register(p, func(r *store.Registrar) ([]store.Change, error) { return r.Register(p, []core.Name{name}) })
+	changes, err := o.register(p, func(r *hostconfig.Registrar) ([]hostconfig.Change, error) { return r.Register(p, []core.Name{name}) })
 	if err != nil {
 		return err
 	}
@@ -183,9 +184,11 @@ func (o *linkOptions) unlink(arg string) error {
 		return err
 	}
 
-	var changes []store.Change
+	var changes []hostconfig.Change
 	if _, ok := direct[ref.Name]; !ok {
-		changes, err = o.register(p, func(r *store.Registrar) ([]store.Change, error) { return r.Unregister(p, []core.Name{ref.Name}) })
+		changes, err = o.register(p, func(r *hostconfig.Registrar) ([]hostconfig.Change, error) {
+			return r.Unregister(p, []core.Name{ref.Name})
+		})
 	}
 
 	if err != nil {
@@ -195,7 +198,7 @@ func (o *linkOptions) unlink(arg string) error {
 	return o.tell(ref.Name, "", changes)
 }
 
-func (o *linkOptions) register(p store.Project, fn func(*store.Registrar) ([]store.Change, error)) ([]store.Change, error) {
+func (o *linkOptions) register(p store.Project, fn func(*hostconfig.Registrar) ([]hostconfig.Change, error)) ([]hostconfig.Change, error) {
 	if o.noHosts {
 		return nil, nil
 	}
@@ -208,7 +211,7 @@ func (o *linkOptions) register(p store.Project, fn func(*store.Registrar) ([]sto
 	return fn(r)
 }
 
-func (o *linkOptions) tell(name core.Name, dir string, changes []store.Change) error {
+func (o *linkOptions) tell(name core.Name, dir string, changes []hostconfig.Change) error {
 	if o.JSON {
 		app.PrintJSON(o.IO, map[string]any{"name": name.String(), "path": dir})
 		return nil

@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/mcphub/mcphub/internal/mcpm/migrate"
 )
 
@@ -58,7 +59,7 @@ func (o *options) bring(ctx context.Context, p store.Project, mapped []*item) er
 
 // replace replaces the old entries by entries of mcpm after the user agrees. Each server stays in its files; servers
 // from other tools are added to all AI applications.
-func (o *options) replace(ctx context.Context, reg *store.Registrar, p store.Project, mapped []*item) ([]store.Change, error) {
+func (o *options) replace(ctx context.Context, reg *hostconfig.Registrar, p store.Project, mapped []*item) ([]hostconfig.Change, error) {
 	if o.hosts {
 		return nil, nil
 	}
@@ -74,7 +75,7 @@ func (o *options) replace(ctx context.Context, reg *store.Registrar, p store.Pro
 		}
 	}
 
-	var list []store.Adoption
+	var list []hostconfig.Adoption
 
 	in := map[core.Name][]string{}
 	anywhere := map[core.Name]bool{}
@@ -91,7 +92,7 @@ func (o *options) replace(ctx context.Context, reg *store.Registrar, p store.Pro
 		}
 
 		in[m.name] = append(in[m.name], it.host.ID)
-		list = append(list, store.Adoption{
+		list = append(list, hostconfig.Adoption{
 			Host: *it.host, Path: it.Path, Key: it.Key, Was: it.raw[it.Key], Server: m.name, Words: m.words, Moved: slices.Sorted(maps.Keys(m.fit.Values)),
 		})
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/input"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/mcphub/mcphub/internal/mcpm/migrate"
 )
 
@@ -37,7 +38,7 @@ type server struct{ migrate.Server }
 const maxRuns = 500
 
 // gather reads the sources in --from, or all known ones.
-func (o *options) gather(reg *store.Registrar) ([]*source, error) {
+func (o *options) gather(reg *hostconfig.Registrar) ([]*source, error) {
 	if len(o.from) == 0 {
 		all := o.ofHosts(reg, "")
 		return append(all, o.ofTools(reg, "")...), nil
@@ -58,7 +59,7 @@ func (o *options) gather(reg *store.Registrar) ([]*source, error) {
 }
 
 // named reads one value of --from: an AI application, a tool, or a file.
-func (o *options) named(reg *store.Registrar, from string) ([]*source, error) {
+func (o *options) named(reg *hostconfig.Registrar, from string) ([]*source, error) {
 	if h, err := app.FindHost(from); err == nil {
 		found := o.ofHosts(reg, h.ID)
 		if len(found) == 0 {
@@ -163,7 +164,7 @@ func (s *source) take(found []migrate.Server) {
 }
 
 // ofHosts reads the existing files of AI applications, or only those of the application id.
-func (o *options) ofHosts(reg *store.Registrar, id string) []*source {
+func (o *options) ofHosts(reg *hostconfig.Registrar, id string) []*source {
 	var all []*source
 
 	seen := map[string]bool{}
@@ -175,7 +176,7 @@ func (o *options) ofHosts(reg *store.Registrar, id string) []*source {
 		}
 
 		for _, p := range h.Paths(reg.Env) {
-			text, err := store.ReadFile(p.Path, store.MaxHostFile)
+			text, err := store.ReadFile(p.Path, hostconfig.MaxFile)
 			if text == nil && err == nil || seen[p.Path] {
 				continue
 			}
@@ -213,7 +214,7 @@ func (o *options) ofHosts(reg *store.Registrar, id string) []*source {
 }
 
 // ofTools reads the existing files of other tools, or only those of one tool.
-func (o *options) ofTools(reg *store.Registrar, tool string) []*source {
+func (o *options) ofTools(reg *hostconfig.Registrar, tool string) []*source {
 	var all []*source
 
 	for _, p := range migrate.Places(reg.Env) {

@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/spf13/cobra"
 )
 
@@ -120,7 +121,7 @@ func (o *options) run(ctx context.Context) error {
 }
 
 // finish prints the summary.
-func (o *options) finish(items []*item, changes []store.Change, done bool) error {
+func (o *options) finish(items []*item, changes []hostconfig.Change, done bool) error {
 	if o.JSON {
 		o.answer(items, changes, done)
 		return nil

@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/hostcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/mcphub/mcphub/internal/mcpm/migrate"
 )
 
@@ -130,7 +130,7 @@ func spell(names []core.Name) []string {
 }
 
 // told prints the result.
-func (o *options) told(items []*item, changes []store.Change) {
+func (o *options) told(items []*item, changes []hostconfig.Change) {
 	by := map[string][]string{}
 
 	for _, c := range changes {
@@ -202,7 +202,7 @@ type changeJSON struct {
 }
 
 // answer prints the result as JSON.
-func (o *options) answer(items []*item, changes []store.Change, done bool) {
+func (o *options) answer(items []*item, changes []hostconfig.Change, done bool) {
 	found := []foundJSON{}
 
 	for _, it := range items {

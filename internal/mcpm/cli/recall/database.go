@@ -3,9 +3,9 @@ package recall
 import (
 	"context"
 
-	"github.com/mcphub/mcphub/internal/engine/recalls"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/recalls"
 )
 
 // Database returns the path of the configured hub's copy of OSV on this machine, or "" if there is none. Unless --offline is set,

@@ -10,13 +10,13 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
-	"github.com/mcphub/mcphub/internal/engine/recalls"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/guardcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/permissions"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/audit"
+	"github.com/mcphub/mcphub/internal/mcpm/recalls"
 )
 
 // Count returns "3 known vulnerabilities (1 high, 2 low)".

@@ -8,9 +8,9 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/recalls"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/recalls"
 )
 
 // Servers are entries of a lockfile by their names in it.

@@ -13,9 +13,9 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
-	"github.com/mcphub/mcphub/internal/engine/recalls"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/recalls"
 )
 
 // Times of requests.
@@ -279,7 +279,7 @@ func (g *Gate) Watch(in *launcher.Installed, stop func(error)) {
 
 			seen = stamp
 
-			if recalls := g.app.Launcher().Recalls(in); len(recalls) > 0 {
+			if recalls := g.app.Recalls().Of(in.Name, in.Locked); len(recalls) > 0 {
 				stop(Explain(g.app, in, recalls))
 				return
 			}

@@ -19,6 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/hostcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
 	"github.com/mcphub/mcphub/internal/mcpm/history"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/spf13/cobra"
 )
 
@@ -266,7 +267,7 @@ func (b *back) write(ctx context.Context, a *app.App, h store.Home, log history.
 }
 
 // syncHosts updates the AI applications.
-func (o *rollbackOptions) syncHosts(b *back) ([]store.Change, error) {
+func (o *rollbackOptions) syncHosts(b *back) ([]hostconfig.Change, error) {
 	r, err := o.Registrar(o.dryRun)
 	if err != nil {
 		return nil, err
@@ -274,9 +275,9 @@ func (o *rollbackOptions) syncHosts(b *back) ([]store.Change, error) {
 
 	r.GiveBack, r.Returning, r.Earlier = b.migrated && b.earlier, true, b.to.Entries
 
-	var wants []store.Want
+	var wants []hostconfig.Want
 	for _, part := range b.parts {
-		wants = append(wants, store.Want{Project: part.project, Servers: part.direct})
+		wants = append(wants, hostconfig.Want{Project: part.project, Servers: part.direct})
 
 		if b.to.Hosts != nil {
 			r.Select(part.project, part.direct, *b.to.Hosts)
@@ -290,7 +291,7 @@ func (o *rollbackOptions) syncHosts(b *back) ([]store.Change, error) {
 	return r.Sync(wants...)
 }
 
-func (o *rollbackOptions) tell(b *back, changes []store.Change) {
+func (o *rollbackOptions) tell(b *back, changes []hostconfig.Change) {
 	if o.JSON {
 		type row struct {
 			Name     string `json:"name"`
@@ -323,7 +324,7 @@ func (o *rollbackOptions) tell(b *back, changes []store.Change) {
 
 	hostcmd.Tell(o.App, changes, o.dryRun)
 
-	if b.migrated && !o.noHosts && !slices.ContainsFunc(changes, func(c store.Change) bool { return c.Action == "given back" }) && len(changes) > 0 {
+	if b.migrated && !o.noHosts && !slices.ContainsFunc(changes, func(c hostconfig.Change) bool { return c.Action == "given back" }) && len(changes) > 0 {
 		o.IO.Warnf("entries that mcpm migrate replaced keep their new names, arguments, and variables; to restore the old file, see mcpm hosts restore HOST --list")
 	}
 

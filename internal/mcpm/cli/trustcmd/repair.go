@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/recalls"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/store/projectlock"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
+	"github.com/mcphub/mcphub/internal/mcpm/recalls"
 	"github.com/mcphub/mcphub/internal/mcpm/verify"
 )
 

@@ -69,7 +69,7 @@ func parseSignedData(der []byte) (*signedData, error) {
 
 func (d *signedData) certificates() []*x509.Certificate {
 	all, _ := x509.ParseCertificates(d.Certificates.inside()) // without them, no signer is found
-	return all[:min(len(all), maxEvidence)] // Evidence that is not read never counts as valid.
+	return all[:min(len(all), maxEvidence)]                   // Evidence that is not read never counts as valid.
 }
 
 func (d *signedData) hash() crypto.Hash { return hashes[d.Signers[0].Digest.Algorithm.String()] }

@@ -1,9 +1,10 @@
-package store
+// Package hostconfig adds servers to the configuration files of AI applications, and removes them. It keeps backups, and
+// never changes the entries of the user.
+package hostconfig
 
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,22 +12,23 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/store/hostchoice"
-	"github.com/mcphub/mcphub/internal/engine/store/hostrecord"
 	"github.com/mcphub/mcphub/internal/format/hosts"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig/hostrecord"
 )
 
 // Registrar adds installed servers to the files of AI applications, as entries that run "mcpm run". It records its
 // changes in MCPM_HOME/hosts.json, so that removing the last entry restores the original file byte for byte.
 type Registrar struct {
-	Home      Home
+	Home      store.Home
 	Env       hosts.Env
 	Command   string            // absolute path of mcpm
 	EnvVars   map[string]string // environment of entries, such as MCPM_HOME if it is not the default
 	DryRun    bool              // only report changes
 	GiveBack  bool              // when an entry is removed, restore the user's entry that it replaced
 	Returning bool              // removed servers may be added again, so remember their applications
-	Earlier   []HostEntry       // how servers that are added again were in the files
+	Earlier   []Entry           // how servers that are added again were in the files
 	OnPath    bool              // the mcpm in PATH is this one, so that files in repositories can name it
 	Force     bool              // also replace entries that the user edited
 
@@ -77,7 +79,7 @@ func (r *Registrar) found(h hosts.Host) bool {
 
 // Register adds the servers of a project to all applications that get servers. If a file cannot be edited, its Change
 // has the reason, and the others continue. It never changes the user's own entries.
-func (r *Registrar) Register(p Project, names []core.Name) ([]Change, error) {
+func (r *Registrar) Register(p store.Project, names []core.Name) ([]Change, error) {
 	return r.edit(func(rec *hostrecord.Record, h hosts.Host, path string, f *hostrecord.File) ([]Change, error) {
 		names, err := r.wanted(rec, h, path, f, Want{p, names})
 		if err != nil || len(names) == 0 {
@@ -89,7 +91,7 @@ func (r *Registrar) Register(p Project, names []core.Name) ([]Change, error) {
 }
 
 // Unregister removes the servers of a project from all files.
-func (r *Registrar) Unregister(p Project, names []core.Name) ([]Change, error) {
+func (r *Registrar) Unregister(p store.Project, names []core.Name) ([]Change, error) {
 	return r.edit(func(_ *hostrecord.Record, h hosts.Host, path string, f *hostrecord.File) ([]Change, error) {
 		return r.unregisterIn(h, path, f, p, names)
 	})
@@ -97,8 +99,8 @@ func (r *Registrar) Unregister(p Project, names []core.Name) ([]Change, error) {
 
 // edit calls fn for each file with entries of mcpm and of each application that gets servers, with hosts.json locked.
 // This includes application files in projects.
-func (r *Registrar) edit(fn func(*hostrecord.Record, hosts.Host, string, *hostrecord.File) ([]Change, error), projects ...Project) ([]Change, error) {
-	unlock, err := r.Home.lock("hosts")
+func (r *Registrar) edit(fn func(*hostrecord.Record, hosts.Host, string, *hostrecord.File) ([]Change, error), projects ...store.Project) ([]Change, error) {
+	unlock, err := r.Home.Lock("hosts")
 	if err != nil {
 		return nil, err
 	}
@@ -172,14 +174,14 @@ func (r *Registrar) edit(fn func(*hostrecord.Record, hosts.Host, string, *hostre
 		return changes, nil
 	}
 
-	return changes, writeJSON(r.recordPath(), rec, 0o600)
+	return changes, store.WriteJSON(r.recordPath(), rec, 0o600)
 }
 
-func (r *Registrar) recordPath() string { return r.Home.path("hosts.json") }
+func (r *Registrar) recordPath() string { return r.Home.Path("hosts.json") }
 
 func (r *Registrar) readRecord() (*hostrecord.Record, error) {
 	rec := &hostrecord.Record{}
-	if err := readJSON(r.recordPath(), rec); err != nil {
+	if err := store.ReadJSON(r.recordPath(), rec); err != nil {
 		return nil, err
 	}
 
@@ -202,8 +204,8 @@ func rank(h hosts.Host) string {
 	return fmt.Sprintf("%02d ", i)
 }
 
-func (r *Registrar) registerIn(h hosts.Host, path string, f *hostrecord.File, p Project, names []core.Name) (changes []Change, err error) {
-	err = untilUnchanged(func() error {
+func (r *Registrar) registerIn(h hosts.Host, path string, f *hostrecord.File, p store.Project, names []core.Name) (changes []Change, err error) {
+	err = store.UntilUnchanged(func() error {
 		changes, err = r.addTo(h, path, f, p, names)
 		return err
 	})
@@ -211,7 +213,7 @@ func (r *Registrar) registerIn(h hosts.Host, path string, f *hostrecord.File, p 
 	return changes, err
 }
 
-func (r *Registrar) addTo(h hosts.Host, path string, f *hostrecord.File, p Project, names []core.Name) ([]Change, error) {
+func (r *Registrar) addTo(h hosts.Host, path string, f *hostrecord.File, p store.Project, names []core.Name) ([]Change, error) {
 	text, err := r.read(h, path)
 	if err != nil {
 		return nil, err
@@ -222,7 +224,7 @@ func (r *Registrar) addTo(h hosts.Host, path string, f *hostrecord.File, p Proje
 
 	have, err := h.Entries(text)
 	if err != nil {
-		return nil, inFile(path, err)
+		return nil, store.InFile(path, err)
 	}
 
 	if have == nil {
@@ -242,18 +244,18 @@ func (r *Registrar) addTo(h hosts.Host, path string, f *hostrecord.File, p Proje
 	var changes []Change
 
 	for _, name := range names {
-		value, err := hosts.Render(h, r.entryIn(f, h, p, name, next.Words(h, p.valuesKey(), name, have)...))
+		value, err := hosts.Render(h, r.entryIn(f, h, p, name, next.Words(h, p.Key(), name, have)...))
 		if err != nil {
 			return nil, err
 		}
 
-		if was := r.former[formerKey{h.ID, p.valuesKey(), name}]; was != nil && f.Own != "" {
+		if was := r.former[formerKey{h.ID, p.Key(), name}]; was != nil && f.Own != "" {
 			if value, err = hosts.Merge(h, was, value); err != nil {
 				return nil, err
 			}
 		}
 
-		key, action := next.Place(h, p.valuesKey(), name, have, value)
+		key, action := next.Place(h, p.Key(), name, have, value)
 
 		edited := action == "kept"
 		if edited && r.Force {
@@ -262,11 +264,11 @@ func (r *Registrar) addTo(h hosts.Host, path string, f *hostrecord.File, p Proje
 
 		c := Change{Host: h, Path: path, Server: name, Key: key, Action: action}
 		if action == "added" || slices.Contains(restored, key) {
-			c.Action, c.Twice = "added", next.Elsewhere(p.valuesKey(), name)
+			c.Action, c.Twice = "added", next.Elsewhere(p.Key(), name)
 		}
 
 		changes = append(changes, c)
-		next.Entries[key] = hostrecord.Entry{Server: name, Project: p.valuesKey(), Was: next.Entries[key].Was}
+		next.Entries[key] = hostrecord.Entry{Server: name, Project: p.Key(), Was: next.Entries[key].Was}
 
 		if action == "unchanged" || action == "kept" {
 			continue
@@ -280,13 +282,13 @@ func (r *Registrar) addTo(h hosts.Host, path string, f *hostrecord.File, p Proje
 			}
 
 			if text, err = h.Remove(text, key, hosts.Undo{}, false); err != nil {
-				return nil, inFile(path, err)
+				return nil, store.InFile(path, err)
 			}
 		}
 
 		out, undo, err := h.Insert(text, key, value)
 		if err != nil {
-			return nil, inFile(path, err)
+			return nil, store.InFile(path, err)
 		}
 
 		if next.Live() == 1 && action == "added" { // the first entry of mcpm
@@ -307,18 +309,8 @@ func (r *Registrar) addTo(h hosts.Host, path string, f *hostrecord.File, p Proje
 	return changes, nil
 }
 
-// inFile adds the file to the error of an edit and keeps its hint.
-func inFile(path string, err error) error {
-	out := core.Errorf(core.Invalid, "%s: %s", path, err.Error()).WithCause(err)
-	if e := (*core.Error)(nil); errors.As(err, &e) {
-		out.Hint = e.Hint
-	}
-
-	return out
-}
-
-func (r *Registrar) unregisterIn(h hosts.Host, path string, f *hostrecord.File, p Project, names []core.Name) (changes []Change, err error) {
-	err = untilUnchanged(func() error {
+func (r *Registrar) unregisterIn(h hosts.Host, path string, f *hostrecord.File, p store.Project, names []core.Name) (changes []Change, err error) {
+	err = store.UntilUnchanged(func() error {
 		changes, err = r.takeOutOf(h, path, f, p, names)
 		return err
 	})
@@ -326,11 +318,11 @@ func (r *Registrar) unregisterIn(h hosts.Host, path string, f *hostrecord.File, 
 	return changes, err
 }
 
-func (r *Registrar) takeOutOf(h hosts.Host, path string, f *hostrecord.File, p Project, names []core.Name) ([]Change, error) {
+func (r *Registrar) takeOutOf(h hosts.Host, path string, f *hostrecord.File, p store.Project, names []core.Name) ([]Change, error) {
 	var keys []string
 
 	for key, e := range f.Entries {
-		if e.Project == p.valuesKey() && !e.Left && slices.Contains(names, e.Server) {
+		if e.Project == p.Key() && !e.Left && slices.Contains(names, e.Server) {
 			keys = append(keys, key)
 		}
 	}
@@ -350,7 +342,7 @@ func (r *Registrar) takeOutOf(h hosts.Host, path string, f *hostrecord.File, p P
 
 	have, err := h.Entries(text)
 	if err != nil {
-		return nil, inFile(path, err)
+		return nil, store.InFile(path, err)
 	}
 
 	next := f.Copy(nil)
@@ -376,7 +368,7 @@ func (r *Registrar) takeOutOf(h hosts.Host, path string, f *hostrecord.File, p P
 			}
 
 			if err != nil {
-				return nil, inFile(path, err)
+				return nil, store.InFile(path, err)
 			}
 		}
 

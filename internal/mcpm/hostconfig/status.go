@@ -1,15 +1,17 @@
-package store
+package hostconfig
 
 import (
+	"os"
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/store/hostrecord"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/hosts"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig/hostrecord"
 )
 
-// HostFile describes an application's file.
-type HostFile struct {
+// File describes an application's file.
+type File struct {
 	Host    hosts.Host
 	Scope   hosts.Scope
 	Path    string        // "" if the application does not support this system
@@ -24,7 +26,7 @@ type HostFile struct {
 
 // Files returns the user file of every known application, and the existing application files of the project at
 // Env.Project. Servers counts the servers that mcpm added for projects.
-func (r *Registrar) Files(projects ...Project) ([]HostFile, error) {
+func (r *Registrar) Files(projects ...store.Project) ([]File, error) {
 	rec, err := r.readRecord()
 	if err != nil {
 		return nil, err
@@ -32,13 +34,13 @@ func (r *Registrar) Files(projects ...Project) ([]HostFile, error) {
 
 	var keys []string
 	for _, p := range projects {
-		keys = append(keys, p.valuesKey())
+		keys = append(keys, p.Key())
 	}
 
-	var out []HostFile
+	var out []File
 
 	for _, h := range hosts.All() {
-		f := HostFile{Host: h, Scope: hosts.User, Path: h.UserPath(r.Env), Moved: r.Env.Override[h.ID] != "", Found: r.found(h), Takes: r.takes(h)}
+		f := File{Host: h, Scope: hosts.User, Path: h.UserPath(r.Env), Moved: r.Env.Override[h.ID] != "", Found: r.found(h), Takes: r.takes(h)}
 		f.look(rec.Files[f.Path], keys)
 		out = append(out, f)
 
@@ -47,7 +49,7 @@ func (r *Registrar) Files(projects ...Project) ([]HostFile, error) {
 				continue
 			}
 
-			own := HostFile{Host: h, Scope: hosts.Project, Path: p.Path, Found: true}
+			own := File{Host: h, Scope: hosts.Project, Path: p.Path, Found: true}
 			own.look(rec.Files[p.Path], keys)
 			out = append(out, own)
 		}
@@ -57,13 +59,13 @@ func (r *Registrar) Files(projects ...Project) ([]HostFile, error) {
 }
 
 // look reads the file. It does not count recorded entries that the file no longer has.
-func (f *HostFile) look(rec *hostrecord.File, keys []string) {
+func (f *File) look(rec *hostrecord.File, keys []string) {
 	f.Servers = make([][]core.Name, len(keys))
 	if f.Path == "" {
 		return
 	}
 
-	text, err := ReadFile(f.Path, MaxHostFile)
+	text, err := store.ReadFile(f.Path, MaxFile)
 	if err != nil {
 		f.Err = err
 		return
@@ -71,7 +73,7 @@ func (f *HostFile) look(rec *hostrecord.File, keys []string) {
 
 	have, err := f.Host.Entries(text)
 	if err != nil {
-		f.Err = inFile(f.Path, err)
+		f.Err = store.InFile(f.Path, err)
 		return
 	}
 
@@ -95,4 +97,9 @@ func (f *HostFile) look(rec *hostrecord.File, keys []string) {
 	for _, names := range f.Servers {
 		slices.Sort(names)
 	}
+}
+
+func isFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().IsRegular()
 }

@@ -14,7 +14,7 @@ import (
 
 	"filippo.io/age"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/secret"
+	"github.com/mcphub/mcphub/internal/mcpm/secret"
 )
 
 func put(t *testing.T, s secret.Store, set map[string]string, remove ...string) {

@@ -1,4 +1,4 @@
-package store
+package hostconfig
 
 import (
 	"bytes"
@@ -11,12 +11,13 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/store/hostrecord"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/hosts"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig/hostrecord"
 )
 
-// MaxHostFile is the maximum size of an application's file.
-const MaxHostFile = 64 << 20
+// MaxFile is the maximum size of an application's file.
+const MaxFile = 64 << 20
 
 // maxBackups is the number of backups per file, in addition to the first one.
 const maxBackups = 10
@@ -61,7 +62,7 @@ func (r *Registrar) read(h hosts.Host, path string) ([]byte, error) {
 		return known.After, nil
 	}
 
-	text, err := ReadFile(path, MaxHostFile)
+	text, err := store.ReadFile(path, MaxFile)
 	if err != nil {
 		return nil, err
 	}
@@ -100,12 +101,12 @@ func (r *Registrar) put(path, host string, was, text []byte, keep bool) error {
 
 	var err error
 	if text == nil {
-		err = RemoveFile(path, read)
+		err = store.RemoveFile(path, read)
 	} else {
-		err = ReplaceFile(path, read, text, 0o600)
+		err = store.ReplaceFile(path, read, text, 0o600)
 	}
 
-	if errors.Is(err, ErrChanged) {
+	if errors.Is(err, store.ErrChanged) {
 		delete(r.copied, path) // the next try needs a backup of another text
 	}
 
@@ -134,13 +135,13 @@ func (r *Registrar) write(path string, was, text []byte, missing bool, f *hostre
 		was = nil
 
 		if f.Own != "" { // readable for everyone who can read the project
-			if err := WriteFile(path, nil, 0o644); err != nil {
+			if err := store.WriteFile(path, nil, 0o644); err != nil {
 				return err
 			}
 		}
 	} else if f.Backup == "" && !f.Created {
-		backup := r.Home.path("backups", f.Host+"-"+shortHash(path)+".mcpm-backup")
-		if err := WriteFile(backup, was, 0o600); err != nil {
+		backup := r.Home.Path("backups", f.Host+"-"+store.ShortHash(path)+".mcpm-backup")
+		if err := store.WriteFile(backup, was, 0o600); err != nil {
 			return err
 		}
 
@@ -191,7 +192,7 @@ func (r *Registrar) giveBack(path string, was, text []byte, f *hostrecord.File, 
 }
 
 func (r *Registrar) copiesDir(path, host string) string {
-	return r.Home.path("backups", "history", host+"-"+shortHash(path))
+	return r.Home.Path("backups", "history", host+"-"+store.ShortHash(path))
 }
 
 // copyOf backs up a file and returns the path. The names of backups that stay after the last entry is removed end in
@@ -233,7 +234,7 @@ func (r *Registrar) copyOf(path, host string, text []byte, keep bool) (file stri
 
 	file = filepath.Join(dir, at.UTC().Format(backupStamp)+end)
 
-	return file, WriteFile(file, text, 0o600)
+	return file, store.WriteFile(file, text, 0o600)
 }
 
 const backupStamp = "20060102-150405"
@@ -297,7 +298,7 @@ func (r *Registrar) Backups(h hosts.Host) ([]Backup, error) {
 // Restore restores a backup of an application's file, and backs up the current one. Entries of mcpm in the backup are
 // recorded again, and others are forgotten. It fails with Invalid if the backup does not have the application's format.
 func (r *Registrar) Restore(h hosts.Host, b Backup) error {
-	unlock, err := r.Home.lock("hosts")
+	unlock, err := r.Home.Lock("hosts")
 	if err != nil {
 		return err
 	}
@@ -310,7 +311,7 @@ func (r *Registrar) Restore(h hosts.Host, b Backup) error {
 
 	path := h.UserPath(r.Env)
 
-	text, err := ReadFile(b.Path, MaxHostFile)
+	text, err := store.ReadFile(b.Path, MaxFile)
 	if err != nil {
 		return err
 	}
@@ -321,10 +322,10 @@ func (r *Registrar) Restore(h hosts.Host, b Backup) error {
 
 	have, err := h.Entries(text)
 	if err != nil {
-		return inFile(b.Path, err)
+		return store.InFile(b.Path, err)
 	}
 
-	err = untilUnchanged(func() error {
+	err = store.UntilUnchanged(func() error {
 		was, err := r.read(h, path)
 		if err != nil {
 			return err
@@ -349,7 +350,7 @@ func (r *Registrar) Restore(h hosts.Host, b Backup) error {
 		delete(rec.Files, path)
 	}
 
-	return writeJSON(r.recordPath(), rec, 0o600)
+	return store.WriteJSON(r.recordPath(), rec, 0o600)
 }
 
 // ours returns the entries that this mcpm wrote, identified by their commands.

@@ -1,4 +1,4 @@
-package store
+package hostconfig
 
 import (
 	"encoding/json"
@@ -9,14 +9,14 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/store/hostrecord"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/hosts"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig/hostrecord"
 )
 
-// HostEntry is an entry of mcpm as it is in the file of an application, with what the user added to it.
-type HostEntry struct {
+// Entry is an entry of mcpm as it is in the file of an application, with what the user added to it.
+type Entry struct {
 	hostrecord.Entry
-
 	Path  string   `json:"path"`
 	Key   string   `json:"key"`
 	Value string   `json:"value"`           // JSON
@@ -24,13 +24,13 @@ type HostEntry struct {
 }
 
 // covers reports whether a key of hosts.json is the project or a member of its workspace.
-func (p Project) covers(dir string) bool {
-	return dir == p.valuesKey() || !p.Global && strings.HasPrefix(dir, p.Dir+string(os.PathSeparator)) && ProjectAt(dir).Root == p.Dir
+func covers(p store.Project, dir string) bool {
+	return dir == p.Key() || !p.Global && strings.HasPrefix(dir, p.Dir+string(os.PathSeparator)) && store.ProjectAt(dir).Root == p.Dir
 }
 
-// HostEntries returns the entries for the servers of a project, and of the members of its workspace. It skips files that
+// Entries returns the entries for the servers of a project, and of the members of its workspace. It skips files that
 // cannot be read, which the commands that change them report.
-func (h Home) HostEntries(p Project) (out []HostEntry) {
+func Entries(h store.Home, p store.Project) (out []Entry) {
 	r := &Registrar{Home: h}
 
 	rec, err := r.readRecord()
@@ -40,7 +40,7 @@ func (h Home) HostEntries(p Project) (out []HostEntry) {
 
 	for _, path := range slices.Sorted(maps.Keys(rec.Files)) {
 		f := rec.Files[path]
-		keys := slices.DeleteFunc(slices.Sorted(maps.Keys(f.Entries)), func(k string) bool { return !p.covers(f.Entries[k].Project) })
+		keys := slices.DeleteFunc(slices.Sorted(maps.Keys(f.Entries)), func(k string) bool { return !covers(p, f.Entries[k].Project) })
 
 		host, ok := hosts.ByID(f.Host)
 		if !ok || len(keys) == 0 {
@@ -57,7 +57,7 @@ func (h Home) HostEntries(p Project) (out []HostEntry) {
 		for _, key := range keys {
 			if e := f.Entries[key]; !e.Left && hostrecord.Runs(host, have[key], e.Server) {
 				words := append([]string(nil), hostrecord.WordsOf(host, have[key])...) // nil if empty, as after reading it again
-				out = append(out, HostEntry{e, path, key, string(have[key]), words})
+				out = append(out, Entry{e, path, key, string(have[key]), words})
 			}
 		}
 	}
@@ -67,12 +67,12 @@ func (h Home) HostEntries(p Project) (out []HostEntry) {
 
 // restore puts the entries in Earlier back for the servers that a file lacks, and adds them to f and have. It
 // returns the new text and their keys.
-func (r *Registrar) restore(h hosts.Host, path string, text []byte, f *hostrecord.File, have map[string]json.RawMessage, p Project, names []core.Name) (_ []byte, keys []string, _ error) {
+func (r *Registrar) restore(h hosts.Host, path string, text []byte, f *hostrecord.File, have map[string]json.RawMessage, p store.Project, names []core.Name) (_ []byte, keys []string, _ error) {
 	present := slices.Collect(maps.Values(f.Entries))
 
 	for _, e := range r.Earlier {
 		there := slices.ContainsFunc(present, func(x hostrecord.Entry) bool { return x.Server == e.Server && x.Project == e.Project })
-		if there || e.Path != path || e.Project != p.valuesKey() || !slices.Contains(names, e.Server) {
+		if there || e.Path != path || e.Project != p.Key() || !slices.Contains(names, e.Server) {
 			continue
 		}
 
@@ -91,7 +91,7 @@ func (r *Registrar) restore(h hosts.Host, path string, text []byte, f *hostrecor
 
 		var undo hosts.Undo
 		if text, undo, err = h.Insert(text, e.Key, value); err != nil {
-			return nil, nil, inFile(path, err)
+			return nil, nil, store.InFile(path, err)
 		}
 
 		if f.Entries[e.Key], have[e.Key] = e.Entry, value; f.Live() == 1 {

@@ -1,4 +1,4 @@
-package store
+package hostconfig
 
 import (
 	"errors"
@@ -8,14 +8,15 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/store/hostchoice"
-	"github.com/mcphub/mcphub/internal/engine/store/hostrecord"
 	"github.com/mcphub/mcphub/internal/format/hosts"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig/hostrecord"
 )
 
 // Want is the list of servers of a project that applications should have.
 type Want struct {
-	Project Project
+	Project store.Project
 	Servers []core.Name
 }
 
@@ -39,7 +40,7 @@ func (r *Registrar) Sync(wants ...Want) ([]Change, error) {
 		slices.Sort(wants[i].Servers)
 	}
 
-	var projects []Project
+	var projects []store.Project
 	for _, w := range wants {
 		projects = append(projects, w.Project)
 	}
@@ -49,14 +50,14 @@ func (r *Registrar) Sync(wants ...Want) ([]Change, error) {
 
 		for _, w := range wants {
 			if f.Own == "" && !w.Project.Global {
-				f.Follow(w.Project.valuesKey(), w.Servers, func(dir string) bool {
+				f.Follow(w.Project.Key(), w.Servers, func(dir string) bool {
 					_, err := os.Stat(dir)
 					return errors.Is(err, fs.ErrNotExist)
 				})
 			}
 
 			if !r.Returning {
-				rec.Forget(w.Project.valuesKey(), w.Servers)
+				rec.Forget(w.Project.Key(), w.Servers)
 			}
 
 			names, err := r.wanted(rec, h, path, f, w)
@@ -67,7 +68,7 @@ func (r *Registrar) Sync(wants ...Want) ([]Change, error) {
 			var gone []core.Name
 
 			for _, e := range f.Entries {
-				if e.Project == w.Project.valuesKey() && !e.Left && !slices.Contains(names, e.Server) {
+				if e.Project == w.Project.Key() && !e.Left && !slices.Contains(names, e.Server) {
 					gone = append(gone, e.Server)
 				}
 			}
@@ -120,7 +121,7 @@ func (r *Registrar) Recorded() ([]Want, error) {
 	var out []Want
 
 	for _, dir := range slices.Sorted(maps.Keys(servers)) {
-		w := Want{ProjectAt(dir), slices.Sorted(maps.Keys(servers[dir]))}
+		w := Want{store.ProjectAt(dir), slices.Sorted(maps.Keys(servers[dir]))}
 		if dir == "" {
 			w.Project = r.Home.Global()
 		}
@@ -133,12 +134,12 @@ func (r *Registrar) Recorded() ([]Want, error) {
 
 // Narrow limits servers of a project to some applications, or removes the limit if there are no hosts. It takes effect
 // with the next Sync or Register.
-func (r *Registrar) Narrow(p Project, servers []core.Name, hosts []string) {
+func (r *Registrar) Narrow(p store.Project, servers []core.Name, hosts []string) {
 	if r.narrowed.Only == nil {
 		r.narrowed.Only = map[string]map[core.Name][]string{}
 	}
 
-	key := p.valuesKey()
+	key := p.Key()
 	if r.narrowed.Only[key] == nil {
 		r.narrowed.Only[key] = map[core.Name][]string{}
 	}
@@ -149,13 +150,13 @@ func (r *Registrar) Narrow(p Project, servers []core.Name, hosts []string) {
 }
 
 // Widen adds applications to those that a server is limited to. A server without a limit stays so.
-func (r *Registrar) Widen(p Project, server core.Name, hosts []string) error {
+func (r *Registrar) Widen(p store.Project, server core.Name, hosts []string) error {
 	rec, err := r.readRecord()
 	if err != nil {
 		return err
 	}
 
-	if only := rec.Only[p.valuesKey()][server]; len(only) > 0 {
+	if only := rec.Only[p.Key()][server]; len(only) > 0 {
 		all := slices.DeleteFunc(slices.Concat(only, hosts), func(id string) bool { return id == nowhere })
 		r.Narrow(p, []core.Name{server}, slices.Compact(slices.Sorted(slices.Values(all))))
 	}
@@ -166,8 +167,8 @@ func (r *Registrar) Widen(p Project, server core.Name, hosts []string) error {
 // Selection has the applications that servers are limited to, by the directory of their project and by server.
 type Selection map[string]map[core.Name][]string
 
-// Selection returns the limits for the servers of a project, and of the members of its workspace.
-func (h Home) Selection(p Project) (Selection, error) {
+// ReadSelection returns the limits for the servers of a project, and of the members of its workspace.
+func ReadSelection(h store.Home, p store.Project) (Selection, error) {
 	rec, err := (&Registrar{Home: h}).readRecord()
 	if err != nil {
 		return nil, err
@@ -176,7 +177,7 @@ func (h Home) Selection(p Project) (Selection, error) {
 	out := Selection{}
 
 	for dir, servers := range rec.Only {
-		if p.covers(dir) {
+		if covers(p, dir) {
 			out[dir] = servers
 		}
 	}
@@ -185,9 +186,9 @@ func (h Home) Selection(p Project) (Selection, error) {
 }
 
 // Select limits servers of a project as in an earlier selection.
-func (r *Registrar) Select(p Project, servers []core.Name, was Selection) {
+func (r *Registrar) Select(p store.Project, servers []core.Name, was Selection) {
 	for _, name := range servers {
-		r.Narrow(p, []core.Name{name}, was[p.valuesKey()][name])
+		r.Narrow(p, []core.Name{name}, was[p.Key()][name])
 	}
 }
 
@@ -202,7 +203,7 @@ const nowhere = "none"
 
 // Withhold excludes servers of a project from all applications until Narrow is called. It does not edit files, so
 // existing entries stay.
-func (r *Registrar) Withhold(p Project, servers []core.Name) error {
+func (r *Registrar) Withhold(p store.Project, servers []core.Name) error {
 	in, err := r.Where(p)
 	if err != nil {
 		return err
@@ -216,7 +217,7 @@ func (r *Registrar) Withhold(p Project, servers []core.Name) error {
 // wanted returns the servers for a file. There are none if the application is excluded, if the user changed the path of
 // its file, or if the project uses another file.
 func (r *Registrar) wanted(rec *hostrecord.Record, h hosts.Host, path string, f *hostrecord.File, w Want) ([]core.Name, error) {
-	if f.Own != "" && f.Own != w.Project.valuesKey() || f.Own == "" && (!r.takes(h) || r.Env.Override[h.ID] != "" && path != h.UserPath(r.Env)) {
+	if f.Own != "" && f.Own != w.Project.Key() || f.Own == "" && (!r.takes(h) || r.Env.Override[h.ID] != "" && path != h.UserPath(r.Env)) {
 		return nil, nil
 	}
 
@@ -225,7 +226,7 @@ func (r *Registrar) wanted(rec *hostrecord.Record, h hosts.Host, path string, f 
 		return nil, err
 	}
 
-	only := rec.Only[w.Project.valuesKey()]
+	only := rec.Only[w.Project.Key()]
 
 	return slices.DeleteFunc(slices.Clone(w.Servers), func(n core.Name) bool {
 		return len(only[n]) > 0 && !slices.Contains(only[n], h.ID)
@@ -233,12 +234,12 @@ func (r *Registrar) wanted(rec *hostrecord.Record, h hosts.Host, path string, f 
 }
 
 // choiceOf returns a project's settings for applications, which are read once.
-func (r *Registrar) choiceOf(p Project) (map[string]hostchoice.Place, error) {
+func (r *Registrar) choiceOf(p store.Project) (map[string]hostchoice.Place, error) {
 	if choice, ok := r.choices[p.Dir]; ok {
 		return choice, nil
 	}
 
-	choice, err := projectHosts(p, r.Env.Home)
+	choice, err := store.ProjectHosts(p, r.Env.Home)
 	if err == nil {
 		r.Suppose(p, choice)
 	}
@@ -247,7 +248,7 @@ func (r *Registrar) choiceOf(p Project) (map[string]hostchoice.Place, error) {
 }
 
 // Suppose makes the registrar use these "hosts" for a project instead of those in its .mcpmrc.
-func (r *Registrar) Suppose(p Project, hosts map[string]hostchoice.Place) {
+func (r *Registrar) Suppose(p store.Project, hosts map[string]hostchoice.Place) {
 	if r.choices == nil {
 		r.choices = map[string]map[string]hostchoice.Place{}
 	}
@@ -265,7 +266,7 @@ func (r *Registrar) takes(h hosts.Host) bool {
 }
 
 // Where returns the applications with a recorded entry for each server of a project.
-func (r *Registrar) Where(p Project) (map[core.Name][]string, error) {
+func (r *Registrar) Where(p store.Project) (map[core.Name][]string, error) {
 	rec, err := r.readRecord()
 	if err != nil {
 		return nil, err
@@ -280,7 +281,7 @@ func (r *Registrar) Where(p Project) (map[core.Name][]string, error) {
 			}
 
 			for _, e := range f.Entries {
-				if e.Project == p.valuesKey() && !e.Left && !slices.Contains(out[e.Server], h.ID) {
+				if e.Project == p.Key() && !e.Left && !slices.Contains(out[e.Server], h.ID) {
 					out[e.Server] = append(out[e.Server], h.ID)
 				}
 			}

@@ -1,4 +1,4 @@
-package store_test
+package hostconfig_test
 
 import (
 	"os"
@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 )
 
 // TestOwnFile: a project can have its servers in its own file of an application, with entries that work on every
@@ -23,9 +24,9 @@ func TestOwnFile(t *testing.T) {
 	sync := func(p store.Project, want []string, servers ...core.Name) {
 		t.Helper()
 
-		r := &store.Registrar{Home: r.Home, Env: r.Env, Command: r.Command, EnvVars: map[string]string{"MCPM_HOME": home}}
+		r := &hostconfig.Registrar{Home: r.Home, Env: r.Env, Command: r.Command, EnvVars: map[string]string{"MCPM_HOME": home}}
 
-		changes, err := r.Sync(store.Want{Project: p, Servers: servers})
+		changes, err := r.Sync(hostconfig.Want{Project: p, Servers: servers})
 		if diff := cmp.Diff(want, acts(changes)); diff != "" || err != nil {
 			t.Errorf("%v (-want +got):\n%s", err, diff)
 		}
@@ -97,7 +98,7 @@ func TestOwnFileLeadsOut(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		changes, err := r.Sync(store.Want{Project: p, Servers: []core.Name{"acme/db"}})
+		changes, err := r.Sync(hostconfig.Want{Project: p, Servers: []core.Name{"acme/db"}})
 		if err != nil || len(changes) != 1 || core.KindOf(changes[0].Err) != core.Forbidden {
 			t.Errorf("%s: %+v %v", name, changes, err)
 		}
@@ -115,7 +116,7 @@ func TestRepository(t *testing.T) {
 	write(t, user, "{}\n")
 
 	p := store.Project{Dir: t.TempDir()}
-	want := store.Want{Project: p, Servers: []core.Name{"acme/db"}}
+	want := hostconfig.Want{Project: p, Servers: []core.Name{"acme/db"}}
 
 	if _, err := r.Sync(want); err != nil {
 		t.Fatal(err)
@@ -147,7 +148,7 @@ func TestRepository(t *testing.T) {
 		t.Errorf("%v, the project's file is\n%s", err, text)
 	}
 
-	if _, err := r.Sync(store.Want{Project: store.Project{Dir: home, Global: true}, Servers: []core.Name{"acme/web"}}); err != nil {
+	if _, err := r.Sync(hostconfig.Want{Project: store.Project{Dir: home, Global: true}, Servers: []core.Name{"acme/web"}}); err != nil {
 		t.Fatal(err)
 	}
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/godbus/dbus/v5"
-	"github.com/mcphub/mcphub/internal/engine/secret"
+	"github.com/mcphub/mcphub/internal/mcpm/secret"
 )
 
 // TestSecretService uses a real Secret Service, gnome-keyring, on its own message bus.

@@ -1,4 +1,5 @@
-package values
+// Package valuestore stores the values of the settings of servers, and decides where each one goes.
+package valuestore
 
 import (
 	"context"
@@ -9,9 +10,10 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/engine/secret"
 	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/secret"
 )
 
 // Store stores the settings of servers: plain values in config.json, and secrets in the system keychain or an encrypted
@@ -93,7 +95,7 @@ func (st *Store) Set(ctx context.Context, p store.Project, name core.Name, set m
 		return out, err
 	}
 
-	values := map[string]store.Value{}
+	next := map[string]store.Value{}
 
 	for _, k := range slices.Sorted(maps.Keys(set)) {
 		value := store.Value{Text: set[k], Plain: true, InArgs: before[k].InArgs, Entry: before[k].Entry}
@@ -107,15 +109,15 @@ func (st *Store) Set(ctx context.Context, p store.Project, name core.Name, set m
 			value = store.Value{Kept: string(kept.Place), InArgs: before[k].InArgs, Entry: before[k].Entry}
 		}
 
-		values[k] = value
+		next[k] = value
 	}
 
-	if err := h.SetValues(p, name, values, unset); err != nil {
+	if err := h.SetValues(p, name, next, unset); err != nil {
 		return out, err
 	}
 
 	out.Left = forget(ctx, v, p, name, before, func(k string, was store.Value) bool {
-		now, changed := values[k]
+		now, changed := next[k]
 		return changed && now.Kept != was.Kept
 	})
 
@@ -284,7 +286,7 @@ func unreadable(name core.Name, inputs []string, place secret.Place, err error) 
 }
 
 // MoveSecrets moves secrets that are still plain text in config.json to the vault, and reports it.
-func (st *Store) MoveSecrets(ctx context.Context, p store.Project, name core.Name, inputs []Input) error {
+func (st *Store) MoveSecrets(ctx context.Context, p store.Project, name core.Name, inputs []values.Input) error {
 	h, err := st.Home()
 	if err != nil {
 		return err

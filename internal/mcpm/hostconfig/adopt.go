@@ -1,4 +1,4 @@
-package store
+package hostconfig
 
 import (
 	"encoding/json"
@@ -6,8 +6,9 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/digest"
-	"github.com/mcphub/mcphub/internal/engine/store/hostrecord"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/hosts"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig/hostrecord"
 )
 
 // Adoption is a user's entry that mcpm takes over, under its existing name.
@@ -24,7 +25,7 @@ type Adoption struct {
 // Adopt replaces entries with mcpm's own, and keeps a backup until newer ones replace it. Other settings in the entries
 // are kept, such as timeouts and whether they are enabled. It skips files of applications that get no servers. Entries
 // that have changed in the meantime are reported as failed.
-func (r *Registrar) Adopt(p Project, list []Adoption) ([]Change, error) {
+func (r *Registrar) Adopt(p store.Project, list []Adoption) ([]Change, error) {
 	return r.edit(func(rec *hostrecord.Record, h hosts.Host, path string, f *hostrecord.File) ([]Change, error) {
 		var mine []Adoption
 
@@ -47,8 +48,8 @@ func (r *Registrar) Adopt(p Project, list []Adoption) ([]Change, error) {
 	})
 }
 
-func (r *Registrar) adoptIn(h hosts.Host, path string, f *hostrecord.File, p Project, list []Adoption) (changes []Change, err error) {
-	err = untilUnchanged(func() error {
+func (r *Registrar) adoptIn(h hosts.Host, path string, f *hostrecord.File, p store.Project, list []Adoption) (changes []Change, err error) {
+	err = store.UntilUnchanged(func() error {
 		changes, err = r.replaceIn(h, path, f, p, list)
 		return err
 	})
@@ -56,7 +57,7 @@ func (r *Registrar) adoptIn(h hosts.Host, path string, f *hostrecord.File, p Pro
 	return changes, err
 }
 
-func (r *Registrar) replaceIn(h hosts.Host, path string, f *hostrecord.File, p Project, list []Adoption) ([]Change, error) {
+func (r *Registrar) replaceIn(h hosts.Host, path string, f *hostrecord.File, p store.Project, list []Adoption) ([]Change, error) {
 	text, err := r.read(h, path)
 	if err != nil {
 		return nil, err
@@ -66,7 +67,7 @@ func (r *Registrar) replaceIn(h hosts.Host, path string, f *hostrecord.File, p P
 
 	have, err := h.Entries(text)
 	if err != nil {
-		return nil, inFile(path, err)
+		return nil, store.InFile(path, err)
 	}
 
 	next := f.Copy(nil)
@@ -83,10 +84,10 @@ func (r *Registrar) replaceIn(h hosts.Host, path string, f *hostrecord.File, p P
 		}
 
 		if text, err = r.adopted(h, text, p, a); err != nil {
-			return changes, inFile(path, err)
+			return changes, store.InFile(path, err)
 		}
 
-		next.Entries[a.Key] = hostrecord.Entry{Server: a.Server, Project: p.valuesKey()}
+		next.Entries[a.Key] = hostrecord.Entry{Server: a.Server, Project: p.Key()}
 
 		changes = append(changes, c)
 	}
@@ -133,7 +134,7 @@ func (r *Registrar) own(h hosts.Host, f *hostrecord.File, text []byte, keys []st
 	}
 
 	for _, k := range keys {
-		was, err := ReadFile(f.Entries[k].Was, MaxHostFile)
+		was, err := store.ReadFile(f.Entries[k].Was, MaxFile)
 		if err != nil || f.Entries[k].Was == "" || was == nil {
 			continue
 		}
@@ -151,7 +152,7 @@ func (r *Registrar) own(h hosts.Host, f *hostrecord.File, text []byte, keys []st
 }
 
 // adopted returns the text with one entry replaced.
-func (r *Registrar) adopted(h hosts.Host, text []byte, p Project, a Adoption) ([]byte, error) {
+func (r *Registrar) adopted(h hosts.Host, text []byte, p store.Project, a Adoption) ([]byte, error) {
 	value, err := hosts.Render(h, r.entry(h, p, a.Server, a.Words...))
 	if err != nil {
 		return nil, err

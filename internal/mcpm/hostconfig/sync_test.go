@@ -1,4 +1,4 @@
-package store_test
+package hostconfig_test
 
 import (
 	"os"
@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/hosts"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 )
 
 // TestHostsOfARepository: a cloned repository can exclude AI applications, but neither include one that the user
@@ -59,22 +60,9 @@ func TestHostsOfARepository(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	changes, err := r.Sync(store.Want{Project: store.Project{Dir: project}, Servers: []core.Name{"acme/db"}})
+	changes, err := r.Sync(hostconfig.Want{Project: store.Project{Dir: project}, Servers: []core.Name{"acme/db"}})
 	if err != nil || len(changes) != 1 || core.KindOf(changes[0].Err) != core.Forbidden {
 		t.Errorf("%+v %v", changes, err)
-	}
-}
-
-func TestHostSettingsRefused(t *testing.T) {
-	for _, tt := range []struct{ text, want string }{
-		{`{"hosts": ["cursor"]}`, `.mcpmrc: "hosts" must be an object`},
-		{`{"hosts": {"cursor": "no"}}`, `.mcpmrc: hosts.cursor must be true or false`},
-		{`{"hostPaths": {"cursor": "mcp.json"}}`, `.mcpmrc: hostPaths.cursor must be an absolute path or start with ~/`},
-		{`{"hostPaths": {"cursor": 1}}`, `.mcpmrc: hostPaths.cursor must be an absolute path or start with ~/`},
-	} {
-		if _, err := store.ParseRC([]byte(tt.text), ".mcpmrc"); err == nil || err.Error() != tt.want {
-			t.Errorf("%s: %v", tt.text, err)
-		}
 	}
 }
 
@@ -88,7 +76,7 @@ func TestEditRC(t *testing.T) {
 		key, member string
 		value       any
 	}{{"hosts", "cursor", false}, {"hosts", "cursor", true}, {"hostPaths", "zed", "/z"}, {"hosts", "cursor", nil}, {"hostPaths", "zed", nil}, {"hostPaths", "zed", nil}} {
-		if err := store.EditRC(file, step.key, step.member, step.value, 0o600); err != nil {
+		if err := hostconfig.EditRC(file, step.key, step.member, step.value, 0o600); err != nil {
 			t.Fatal(err)
 		}
 
@@ -103,7 +91,7 @@ func TestEditRC(t *testing.T) {
 	}
 
 	fresh := filepath.Join(t.TempDir(), ".mcpmrc")
-	if err := store.EditRC(fresh, "hosts", "cursor", false, 0o600); err != nil {
+	if err := hostconfig.EditRC(fresh, "hosts", "cursor", false, 0o600); err != nil {
 		t.Fatal(err)
 	}
 
@@ -112,7 +100,7 @@ func TestEditRC(t *testing.T) {
 	}
 }
 
-func acts(changes []store.Change) (out []string) {
+func acts(changes []hostconfig.Change) (out []string) {
 	for _, c := range changes {
 		if c.Action != "unchanged" {
 			out = append(out, c.Host.ID+" "+c.Server.String()+" "+c.Action)
@@ -130,15 +118,15 @@ func TestSync(t *testing.T) {
 	write(t, zed, "{\n  // mine\n  \"theme\": \"x\"\n}\n")
 	p := store.Project{Dir: t.TempDir()}
 	other := store.Project{Dir: t.TempDir()}
-	narrow := func(*store.Registrar) {}
+	narrow := func(*hostconfig.Registrar) {}
 	sync := func(want []string, servers ...core.Name) {
 		t.Helper()
 
-		dry := &store.Registrar{Home: r.Home, Env: r.Env, Command: r.Command, Takes: r.Takes, DryRun: true}
-		for _, reg := range []*store.Registrar{dry, r} {
+		dry := &hostconfig.Registrar{Home: r.Home, Env: r.Env, Command: r.Command, Takes: r.Takes, DryRun: true}
+		for _, reg := range []*hostconfig.Registrar{dry, r} {
 			narrow(reg)
 
-			changes, err := reg.Sync(store.Want{Project: p, Servers: servers})
+			changes, err := reg.Sync(hostconfig.Want{Project: p, Servers: servers})
 			if diff := cmp.Diff(want, acts(changes)); diff != "" || err != nil {
 				t.Errorf("dry %v: %v (-want +got):\n%s", reg.DryRun, err, diff)
 			}
@@ -147,7 +135,7 @@ func TestSync(t *testing.T) {
 	sync([]string{"cursor @acme/db added", "zed @acme/db added"}, "acme/db")
 	sync(nil, "acme/db")
 
-	if changes, err := r.Sync(store.Want{Project: other, Servers: []core.Name{"acme/files"}}); err != nil || len(changes) != 2 {
+	if changes, err := r.Sync(hostconfig.Want{Project: other, Servers: []core.Name{"acme/files"}}); err != nil || len(changes) != 2 {
 		t.Fatalf("%+v %v", changes, err)
 	}
 
@@ -155,15 +143,15 @@ func TestSync(t *testing.T) {
 	sync([]string{"cursor @acme/db added", "cursor @acme/web added", "zed @acme/web added"}, "acme/db", "acme/web")
 	sync([]string{"cursor @acme/db removed", "zed @acme/db removed"}, "acme/web")
 
-	narrow = func(r *store.Registrar) { r.Narrow(p, []core.Name{"acme/web"}, []string{"zed"}) }
+	narrow = func(r *hostconfig.Registrar) { r.Narrow(p, []core.Name{"acme/web"}, []string{"zed"}) }
 
 	sync([]string{"cursor @acme/web removed"}, "acme/web")
 
-	narrow = func(*store.Registrar) {}
+	narrow = func(*hostconfig.Registrar) {}
 
 	sync(nil, "acme/web") // it stays so
 
-	narrow = func(r *store.Registrar) { r.Narrow(p, []core.Name{"acme/web"}, nil) }
+	narrow = func(r *hostconfig.Registrar) { r.Narrow(p, []core.Name{"acme/web"}, nil) }
 
 	sync([]string{"cursor @acme/web added"}, "acme/web")
 
@@ -182,7 +170,7 @@ func TestSync(t *testing.T) {
 		t.Errorf("the file made for Cursor is left: %v", err)
 	}
 
-	if _, err := r.Sync(store.Want{Project: other}); err != nil {
+	if _, err := r.Sync(hostconfig.Want{Project: other}); err != nil {
 		t.Fatal(err)
 	}
 
@@ -198,14 +186,14 @@ func TestEdits(t *testing.T) {
 	write(t, file, "{}\n")
 
 	p := store.Project{Dir: t.TempDir()}
-	if _, err := r.Sync(store.Want{Project: p, Servers: []core.Name{"acme/db"}}); err != nil {
+	if _, err := r.Sync(hostconfig.Want{Project: p, Servers: []core.Name{"acme/db"}}); err != nil {
 		t.Fatal(err)
 	}
 
 	before, _ := os.ReadFile(file)
 
-	dry := &store.Registrar{Home: r.Home, Env: r.Env, Command: r.Command, DryRun: true}
-	if _, err := dry.Sync(store.Want{Project: p, Servers: []core.Name{"acme/web"}}); err != nil {
+	dry := &hostconfig.Registrar{Home: r.Home, Env: r.Env, Command: r.Command, DryRun: true}
+	if _, err := dry.Sync(hostconfig.Want{Project: p, Servers: []core.Name{"acme/web"}}); err != nil {
 		t.Fatal(err)
 	}
 
@@ -232,7 +220,7 @@ func TestRestore(t *testing.T) {
 	first := `{"mcpServers": {"mine": {"command": "mine"}}}`
 	write(t, file, first)
 	p := store.Project{Dir: t.TempDir()}
-	want := store.Want{Project: p, Servers: []core.Name{"acme/db"}}
+	want := hostconfig.Want{Project: p, Servers: []core.Name{"acme/db"}}
 	sync := func() []string {
 		t.Helper()
 
@@ -246,7 +234,7 @@ func TestRestore(t *testing.T) {
 	sync()
 
 	with, _ := os.ReadFile(file)
-	backups := func() []store.Backup {
+	backups := func() []hostconfig.Backup {
 		t.Helper()
 
 		all, err := r.Backups(cursor)
@@ -258,7 +246,7 @@ func TestRestore(t *testing.T) {
 	}
 
 	all := backups()
-	if len(all) != 1 || all[0].ID != store.FirstBackup {
+	if len(all) != 1 || all[0].ID != hostconfig.FirstBackup {
 		t.Fatalf("%+v", all)
 	}
 
@@ -304,7 +292,7 @@ func TestRestore(t *testing.T) {
 
 	now, _ := os.ReadFile(file)
 
-	if err := r.Restore(cursor, store.Backup{ID: "x", Path: broken}); core.KindOf(err) != core.Invalid {
+	if err := r.Restore(cursor, hostconfig.Backup{ID: "x", Path: broken}); core.KindOf(err) != core.Invalid {
 		t.Errorf("a backup that is not a valid file for Cursor: %v", err)
 	}
 
@@ -320,7 +308,7 @@ func TestFiles(t *testing.T) {
 	write(t, filepath.Join(home, ".claude.json"), `{ broken`)
 
 	one, two := store.Project{Dir: t.TempDir()}, store.Project{Dir: t.TempDir()}
-	if _, err := r.Sync(store.Want{Project: one, Servers: []core.Name{"acme/db", "acme/web"}}, store.Want{Project: two, Servers: []core.Name{"acme/db"}}); err != nil {
+	if _, err := r.Sync(hostconfig.Want{Project: one, Servers: []core.Name{"acme/db", "acme/web"}}, hostconfig.Want{Project: two, Servers: []core.Name{"acme/db"}}); err != nil {
 		t.Fatal(err)
 	}
 
@@ -332,7 +320,7 @@ func TestFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	seen := map[string]store.HostFile{}
+	seen := map[string]hostconfig.File{}
 	for _, f := range files {
 		seen[f.Host.ID+" "+string(f.Scope)] = f
 	}
@@ -373,10 +361,10 @@ func TestAdopt(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	a := store.Adoption{Host: cursor, Path: file, Key: "db", Was: have["db"], Server: "acme/db", Words: []string{"--", "/x"}, Moved: []string{"TOKEN"}}
+	a := hostconfig.Adoption{Host: cursor, Path: file, Key: "db", Was: have["db"], Server: "acme/db", Words: []string{"--", "/x"}, Moved: []string{"TOKEN"}}
 
 	r.Takes = func(string, bool) bool { return false }
-	if changes, err := r.Adopt(p, []store.Adoption{a}); err != nil || len(changes) != 0 {
+	if changes, err := r.Adopt(p, []hostconfig.Adoption{a}); err != nil || len(changes) != 0 {
 		t.Errorf("a host that is left out: %+v %v", changes, err)
 	}
 
@@ -384,7 +372,7 @@ func TestAdopt(t *testing.T) {
 	other := a
 
 	other.Was = []byte(`{"command": "other"}`)
-	if changes, err := r.Adopt(p, []store.Adoption{other}); err != nil || len(changes) != 1 || core.KindOf(changes[0].Err) != core.Conflict {
+	if changes, err := r.Adopt(p, []hostconfig.Adoption{other}); err != nil || len(changes) != 1 || core.KindOf(changes[0].Err) != core.Conflict {
 		t.Errorf("an entry that changed: %+v %v", changes, err)
 	}
 
@@ -392,7 +380,7 @@ func TestAdopt(t *testing.T) {
 		t.Errorf("%s", text)
 	}
 
-	if changes, err := r.Adopt(p, []store.Adoption{a}); err != nil || len(changes) != 1 || changes[0].Action != "replaced" {
+	if changes, err := r.Adopt(p, []hostconfig.Adoption{a}); err != nil || len(changes) != 1 || changes[0].Action != "replaced" {
 		t.Fatalf("%+v %v", changes, err)
 	}
 
@@ -414,7 +402,7 @@ func TestAdopt(t *testing.T) {
 		t.Errorf("got %s\nwant %s", got, want)
 	}
 
-	w := store.Want{Project: p, Servers: []core.Name{"acme/db"}}
+	w := hostconfig.Want{Project: p, Servers: []core.Name{"acme/db"}}
 	if changes, err := r.Sync(w); err != nil || acts(changes) != nil {
 		t.Errorf("it is out of step at once: %+v %v", changes, err)
 	}
@@ -428,7 +416,7 @@ func TestAdopt(t *testing.T) {
 		t.Errorf("replaced: %s", got)
 	}
 	// The backup stays when our last entry is removed.
-	if _, err := r.Sync(store.Want{Project: p}); err != nil {
+	if _, err := r.Sync(hostconfig.Want{Project: p}); err != nil {
 		t.Fatal(err)
 	}
 
@@ -480,7 +468,7 @@ func TestEntryWithoutRecord(t *testing.T) {
 
 	write(t, file, `{"mcpServers": {"other": {"command": "other"}}}`)
 
-	want := store.Want{Project: store.Project{Dir: t.TempDir()}, Servers: []core.Name{"acme/db"}}
+	want := hostconfig.Want{Project: store.Project{Dir: t.TempDir()}, Servers: []core.Name{"acme/db"}}
 	if changes, err := r.Sync(want); err != nil || len(changes) != 1 || changes[0].Action != "added" {
 		t.Fatalf("%+v %v", changes, err)
 	}
@@ -520,7 +508,7 @@ func TestRenamedProject(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if _, err := r.Sync(store.Want{Project: store.Project{Dir: old}, Servers: []core.Name{"acme/db"}}); err != nil {
+	if _, err := r.Sync(hostconfig.Want{Project: store.Project{Dir: old}, Servers: []core.Name{"acme/db"}}); err != nil {
 		t.Fatal(err)
 	}
 
@@ -535,7 +523,7 @@ func TestRenamedProject(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	changes, err := r.Sync(store.Want{Project: store.Project{Dir: renamed}, Servers: []core.Name{"acme/db"}})
+	changes, err := r.Sync(hostconfig.Want{Project: store.Project{Dir: renamed}, Servers: []core.Name{"acme/db"}})
 	if diff := cmp.Diff([]string{"cursor @acme/db updated"}, acts(changes)); diff != "" || err != nil {
 		t.Errorf("%v (-want +got):\n%s", err, diff)
 	}

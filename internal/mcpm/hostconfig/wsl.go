@@ -1,4 +1,4 @@
-package store
+package hostconfig
 
 import (
 	"context"
@@ -10,24 +10,25 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/hosts"
 	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
 // FindWSL returns the Windows around this machine, or the zero value if it is not WSL or cannot start Windows programs.
-func (m Machine) FindWSL() hosts.WSL {
+func FindWSL(m store.Machine) hosts.WSL {
 	distribution := m.Getenv("WSL_DISTRO_NAME")
 	if distribution == "" {
 		return hosts.WSL{}
 	}
 
 	// With /u, names outside of ASCII do not depend on the code page.
-	profile, err := input.Text(append([]byte{0xff, 0xfe}, m.output("cmd.exe", "/d", "/u", "/c", "echo", "%USERPROFILE%")...))
+	profile, err := input.Text(append([]byte{0xff, 0xfe}, output(m, "cmd.exe", "/d", "/u", "/c", "echo", "%USERPROFILE%")...))
 	if err != nil || len(profile) == 0 {
 		return hosts.WSL{}
 	}
 
-	home := strings.TrimSpace(string(m.output("wslpath", "-u", strings.TrimSpace(string(profile)))))
+	home := strings.TrimSpace(string(output(m, "wslpath", "-u", strings.TrimSpace(string(profile)))))
 	if !filepath.IsAbs(home) {
 		return hosts.WSL{}
 	}
@@ -36,7 +37,7 @@ func (m Machine) FindWSL() hosts.WSL {
 }
 
 // output returns what a program prints, or nil if it fails.
-func (m Machine) output(program string, args ...string) []byte {
+func output(m store.Machine, program string, args ...string) []byte {
 	path, err := m.LookPath(program)
 	if err != nil {
 		return nil

@@ -1,19 +1,21 @@
-package store
+package hostconfig
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/store/hostchoice"
-	"github.com/mcphub/mcphub/internal/engine/store/hostrecord"
 	"github.com/mcphub/mcphub/internal/format/hosts"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig/hostrecord"
 )
 
-func (r *Registrar) entry(h hosts.Host, p Project, name core.Name, more ...string) hosts.Entry {
+func (r *Registrar) entry(h hosts.Host, p store.Project, name core.Name, more ...string) hosts.Entry {
 	e := hosts.RunEntry(r.Command, name.String())
 	if !p.Global {
 		e.Args = append(e.Args, "-C", p.Dir)
@@ -26,7 +28,7 @@ func (r *Registrar) entry(h hosts.Host, p Project, name core.Name, more ...strin
 }
 
 // entryIn returns the entry for a file. Entries in project files must also work on other machines.
-func (r *Registrar) entryIn(f *hostrecord.File, h hosts.Host, p Project, name core.Name, more ...string) hosts.Entry {
+func (r *Registrar) entryIn(f *hostrecord.File, h hosts.Host, p store.Project, name core.Name, more ...string) hosts.Entry {
 	if f.Own != "" {
 		return h.SharedEntry(name.String(), more...)
 	}
@@ -42,7 +44,7 @@ type ownFile struct {
 }
 
 // ownFiles returns the application files in projects, by path.
-func (r *Registrar) ownFiles(projects []Project) map[string]ownFile {
+func (r *Registrar) ownFiles(projects []store.Project) map[string]ownFile {
 	out := map[string]ownFile{}
 
 	for _, p := range projects {
@@ -53,7 +55,7 @@ func (r *Registrar) ownFiles(projects []Project) map[string]ownFile {
 
 		for _, h := range hosts.All() {
 			if path := r.ownPath(h, p, choice); path != "" {
-				out[path] = ownFile{h, p.valuesKey(), hostchoice.Within(p.Dir, path)}
+				out[path] = ownFile{h, p.Key(), checkInside(p.Dir, path)}
 			}
 		}
 	}
@@ -63,7 +65,7 @@ func (r *Registrar) ownFiles(projects []Project) map[string]ownFile {
 
 // ownPath returns the path of an application's file in a project, or "" if its servers are in the user's file: because
 // the application has no such file, or .mcpmrc says so, or the project is not shared.
-func (r *Registrar) ownPath(h hosts.Host, p Project, choice map[string]hostchoice.Place) string {
+func (r *Registrar) ownPath(h hosts.Host, p store.Project, choice map[string]hostchoice.Place) string {
 	place, named := choice[h.ID]
 	if _, others := choice[hostchoice.Others]; !named && !others && r.shares(h, p) {
 		place = hostchoice.ProjectFile
@@ -81,7 +83,7 @@ func (r *Registrar) ownPath(h hosts.Host, p Project, choice map[string]hostchoic
 
 // shares reports whether the servers of a project belong into its own files by default: it is a repository, which the
 // application opens as a whole, and the entries work for everyone who has mcpm.
-func (r *Registrar) shares(h hosts.Host, p Project) bool {
+func (r *Registrar) shares(h hosts.Host, p store.Project) bool {
 	if !r.OnPath || p.Global || p.Dir == r.Env.Home || len(r.EnvVars) > 0 || !r.takes(h) {
 		return false
 	}
@@ -98,7 +100,7 @@ type formerKey struct {
 }
 
 // readFormer reads the entries in users' files that move to files of these projects, so that changes of the user are kept.
-func (r *Registrar) readFormer(rec *hostrecord.Record, projects []Project) {
+func (r *Registrar) readFormer(rec *hostrecord.Record, projects []store.Project) {
 	r.former = map[formerKey]json.RawMessage{}
 
 	for path, f := range rec.Files {
@@ -127,7 +129,7 @@ func (r *Registrar) readFormer(rec *hostrecord.Record, projects []Project) {
 			}
 
 			for key, e := range f.Entries {
-				if e.Project == p.valuesKey() && have[key] != nil {
+				if e.Project == p.Key() && have[key] != nil {
 					r.former[formerKey{h.ID, e.Project, e.Server}] = have[key]
 				}
 			}
@@ -135,8 +137,28 @@ func (r *Registrar) readFormer(rec *hostrecord.Record, projects []Project) {
 	}
 }
 
-// shortHash returns a short hash of a path for file names.
-func shortHash(s string) string {
-	sum := sha256.Sum256([]byte(s))
-	return hex.EncodeToString(sum[:6])
+// checkInside rejects a path that leaves a directory through a link, so that a repository cannot make mcpm write elsewhere.
+func checkInside(dir, path string) error {
+	root, err := filepath.EvalSymlinks(dir)
+	if err != nil {
+		return err
+	}
+
+	at := path
+
+	real, err := filepath.EvalSymlinks(at)
+	for errors.Is(err, fs.ErrNotExist) && at != dir {
+		if _, e := os.Lstat(at); e == nil { // a broken link
+			break
+		}
+
+		at = filepath.Dir(at)
+		real, err = filepath.EvalSymlinks(at)
+	}
+
+	if err != nil || real != root && !strings.HasPrefix(real, root+string(filepath.Separator)) {
+		return core.Errorf(core.Forbidden, "%s links to a file outside the project %s", path, dir).WithHint("replace the link with a file").WithCause(err)
+	}
+
+	return nil
 }

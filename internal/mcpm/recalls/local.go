@@ -1,0 +1,39 @@
+package recalls
+
+import (
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+)
+
+// Local answers from the recalls that this machine has already downloaded. It implements launcher.Recalls.
+type Local struct{ Machine store.Machine }
+
+// Of returns the reasons why a server must not run.
+func (l Local) Of(name core.Name, locked *store.Locked) []Finding {
+	s, err := l.Machine.Settings()
+	if err != nil || locked == nil {
+		return nil
+	}
+
+	h, err := l.Machine.Home()
+	if err != nil || !Any(h) {
+		return nil
+	}
+
+	auditor := &Auditor{Home: h, Settings: s}
+	defer auditor.Close()
+
+	result, _ := auditor.Check(name, locked) // The command mcpm run reports and replaces damaged files.
+
+	return result.Recalls()
+}
+
+// Refusal returns an error if a server was recalled.
+func (l Local) Refusal(name core.Name, locked *store.Locked) error {
+	found := l.Of(name, locked)
+	if len(found) == 0 {
+		return nil
+	}
+
+	return store.Refused("it was recalled: %s", found[0].Title()).WithHint("see %s", found[0].Page())
+}
