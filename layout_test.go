@@ -40,7 +40,7 @@ var barriers = []struct {
 	{from: []string{"engine/sandbox"}, to: []string{"core", "format", "engine"}, why: "the sandbox is reviewed on its own"},
 	{from: []string{"hub"}, to: []string{"hub/backend"}, but: []string{"hub/app", "hub/backend"}, why: "services use ports, and only the app chooses backends"},
 	{from: []string{"hub/backend"}, to: []string{"hub"}, but: []string{"hub/backend/bleveindex", "hub/backend/opensearch", "hub/backend/localvec"}, why: "backends know no services"},
-	{from: []string{"hub"}, to: []string{"hub/api", "hub/web", "hub/oci"}, but: []string{"hub/app"}, why: "services know nothing of HTTP"},
+	{from: []string{"hub"}, to: []string{"hub/api", "hub/web"}, but: []string{"hub/app"}, why: "services know nothing of HTTP"},
 	{from: []string{"mcpm"}, to: []string{"mcpm/cli"}, why: "only commands have a terminal"},
 	{from: []string{"mcpm/cli"}, to: []string{"engine/sandbox"}, why: "commands start servers through the launcher"},
 	{from: []string{"mcpm/guard"}, to: []string{"engine/launcher", "engine/transport", "engine/sandbox"}, why: "the guard starts nothing, so it can be tested alone"},

@@ -10,10 +10,9 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/auth"
-	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
-	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
-	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/config"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/lib/input"
 	"github.com/spf13/cobra"
@@ -26,8 +25,11 @@ func newAdmin() *cobra.Command {
 	user := &cobra.Command{Use: "user", Short: "Manage accounts", RunE: needsVerb}
 	cmd.RunE = needsVerb
 
-	user.AddCommand(newUserAdd(), newUserList(), newUserSwitch("disable", true), newUserSwitch("enable", false), newUserPassword(), newUserResetMFA(), newUserRename())
-	cmd.AddCommand(user, newAdminInvite(), newAdminKey(), newAdminNamespace(), newAdminMember(), newAdminServer(), newAdminList(false), newAdminList(true), newAdminJobs(), newAdminReindex(), newAdminImages(), newAdminClient(), newBackup(), newRestore())
+	user.AddCommand(newUserAdd(), newUserList(), newUserSwitch("disable", true), newUserSwitch("enable", false),
+		newUserPassword(), newUserResetMFA(), newUserRename())
+	cmd.AddCommand(user, newAdminInvite(), newAdminKey(), newAdminNamespace(), newAdminMember(),
+		newAdminServer(), newAdminList(false), newAdminList(true), newAdminJobs(),
+		newAdminReindex(), newAdminImages(), newAdminClient(), newBackup(), newRestore())
 
 	return cmd
 }
@@ -41,75 +43,43 @@ func needsVerb(cmd *cobra.Command, args []string) error {
 	return core.Errorf(core.Invalid, "%s has no command %q", cmd.CommandPath(), args[0]).WithHint("see %s --help", cmd.CommandPath())
 }
 
-// desk is what the admin commands work with.
-type desk struct {
-	config   *config
-	store    *sqlstore.Store
-	blobs    *blobstore.Store
-	auth     *auth.Service
-	registry *registry.Service
-	actor    core.Actor
-}
+// adminActor makes the changes of admin commands.
+var adminActor = core.System("mcphub admin")
 
-// atDesk opens the store of a hub that is there for an admin command, and closes it after.
-func atDesk(cmd *cobra.Command, fn func(context.Context, *desk) error) error {
+// withHub opens the data of an existing hub, runs fn, and closes it.
+func withHub(cmd *cobra.Command, fn func(context.Context, *app.Hub) error) error {
 	c, err := loadConfig(cmd)
 	if err != nil {
 		return err
 	}
 
-	if file := filepath.Join(c.Data, databaseFile); c.Database == "" && !isFile(file) {
+	if c.Database == "" && !isFile(filepath.Join(c.Data, config.DatabaseFile)) {
 		return core.Errorf(core.NotFound, "no hub found in %s", c.Data).
 			WithHint("set the data directory with --data DIR or the database with --database URL; to create a new hub, run mcphub serve")
 	}
 
-	return atNewDesk(cmd, fn)
+	return withNewHub(cmd, fn)
+}
+
+// withNewHub is like withHub, but creates the hub if it does not exist.
+func withNewHub(cmd *cobra.Command, fn func(context.Context, *app.Hub) error) error {
+	c, log, err := configure(cmd)
+	if err != nil {
+		return err
+	}
+
+	h, err := app.Open(cmd.Context(), c, log)
+	if err != nil {
+		return err
+	}
+	defer h.Close()
+
+	return fn(cmd.Context(), h)
 }
 
 func isFile(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.Mode().IsRegular()
-}
-
-// atNewDesk is atDesk for a hub that may not be there yet.
-func atNewDesk(cmd *cobra.Command, fn func(context.Context, *desk) error) error {
-	c, err := loadConfig(cmd)
-	if err != nil {
-		return err
-	}
-
-	log, err := newLog(c)
-	if err != nil {
-		return err
-	}
-
-	ctx := cmd.Context()
-
-	store, err := openStore(ctx, c, log, false)
-	if err != nil {
-		return err
-	}
-	defer store.Close()
-
-	a, err := auth.New(ctx, store, now)
-	if err != nil {
-		return err
-	}
-
-	outbox, err := configureAccounts(c, a, log)
-	if err != nil {
-		return err
-	}
-	defer outbox.Close()
-
-	blobs, err := openBlobs(ctx, c)
-	if err != nil {
-		return err
-	}
-
-	s := registry.New(registry.Config{Store: store, Blobs: blobs, Log: log, Now: now, Worker: "command"})
-
-	return fn(ctx, &desk{config: c, store: store, blobs: blobs, auth: a, registry: s, actor: core.System("mcphub admin")})
 }
 
 func newUserAdd() *cobra.Command {
@@ -133,13 +103,13 @@ func newUserAdd() *cobra.Command {
 				role = core.RoleAdmin
 			}
 
-			return atNewDesk(cmd, func(ctx context.Context, d *desk) error {
-				a, err := d.auth.CreateAccount(ctx, d.actor, auth.NewAccount{Name: args[0], Email: email, Password: password, Role: role})
+			return withNewHub(cmd, func(ctx context.Context, h *app.Hub) error {
+				a, err := h.Auth.CreateAccount(ctx, adminActor, auth.NewAccount{Name: args[0], Email: email, Password: password, Role: role})
 				if err != nil {
 					return err
 				}
 
-				if err := d.registry.ClaimNamespace(ctx, d.actor, a.Name, a.ID); err != nil { // approves a name that resembles a maker's
+				if err := h.Registry.ClaimNamespace(ctx, adminActor, a.Name, a.ID); err != nil { // This approves a name that resembles a maker's.
 					return err
 				}
 
@@ -151,7 +121,7 @@ func newUserAdd() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&email, "email", "", "email address")
 	cmd.Flags().BoolVar(&admin, "admin", false, "create an administrator")
-	_ = cmd.MarkFlagRequired("email") // the flag exists
+	_ = cmd.MarkFlagRequired("email") // The flag exists.
 
 	return cmd
 }
@@ -195,8 +165,8 @@ func readPassword(cmd *cobra.Command) (string, error) {
 func newUserList() *cobra.Command {
 	return &cobra.Command{Use: "list", Short: "List accounts", Args: cobra.NoArgs, Example: "  mcphub admin user list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return atDesk(cmd, func(ctx context.Context, d *desk) error {
-				all, err := d.store.Accounts(ctx)
+			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
+				all, err := h.Store.Accounts(ctx)
 				if err != nil {
 					return err
 				}
@@ -205,7 +175,7 @@ func newUserList() *cobra.Command {
 				fmt.Fprintln(w, "name\temail\trole\tstate\tnamespaces")
 
 				for _, a := range all {
-					spaces, err := d.store.NamespacesOf(ctx, a.ID)
+					spaces, err := h.Store.NamespacesOf(ctx, a.ID)
 					if err != nil {
 						return err
 					}
@@ -224,17 +194,20 @@ func newUserList() *cobra.Command {
 }
 
 func newUserSwitch(verb string, disabled bool) *cobra.Command {
-	short := map[bool]string{true: "Disable an account and end its sessions and keys", false: "Enable a disabled account"}[disabled]
+	short := "Enable a disabled account"
+	if disabled {
+		short = "Disable an account and end its sessions and keys"
+	}
 
 	return &cobra.Command{Use: verb + " NAME", Short: short, Args: cobra.ExactArgs(1), Example: "  mcphub admin user " + verb + " acme",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return atDesk(cmd, func(ctx context.Context, d *desk) error {
-				a, err := d.store.Account(ctx, args[0])
+			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
+				a, err := h.Store.Account(ctx, args[0])
 				if err != nil {
 					return err
 				}
 
-				if err := d.auth.SetDisabled(ctx, d.actor, a, disabled); err != nil {
+				if err := h.Auth.SetDisabled(ctx, adminActor, a, disabled); err != nil {
 					return err
 				}
 
@@ -254,13 +227,13 @@ func newUserPassword() *cobra.Command {
 				return err
 			}
 
-			return atDesk(cmd, func(ctx context.Context, d *desk) error {
-				a, err := d.store.Account(ctx, args[0])
+			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
+				a, err := h.Store.Account(ctx, args[0])
 				if err != nil {
 					return err
 				}
 
-				if err := d.auth.SetPassword(ctx, d.actor, a, password); err != nil {
+				if err := h.Auth.SetPassword(ctx, adminActor, a, password); err != nil {
 					return err
 				}
 
@@ -296,13 +269,13 @@ func newAdminKey() *cobra.Command {
 				return core.Errorf(core.Invalid, "days must be 0 or more, not %d", days)
 			}
 
-			return atDesk(cmd, func(ctx context.Context, d *desk) error {
-				a, err := d.store.Account(ctx, args[0])
+			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
+				a, err := h.Store.Account(ctx, args[0])
 				if err != nil {
 					return err
 				}
 
-				_, secret, err := d.auth.IssueKey(ctx, d.actor, a.ID, name, list, time.Duration(days)*24*time.Hour)
+				_, secret, err := h.Auth.IssueKey(ctx, adminActor, a.ID, name, list, time.Duration(days)*24*time.Hour)
 				if err != nil {
 					return err
 				}
@@ -325,8 +298,8 @@ func newAdminReindex() *cobra.Command {
 		Use: "reindex", Short: "Rebuild the search index", Args: cobra.NoArgs, Example: "  mcphub admin reindex",
 		Long: "Rebuild the search index of every hub that uses this database. Running hubs start within a second, stopped hubs at their next start.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return atDesk(cmd, func(ctx context.Context, d *desk) error {
-				if err := search.RequestReindex(ctx, d.store); err != nil {
+			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
+				if err := search.RequestReindex(ctx, h.Store); err != nil {
 					return err
 				}
 

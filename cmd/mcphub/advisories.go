@@ -6,80 +6,20 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net/http"
-	"net/url"
-	"path/filepath"
 	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/core/safehttp"
 	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/format/wire"
-	"github.com/mcphub/mcphub/internal/hub/api"
+	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
-	"github.com/mcphub/mcphub/internal/hub/web"
 	"github.com/mcphub/mcphub/internal/lib/input"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 )
-
-type advisorySettings struct {
-	OSVURL         string        `koanf:"osv-url"`
-	Ecosystems     []string      `koanf:"osv-ecosystems"`
-	OSVInterval    time.Duration `koanf:"osv-interval"`
-	Upstreams      []string      `koanf:"advisories-from"`
-	RecallInterval time.Duration `koanf:"recall-interval"`
-}
-
-func addAdvisoryFlags(f *pflag.FlagSet) {
-	f.String("osv-url", "", "download advisories from ECOSYSTEM/all.zip below this URL (default: download none)")
-	f.StringSlice("osv-ecosystems", []string{osv.NPM, osv.PyPI, osv.Go, osv.Debian, osv.Alpine}, "ecosystems to download from osv-url")
-	f.Duration("osv-interval", 6*time.Hour, "time between downloads from osv-url")
-	f.StringSlice("advisories-from", nil, "hubs whose advisories and recalls apply to the servers mirrored from them")
-	f.Duration("recall-interval", 24*time.Hour, "time after which mcpm run asks for recalls again, at most 24h; 0 for every start")
-}
-
-func (c advisorySettings) check() error {
-	for _, text := range append([]string{c.OSVURL}, c.Upstreams...) {
-		if u, err := url.Parse(text); text != "" && (err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http") {
-			return core.Errorf(core.Invalid, "osv-url and advisories-from take http or https URLs, not %s", shown(text))
-		}
-	}
-
-	switch {
-	case c.OSVInterval < time.Minute:
-		return core.Errorf(core.Invalid, "osv-interval: %s is too short", c.OSVInterval).WithHint("use at least 1m")
-	case c.RecallInterval < 0 || c.RecallInterval > 24*time.Hour:
-		return core.Errorf(core.Invalid, "recall-interval: %s is not between 0 and 24h", c.RecallInterval)
-	}
-
-	return nil
-}
-
-// newAdvisories completes a configuration with the settings.
-func newAdvisories(c *config, with advisories.Config) (*advisories.Service, error) {
-	a := c.Advisories
-
-	with.Now, with.BaseURL, with.Dir = now, c.BaseURL, filepath.Join(c.Data, "advisories")
-	with.OSVURL, with.Ecosystems, with.OSVInterval, with.Upstreams, with.RecallInterval = a.OSVURL, a.Ecosystems, a.OSVInterval, a.Upstreams, a.RecallInterval
-	with.HTTP = safehttp.NewClient(safehttp.Options{AllowPrivate: true, Proxy: http.ProxyFromEnvironment, UserAgent: "mcphub/" + programVersion(), Timeout: 30 * time.Minute})
-
-	return advisories.New(with), a.check()
-}
-
-func (p *hubProgram) openAdvisories(_ context.Context, pages *web.Config, apis *api.Config) error {
-	service, err := newAdvisories(p.config, advisories.Config{Store: p.store, Blobs: p.blobs, Registry: p.registry, Signer: p.signer, Log: p.log})
-
-	pages.Advisories, apis.Advisories = service, service
-
-	p.tasks = append(p.tasks, func(ctx context.Context) { service.Run(ctx, p.config.Role != "web") })
-
-	return err
-}
 
 func addAdvisoryCommands(_, admin *cobra.Command) {
 	cmd := &cobra.Command{Use: "advisories", Short: "Import advisories from OSV and other hubs", RunE: needsVerb}
@@ -90,18 +30,13 @@ func addAdvisoryCommands(_, admin *cobra.Command) {
 // withAdvisories returns the function of a command that works on the hub's advisories. The hub can be running.
 func withAdvisories(fn func(cmd *cobra.Command, args []string, s *advisories.Service, actor core.Actor) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
-		return atDesk(cmd, func(_ context.Context, d *desk) error {
-			log, err := newLog(d.config)
+		return withHub(cmd, func(_ context.Context, h *app.Hub) error {
+			s, err := h.NewAdvisories(nil)
 			if err != nil {
 				return err
 			}
 
-			s, err := newAdvisories(d.config, advisories.Config{Store: d.store, Blobs: d.blobs, Registry: d.registry, Log: log})
-			if err != nil {
-				return err
-			}
-
-			return fn(cmd, args, s, d.actor)
+			return fn(cmd, args, s, adminActor)
 		})
 	}
 }
@@ -160,7 +95,7 @@ func printDates(out io.Writer, meta osv.Meta) (outdated bool, err error) {
 
 	for _, ecosystem := range slices.Sorted(maps.Keys(meta.AsOf)) {
 		date, status := meta.DateOf(ecosystem), "current"
-		if now().Sub(date) > osv.MaxAge {
+		if time.Since(date) > osv.MaxAge {
 			outdated, status = true, "outdated"
 		}
 

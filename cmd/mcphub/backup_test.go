@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core/digest"
 	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/config"
 	"github.com/mcphub/mcphub/internal/hub/oci/layout"
 	ocidigest "github.com/opencontainers/go-digest"
 )
@@ -47,7 +48,7 @@ func hubWithBundle(t *testing.T) (data, file string) {
 	must(t, os.MkdirAll(filepath.Dir(file), 0o700))
 	must(t, os.WriteFile(file, bundle, 0o600))
 
-	store, err := sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(data, databaseFile), sqlstore.Options{})
+	store, err := sqlstore.Open(t.Context(), "sqlite:"+filepath.Join(data, config.DatabaseFile), sqlstore.Options{})
 	must(t, err)
 
 	defer store.Close()

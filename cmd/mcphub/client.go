@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/mcphub/mcphub/internal/format/release"
+	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/spf13/cobra"
 )
 
@@ -16,10 +16,8 @@ func newAdminClient() *cobra.Command {
 			"  curl -fsSL https://HUB/install.sh | sh\n\nmcpm upgrade installs newer releases. DIR needs SHA256SUMS and all files of mcpm that it lists. make dist creates such a directory.",
 		Example: "  mcphub admin client import dist",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return atDesk(cmd, func(ctx context.Context, d *desk) error {
-				shelf := &release.Shelf{Settings: d.store, Blobs: d.blobs}
-
-				r, err := shelf.Import(ctx, args[0])
+			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
+				r, err := h.Releases.Import(ctx, args[0])
 				if err != nil {
 					return err
 				}

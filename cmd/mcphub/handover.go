@@ -7,16 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/app"
 )
-
-// review logs access that may have outlived its reason, and names that pass for others, each with its repair.
-func (p *hubProgram) review(ctx context.Context) {
-	for _, warn := range append(p.reviews, p.registry.WarnOfAccess, p.registry.WarnOfSquatters, p.registry.WarnOfUnseen) {
-		if err := warn(ctx); err != nil && ctx.Err() == nil {
-			p.log.Error("could not review accounts and their access", "error", err)
-		}
-	}
-}
 
 func newAdminNamespace() *cobra.Command {
 	var move, share bool
@@ -26,16 +18,16 @@ func newAdminNamespace() *cobra.Command {
 		Long:    "Assign a free namespace to a person or organization. This also approves a name that resembles that of a known maker.",
 		Example: "  mcphub admin namespace io.github.acme acme\n  mcphub admin namespace io.github.acme heir --move",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return atDesk(cmd, func(ctx context.Context, d *desk) (err error) {
+			return withHub(cmd, func(ctx context.Context, h *app.Hub) (err error) {
 				var renamed string
 
 				switch {
 				case move:
-					renamed, err = d.registry.HandOver(ctx, d.actor, args[0], args[1])
+					renamed, err = h.Registry.HandOver(ctx, adminActor, args[0], args[1])
 				case share:
-					err = d.registry.Share(ctx, d.actor, args[0], args[1], core.Maintainer)
+					err = h.Registry.Share(ctx, adminActor, args[0], args[1], core.Maintainer)
 				default:
-					err = d.registry.ClaimNamespace(ctx, d.actor, args[0], args[1])
+					err = h.Registry.ClaimNamespace(ctx, adminActor, args[0], args[1])
 				}
 
 				if renamed != "" {
@@ -67,12 +59,12 @@ func newAdminMember() *cobra.Command {
 		Use: "member ORGANIZATION ACCOUNT", Short: "Add a member to an organization, change their role, or remove them", Args: cobra.ExactArgs(2),
 		Example: "  mcphub admin member acme heir --role owner\n  mcphub admin member acme leaver --remove",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return atDesk(cmd, func(ctx context.Context, d *desk) (err error) {
+			return withHub(cmd, func(ctx context.Context, h *app.Hub) (err error) {
 				result := "has the role " + role + " in"
 				if remove {
-					result, err = "is no longer a member of", d.registry.RemoveMember(ctx, d.actor, args[0], args[1])
+					result, err = "is no longer a member of", h.Registry.RemoveMember(ctx, adminActor, args[0], args[1])
 				} else {
-					err = d.registry.AddMember(ctx, d.actor, args[0], args[1], core.MemberRole(role))
+					err = h.Registry.AddMember(ctx, adminActor, args[0], args[1], core.MemberRole(role))
 				}
 
 				if err == nil {
@@ -96,8 +88,8 @@ func newServerMove() *cobra.Command {
 		Use: "move NAME NEW-NAME", Short: "Rename a server, or transfer it to another namespace", Args: cobra.ExactArgs(2),
 		Example: "  mcphub admin server move @leaver/db @acme/db",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return atDesk(cmd, func(ctx context.Context, d *desk) error {
-				if _, err := d.registry.MoveServer(ctx, d.actor, args[0], args[1]); err != nil {
+			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
+				if _, err := h.Registry.MoveServer(ctx, adminActor, args[0], args[1]); err != nil {
 					return err
 				}
 
@@ -114,8 +106,8 @@ func newUserRename() *cobra.Command {
 		Use: "rename NAME NEW-NAME", Short: "Rename a person or organization with its servers", Args: cobra.ExactArgs(2),
 		Example: "  mcphub admin user rename acme globex",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return atDesk(cmd, func(ctx context.Context, d *desk) error {
-				if err := d.registry.RenameAccount(ctx, d.actor, args[0], args[1]); err != nil {
+			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
+				if err := h.Registry.RenameAccount(ctx, adminActor, args[0], args[1]); err != nil {
 					return err
 				}
 

@@ -3,33 +3,15 @@ package main
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"text/tabwriter"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/format/wire"
-	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
+	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/oci"
 	"github.com/mcphub/mcphub/internal/hub/oci/gc"
 	"github.com/spf13/cobra"
 )
-
-// openImages opens the container image registry, which is stored next to the bundles.
-func openImages(c *config, blobs *blobstore.Store, o oci.Config) (*oci.Service, error) {
-	o.Storage, o.Now, o.BaseURL, o.Quota = blobs.Images(), now, c.BaseURL, c.quota
-	return oci.New(context.Background(), o)
-}
-
-// imageUsage answers the API.
-func (p *hubProgram) imageUsage(ctx context.Context, actor core.Actor, namespace string) (*wire.ImageUsage, error) {
-	u, err := p.images.UsageOf(ctx, actor, namespace)
-	if err != nil {
-		return nil, err
-	}
-
-	return &wire.ImageUsage{Namespace: u.Namespace, Repositories: u.Repositories, Tags: u.Tags, Bytes: u.Bytes, Quota: u.Quota}, nil
-}
 
 func newAdminImages() *cobra.Command {
 	cmd := &cobra.Command{Use: "images", Short: "Show and clean up container image storage", RunE: needsVerb}
@@ -38,15 +20,15 @@ func newAdminImages() *cobra.Command {
 	return cmd
 }
 
-// atImages is atDesk for what is about images.
-func atImages(cmd *cobra.Command, fn func(context.Context, *desk, *oci.Service) error) error {
-	return atDesk(cmd, func(ctx context.Context, d *desk) error {
-		s, err := openImages(d.config, d.blobs, oci.Config{Catalog: d.registry, Auth: d.auth, Settings: d.store, Log: slog.Default()})
+// withImages is withHub for commands about images.
+func withImages(cmd *cobra.Command, fn func(context.Context, *app.Hub, *oci.Service) error) error {
+	return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
+		s, err := h.NewImages(ctx)
 		if err != nil {
 			return err
 		}
 
-		return fn(ctx, d, s)
+		return fn(ctx, h, s)
 	})
 }
 
@@ -55,7 +37,7 @@ func newImagesUsage() *cobra.Command {
 		Use: "usage", Short: "Show image storage by namespace", Args: cobra.NoArgs, Example: "  mcphub admin images usage",
 		Long: "Show the repositories, tags, and storage size of each namespace. Layers that several images of a namespace share count once. Owners can see their own usage with mcpm whoami --images.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return atImages(cmd, func(ctx context.Context, d *desk, s *oci.Service) error {
+			return withImages(cmd, func(ctx context.Context, h *app.Hub, s *oci.Service) error {
 				spaces, err := s.Namespaces(ctx)
 				if err != nil {
 					return err
@@ -65,7 +47,7 @@ func newImagesUsage() *cobra.Command {
 				fmt.Fprintln(w, "namespace\trepositories\ttags\tbytes\tquota")
 
 				for _, space := range spaces {
-					u, err := s.UsageOf(ctx, d.actor, space)
+					u, err := s.UsageOf(ctx, adminActor, space)
 					if err != nil {
 						return err
 					}
@@ -97,7 +79,7 @@ func newImagesGC() *cobra.Command {
 				return core.Errorf(core.Invalid, "older-than %s is too short: uploads can take up to an hour", o.Grace).WithHint("use 1h or more")
 			}
 
-			return atImages(cmd, func(ctx context.Context, _ *desk, s *oci.Service) error {
+			return withImages(cmd, func(ctx context.Context, _ *app.Hub, s *oci.Service) error {
 				r, err := s.Sweep(ctx, o)
 				if r != nil {
 					printSweep(cmd, o, r)

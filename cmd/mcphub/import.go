@@ -12,6 +12,8 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/catalogs"
+	"github.com/mcphub/mcphub/internal/hub/app"
+	"github.com/mcphub/mcphub/internal/hub/config"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/spf13/cobra"
@@ -32,19 +34,14 @@ listed with the reason; the exit code is 1 if a PATH has no valid entry. Importi
   mcphub import --format docker registry/servers --json
   curl https://registry.example.com/v0.1/servers | mcphub import -`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := loadConfig(cmd)
-			if err != nil {
-				return err
-			}
-
-			log, err := newLog(c)
+			c, log, err := configure(cmd)
 			if err != nil {
 				return err
 			}
 
 			var entries []catalogs.Entry
 
-			ends := make([]int, len(args)) // where the entries of each argument end
+			ends := make([]int, len(args)) // The entries of args[i] end at ends[i].
 
 			for i, path := range args {
 				more, err := readCatalog(cmd.InOrStdin(), path, format)
@@ -56,7 +53,7 @@ listed with the reason; the exit code is 1 if a PATH has no valid entry. Importi
 				ends[i] = len(entries)
 			}
 
-			s, done, err := storeOnly(cmd, c, log, nil)
+			s, done, err := openCatalog(cmd, c, log, nil)
 			if err != nil {
 				return err
 			}
@@ -68,7 +65,7 @@ listed with the reason; the exit code is 1 if a PATH has no valid entry. Importi
 			}
 
 			defer func() {
-				if err := printReturned(cmd.Context(), cmd.ErrOrStderr(), s, sameStore(cmd)); err != nil {
+				if err := printReimported(cmd.Context(), cmd.ErrOrStderr(), s, sameStore(cmd)); err != nil {
 					log.Error("could not check removed servers", "error", err)
 				}
 			}()
@@ -121,15 +118,14 @@ func allRefused(paths []string, ends []int, r *registry.ImportReport) []string {
 	return out
 }
 
-// storeOnly opens what changes the catalog without serving it: no index, no jobs. A hub that runs
-// next to it follows the events.
-func storeOnly(cmd *cobra.Command, c *config, log *slog.Logger, blobs core.Blobs) (*registry.Service, func(), error) {
-	store, err := openStore(cmd.Context(), c, log, true)
+// openCatalog opens the registry without indexes and jobs. A running hub learns of the changes from their events.
+func openCatalog(cmd *cobra.Command, c *config.Config, log *slog.Logger, blobs core.Blobs) (*registry.Service, func(), error) {
+	store, err := app.OpenStore(cmd.Context(), c, log, true)
 	if err != nil {
 		return nil, nil, err
 	}
 
-	s := registry.New(registry.Config{Store: store, Blobs: blobs, MaxBytes: c.MaxBundle, Log: log, Now: now, Worker: "command"})
+	s := registry.New(registry.Config{Store: store, Blobs: blobs, MaxBytes: c.MaxBundle, Log: log, Now: app.Now, Worker: "command"})
 
 	return s, func() {
 		if err := store.Close(); err != nil {
@@ -144,7 +140,7 @@ func printReport(out io.Writer, r *registry.ImportReport) error {
 
 	for _, e := range r.Entries {
 		switch {
-		case e.Status == registry.Blocked: // an allowlist may block thousands
+		case e.Status == registry.Blocked: // An allowlist may block thousands.
 		case e.Reason != "" && e.Name != e.Source && e.Status == "refused":
 			fmt.Fprintf(w, "%s\t%s\t%s\n", e.Status, progress.Clean(cmp.Or(e.Name, "no name")), progress.Clean(e.Reason+" (in "+e.Source+")"))
 		case e.Reason != "":

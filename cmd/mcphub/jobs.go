@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/spf13/cobra"
 )
@@ -22,8 +23,8 @@ func newAdminJobs() *cobra.Command {
 }
 
 func listJobs(cmd *cobra.Command, _ []string) error {
-	return atDesk(cmd, func(ctx context.Context, d *desk) error {
-		jobs, err := d.store.Queue(ctx, core.NoLimit)
+	return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
+		jobs, err := h.Store.Queue(ctx, core.NoLimit)
 		if err != nil {
 			return err
 		}
@@ -35,11 +36,11 @@ func listJobs(cmd *cobra.Command, _ []string) error {
 			state := "waiting"
 			if j.Parked {
 				state = "failed"
-			} else if j.LeaseTill.After(now()) {
+			} else if j.LeaseTill.After(time.Now()) {
 				state = "running"
 			}
 
-			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%d\t%s\n", j.Name, progress.Clean(j.Version), state, now().Sub(j.CreatedAt).Round(time.Second), j.Attempts, progress.Clean(j.LastError))
+			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%d\t%s\n", j.Name, progress.Clean(j.Version), state, time.Since(j.CreatedAt).Round(time.Second), j.Attempts, progress.Clean(j.LastError))
 		}
 
 		return w.Flush()
@@ -47,8 +48,8 @@ func listJobs(cmd *cobra.Command, _ []string) error {
 }
 
 func retryJobs(cmd *cobra.Command, _ []string) error {
-	return atDesk(cmd, func(ctx context.Context, d *desk) error {
-		n, err := d.registry.RetryJobs(ctx, d.actor)
+	return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
+		n, err := h.Registry.RetryJobs(ctx, adminActor)
 		if err != nil {
 			return err
 		}

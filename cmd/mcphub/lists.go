@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/spf13/cobra"
@@ -42,10 +43,10 @@ func newListChange(list string, change registry.ListChange) *cobra.Command {
 		Use: verb + " PATTERN...", Short: short, Args: cobra.MinimumNArgs(1),
 		Example: "  mcphub admin " + list + " " + verb + " 'io.github.acme/*' --dry-run",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return atDesk(cmd, func(ctx context.Context, d *desk) error {
+			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
 				change.Patterns = args
 
-				effect, err := d.registry.ChangeLists(ctx, d.actor, change)
+				effect, err := h.Registry.ChangeLists(ctx, adminActor, change)
 				if err != nil {
 					return err
 				}
@@ -95,8 +96,8 @@ func newListShow(list string, allowlist bool) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "Show the " + list, Args: cobra.NoArgs, Example: "  mcphub admin " + list + " list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return atDesk(cmd, func(ctx context.Context, d *desk) error {
-				lists, err := d.registry.Lists(ctx, d.actor)
+			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
+				lists, err := h.Registry.Lists(ctx, adminActor)
 				if err != nil {
 					return err
 				}

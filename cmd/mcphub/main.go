@@ -1,5 +1,4 @@
-// Command mcphub is the hub: it serves the registry, fills it from catalogues and mirrors, and looks
-// after it. One binary; with no setting at all everything is embedded in one data directory.
+// Command mcphub starts and manages a hub. It only parses commands and prints results; internal/hub/app assembles the hub.
 package main
 
 import (
@@ -10,19 +9,20 @@ import (
 	"os"
 	"os/signal"
 	"runtime/debug"
-	"slices"
 	"strings"
 	"syscall"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
+	"github.com/mcphub/mcphub/internal/hub/app"
+	"github.com/mcphub/mcphub/internal/hub/config"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/spf13/cobra"
-	_ "golang.org/x/crypto/x509roots/fallback" // for containers without certificate authorities
+	_ "golang.org/x/crypto/x509roots/fallback" // Some containers have no certificate authorities.
 )
 
 func main() {
-	sandbox.Init() // does not return in the steps of a sandbox, which are this program too
+	sandbox.Init() // This does not return if the program was started as a step of a sandbox.
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -59,7 +59,7 @@ func run(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) 
 			fmt.Fprintf(errs, "  %s: %s\n", progress.Clean(issue.Path), progress.Clean(issue.Message))
 		}
 
-		if cause := causeOf(e); cause != "" {
+		if cause := app.CauseOf(e); cause != "" {
 			fmt.Fprintf(errs, "cause: %s\n", printable(cause))
 		}
 
@@ -78,19 +78,6 @@ func run(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) 
 	fmt.Fprintf(errs, "hint: %s --help\n", ran.CommandPath())
 
 	return 2
-}
-
-// causeOf returns the details of a failing dependency, such as its address. Visitors never see them, but operators need
-// them.
-func causeOf(err error) string {
-	var e *core.Error
-	if !errors.As(err, &e) || e.Kind != core.Unavailable || e.Err == nil || strings.Contains(err.Error(), e.Err.Error()) {
-		return ""
-	}
-
-	lines := strings.Split(e.Err.Error(), "\n\t") // pgx has a line for each attempt, with and without TLS
-
-	return strings.Join(slices.Compact(lines), " ")
 }
 
 // printable removes control characters from each line. Errors may contain text from catalogs and other registries.
@@ -120,7 +107,7 @@ Start a hub with all data in ./data:
 		Version:       programVersion(),
 	}
 	root.SetVersionTemplate("mcphub {{.Version}}\n")
-	addConfigFlags(root.PersistentFlags())
+	config.AddFlags(root.PersistentFlags())
 
 	admin := newAdmin()
 	root.AddCommand(newServe(), newConfigCmd(), newImport(), newSync(), newScan(), admin, newVersion())

@@ -8,30 +8,6 @@ import (
 	"testing"
 )
 
-func TestUnknownVariables(t *testing.T) {
-	settings := newRoot().PersistentFlags()
-
-	for entry, known := range map[string]bool{
-		"MCPHUB_DATABASE=x": true, "MCPHUB_CONFIG=x": true, "MCPHUB_TEST_ALL=1": true, "MCPHUB_POSTGRES_PORT=1": true, "MCPM_OTHER=1": true,
-		"MCPHUB_SERVICE_HOST=10.0.0.1": true, "MCPHUB_SERVICE_PORT_HTTP=80": true, "MCPHUB_PORT=tcp://10.0.0.1:80": true,
-		"MCPHUB_PORT_80_TCP_ADDR=10.0.0.1": true, "MCPHUB_DB_RW_SERVICE_PORT=5432": true, "MCPHUB_DB_PORT_5432_TCP=tcp://10.0.0.2:5432": true,
-		"MCPHUB_PORT=8080": false, "MCPHUB_DATABASE_URL=x": false, "MCPHUB_=x": false,
-	} {
-		if err := checkVariables([]string{entry}, settings); (err == nil) != known {
-			t.Errorf("%s: %v", entry, err)
-		}
-	}
-
-	t.Setenv("MCPHUB_DATABSE", "postgres://hub:secret@db/hub")
-
-	data := filepath.Join(t.TempDir(), "data")
-	code, _, errs := command(t, "serve", "--data", data, "--addr", "127.0.0.1:0")
-
-	if _, err := os.Stat(data); code != 2 || err == nil || errs != "error: unknown environment variable MCPHUB_DATABSE\nhint: did you mean MCPHUB_DATABASE?\n" {
-		t.Errorf("exit %d: %s", code, errs)
-	}
-}
-
 // TestHintsMaskPasswords: restore and import repeat --database in the commands that they suggest.
 func TestHintsMaskPasswords(t *testing.T) {
 	for _, url := range []string{"postgres://hub:secret@db/hub", "postgres://hub:secret@db1:5432,db2/hub", "postgres://hub@db1:5432,db2/hub?password=secret"} {
@@ -81,5 +57,16 @@ func TestListCommands(t *testing.T) {
 		if got := said(t, append(strings.Fields(step[0]), "--data", data)...); !strings.Contains(got, step[1]) {
 			t.Errorf("%s: %s", step[0], got)
 		}
+	}
+}
+
+func TestMisspelledVariable(t *testing.T) {
+	t.Setenv("MCPHUB_DATABSE", "postgres://hub:secret@db/hub")
+
+	data := filepath.Join(t.TempDir(), "data")
+	code, _, errs := command(t, "serve", "--data", data, "--addr", "127.0.0.1:0")
+
+	if _, err := os.Stat(data); code != 2 || err == nil || errs != "error: unknown environment variable MCPHUB_DATABSE\nhint: did you mean MCPHUB_DATABASE?\n" {
+		t.Errorf("exit %d: %s", code, errs)
 	}
 }

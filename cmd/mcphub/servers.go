@@ -8,6 +8,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/spf13/cobra"
@@ -29,11 +30,11 @@ func newServerRemove() *cobra.Command {
 			"Import and sync do not bring removed servers back until you run mcphub admin server allow.",
 		Example: "  mcphub admin server remove io.github.acme/tool --reason \"not allowed here\"\n  mcphub admin server remove @acme/db@1.2.0",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return atDesk(cmd, func(ctx context.Context, d *desk) error {
+			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
 				for _, arg := range args {
 					name, version := splitVersion(arg)
 
-					removed, err := d.registry.Remove(ctx, d.actor, name, version, reason)
+					removed, err := h.Registry.Remove(ctx, adminActor, name, version, reason)
 					if err != nil {
 						return err
 					}
@@ -56,9 +57,9 @@ func newServerAllow() *cobra.Command {
 		Long:    "Restore versions that were removed from this hub. Versions deleted at the source stay deleted.",
 		Example: "  mcphub admin server allow io.github.acme/tool",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return atDesk(cmd, func(ctx context.Context, d *desk) error {
+			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
 				for _, name := range args {
-					allowed, err := d.registry.Allow(ctx, d.actor, name)
+					allowed, err := h.Registry.Allow(ctx, adminActor, name)
 					if err != nil {
 						return err
 					}
@@ -76,8 +77,8 @@ func newServerList() *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List imported servers that were removed from this hub", Args: cobra.NoArgs, Example: "  mcphub admin server list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return atDesk(cmd, func(ctx context.Context, d *desk) error {
-				list, err := d.registry.Removals(ctx, d.actor)
+			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
+				list, err := h.Registry.Removals(ctx, adminActor)
 				if err != nil {
 					return err
 				}
@@ -109,36 +110,9 @@ func splitVersion(s string) (name, version string) {
 	return s, ""
 }
 
-// returned are the removed servers that an import of an older mcphub brought back, with the command that removes them again.
-func returned(ctx context.Context, s *registry.Service) (servers []string, command string, err error) {
-	list, err := s.Removals(ctx, core.System("removals"))
-	if err != nil {
-		return nil, "", err
-	}
-
-	command = "mcphub admin server remove"
-
-	for _, r := range list {
-		switch {
-		case len(r.Back) == 0:
-			continue
-		case r.Whole:
-			command += " " + r.Name.String()
-		default:
-			for _, version := range r.Back {
-				command += " " + r.Name.String() + "@" + version
-			}
-		}
-
-		servers = append(servers, r.Name.String())
-	}
-
-	return servers, command, nil
-}
-
-// printReturned warns of them after an import.
-func printReturned(ctx context.Context, out io.Writer, s *registry.Service, where string) error {
-	servers, command, err := returned(ctx, s)
+// printReimported warns about removed servers that an older mcphub imported again.
+func printReimported(ctx context.Context, out io.Writer, s *registry.Service, where string) error {
+	servers, command, err := app.Reimported(ctx, s)
 	if err != nil || len(servers) == 0 {
 		return err
 	}
@@ -147,19 +121,6 @@ func printReturned(ctx context.Context, out io.Writer, s *registry.Service, wher
 		"hint: to keep them: mcphub admin server allow NAME\n", core.Plural(int64(len(servers)), "server"), command, where)
 
 	return err
-}
-
-// warnOfReturned logs them when a hub starts.
-func (p *hubProgram) warnOfReturned(ctx context.Context) {
-	servers, command, err := returned(ctx, p.registry)
-	switch {
-	case ctx.Err() != nil:
-	case err != nil:
-		p.log.Error("could not check removed servers", "error", err)
-	case len(servers) > 0:
-		p.log.Warn("an earlier import restored servers that an administrator removed",
-			"servers", len(servers), "remove", command, "keep", "mcphub admin server allow NAME")
-	}
 }
 
 // printKept says how many entries stay removed or are blocked.

@@ -2,9 +2,11 @@ package main
 
 import (
 	"fmt"
-	"reflect"
+	"log/slog"
+	"os"
 
-	"github.com/mcphub/mcphub/internal/hub/web"
+	"github.com/mcphub/mcphub/internal/hub/app"
+	"github.com/mcphub/mcphub/internal/hub/config"
 	"github.com/spf13/cobra"
 )
 
@@ -20,7 +22,7 @@ func newConfigCmd() *cobra.Command {
 				return err
 			}
 
-			for _, s := range c.effective() {
+			for _, s := range c.Effective() {
 				if _, err := fmt.Fprintf(cmd.OutOrStdout(), "%-46s # %s\n", s.Name+": "+s.Value, s.From); err != nil {
 					return err
 				}
@@ -31,40 +33,39 @@ func newConfigCmd() *cobra.Command {
 	}
 }
 
-// effective returns all settings as people may see them: passwords in URLs, and fields with the tag "secret", are masked.
-func (c config) effective() []web.Setting {
-	c.Database, c.Blobs, c.Search, c.Vectors = c.targets()
-	return c.settingsIn(reflect.ValueOf(c))
-}
-
-func (c *config) settingsIn(v reflect.Value) (all []web.Setting) {
-	notes := map[string]string{"embedding": ": built-in model", "base-url": ": from addr"}
-
-	for i := range v.NumField() {
-		tag := v.Type().Field(i).Tag
-
-		name, ok := tag.Lookup("koanf")
-		if !ok {
-			continue
-		}
-
-		if name == ",squash" {
-			all = append(all, c.settingsIn(v.Field(i))...)
-			continue
-		}
-
-		value := v.Field(i).Interface()
-		if tag.Get("secret") != "" && v.Field(i).Len() > 0 {
-			value = "MASKED"
-		}
-
-		from := c.from[name]
-		if from == "default" {
-			from += notes[name]
-		}
-
-		all = append(all, web.Setting{Name: name, Value: shown(value), From: from})
+// loadConfig reads the settings of the hub. A command's own flag, such as --role of admin member, is not one of them.
+func loadConfig(cmd *cobra.Command) (*config.Config, error) {
+	c, err := config.Load(cmd.Root().PersistentFlags())
+	if err != nil {
+		return nil, err
 	}
 
-	return all
+	c.Version, c.Commit = programVersion(), commit
+
+	return c, nil
+}
+
+// configure is loadConfig for commands that also log.
+func configure(cmd *cobra.Command) (*config.Config, *slog.Logger, error) {
+	c, err := loadConfig(cmd)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	log, err := app.NewLog(c, os.Stderr)
+
+	return c, log, err
+}
+
+// sameStore repeats the flags that select the hub of a command, with passwords masked.
+func sameStore(cmd *cobra.Command) string {
+	out := ""
+
+	for _, name := range []string{"data", "database", "blobs"} {
+		if f := cmd.Flags().Lookup(name); f != nil && f.Changed {
+			out += " --" + name + " " + config.Masked(f.Value.String())
+		}
+	}
+
+	return out
 }

@@ -10,8 +10,10 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/core/safehttp"
 	"github.com/mcphub/mcphub/internal/format/catalogs"
+	"github.com/mcphub/mcphub/internal/hub/app"
+	"github.com/mcphub/mcphub/internal/hub/config"
+	"github.com/mcphub/mcphub/internal/hub/health"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/spf13/cobra"
@@ -42,12 +44,7 @@ stay removed. The hub can be running or stopped. Private and loopback addresses 
 				return core.Errorf(core.Invalid, "the interval %s is too short", every).WithHint("use at least 1m; most registries recommend an hour")
 			}
 
-			c, err := loadConfig(cmd)
-			if err != nil {
-				return err
-			}
-
-			log, err := newLog(c)
+			c, log, err := configure(cmd)
 			if err != nil {
 				return err
 			}
@@ -58,7 +55,7 @@ stay removed. The hub can be running or stopped. Private and loopback addresses 
 			}
 			defer done()
 
-			m := &catalogs.Mirror{HTTP: safehttp.NewClient(safehttp.Options{AllowPrivate: c.AllowPrivate, Timeout: downloadTimeout})}
+			m := &catalogs.Mirror{HTTP: app.MirrorClient(c, downloadTimeout)}
 
 			base := strings.TrimRight(args[0], "/")
 			for {
@@ -83,9 +80,9 @@ stay removed. The hub can be running or stopped. Private and loopback addresses 
 				}
 
 				if err == nil {
-					full = false // once is enough
+					full = false // One full comparison is enough.
 
-					if err := printReturned(cmd.Context(), cmd.ErrOrStderr(), s, sameStore(cmd)); err != nil {
+					if err := printReimported(cmd.Context(), cmd.ErrOrStderr(), s, sameStore(cmd)); err != nil {
 						log.Error("could not check removed servers", "error", err)
 					}
 				}
@@ -108,19 +105,19 @@ stay removed. The hub can be running or stopped. Private and loopback addresses 
 }
 
 // openMirror opens the database and the storage for bundles. It warns if that does not seem to be the storage of the hub.
-func openMirror(cmd *cobra.Command, c *config, log *slog.Logger) (*registry.Service, func(), error) {
-	blobs, err := openBlobs(cmd.Context(), c)
+func openMirror(cmd *cobra.Command, c *config.Config, log *slog.Logger) (*registry.Service, func(), error) {
+	blobs, err := app.OpenBlobs(cmd.Context(), c)
 	if err != nil {
 		return nil, nil, err
 	}
 
-	s, done, err := storeOnly(cmd, c, log, blobs)
+	s, done, err := openCatalog(cmd, c, log, blobs)
 	if err != nil {
 		return nil, nil, err
 	}
 
-	if check, err := s.CheckBundles(cmd.Context(), bundleSample); err == nil && check.Looked > 0 && len(check.Missing) == check.Looked {
-		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s\nhint: use the same --blobs as mcphub serve\n", missing(check.Missing))
+	if check, err := s.CheckBundles(cmd.Context(), health.BundleSample); err == nil && check.Looked > 0 && len(check.Missing) == check.Looked {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s\nhint: use the same --blobs as mcphub serve\n", check.Missing)
 	}
 
 	return s, done, nil

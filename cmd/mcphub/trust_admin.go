@@ -10,20 +10,22 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
+	"github.com/mcphub/mcphub/internal/hub/security/notary/rebuild"
 	"github.com/mcphub/mcphub/internal/lib/input"
 	"github.com/spf13/cobra"
 )
 
-// atNotary is atDesk for commands that need the notary.
-func atNotary(cmd *cobra.Command, fn func(context.Context, *desk, *notary.Service) error) error {
-	return atDesk(cmd, func(ctx context.Context, d *desk) error {
-		s, err := notary.New(ctx, notary.Config{Store: d.store, Registry: d.registry, Log: slog.New(slog.DiscardHandler), Now: now})
+// withNotary is withHub for commands that need the notary.
+func withNotary(cmd *cobra.Command, fn func(context.Context, *app.Hub, *notary.Service) error) error {
+	return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
+		s, err := notary.New(ctx, notary.Config{Store: h.Store, Registry: h.Registry, Log: slog.New(slog.DiscardHandler), Now: app.Now})
 		if err != nil {
 			return err
 		}
 
-		return fn(ctx, d, s)
+		return fn(ctx, h, s)
 	})
 }
 
@@ -38,7 +40,7 @@ func newTrustRoot() *cobra.Command {
 	return &cobra.Command{
 		Use: "root", Short: "Print the trust root, for mcpm trust add", Args: cobra.NoArgs, Example: "  mcphub admin trust root > root.json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return atNotary(cmd, func(ctx context.Context, _ *desk, s *notary.Service) error {
+			return withNotary(cmd, func(ctx context.Context, _ *app.Hub, s *notary.Service) error {
 				root, _, err := s.Roots(ctx)
 				if err == nil {
 					_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s\n", root.Bytes())
@@ -73,17 +75,17 @@ func newTrustRotate() *cobra.Command {
 				}
 			}
 
-			return atNotary(cmd, func(ctx context.Context, d *desk, s *notary.Service) error {
-				if saveKey != "" { // first, since a root whose key is lost can never be replaced
+			return withNotary(cmd, func(ctx context.Context, h *app.Hub, s *notary.Service) error {
+				if saveKey != "" { // The key is saved first, since a root without its key can never be replaced.
 					r.NextKey = notary.NewKey()
 					if err := createFile(saveKey, notary.EncodeKey(r.NextKey)); err != nil {
 						return core.Errorf(core.Invalid, "cannot save the new root key: %v", err).WithHint("choose a file that does not exist yet")
 					}
 				}
 
-				root, err := s.Rotate(ctx, d.actor, r)
-				if core.KindOf(err) == core.Invalid && saveKey != "" { // nothing was stored
-					_ = os.Remove(saveKey) // an unused key does no harm
+				root, err := s.Rotate(ctx, adminActor, r)
+				if core.KindOf(err) == core.Invalid && saveKey != "" { // Nothing was stored.
+					_ = os.Remove(saveKey) // An unused key does no harm.
 				}
 
 				if err != nil {
@@ -128,13 +130,13 @@ func newTrustLog() *cobra.Command {
 		Use: "log", Short: "Print the entries of the transparency log as JSON lines", Args: cobra.NoArgs,
 		Example: "  mcphub admin trust log --from 1000\n  mcphub admin trust log --restricted",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return atNotary(cmd, func(ctx context.Context, d *desk, s *notary.Service) error {
+			return withNotary(cmd, func(ctx context.Context, h *app.Hub, s *notary.Service) error {
 				if err := s.CatchUp(ctx); err != nil {
 					return err
 				}
 
 				for {
-					entries, err := s.Entries(ctx, d.actor, restricted, from)
+					entries, err := s.Entries(ctx, adminActor, restricted, from)
 					if err != nil || len(entries) == 0 {
 						return err
 					}
@@ -162,18 +164,18 @@ func newTrustCheck() *cobra.Command {
 		Long:    "Do now what the next scan would do, as far as the settings sigstore-root and rebuild turn it on. The result is stored, and printed as JSON.",
 		Example: "  mcphub admin trust check @acme/db 1.2.0 --sigstore-root trusted_root.json --rebuild",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return atNotary(cmd, func(ctx context.Context, d *desk, s *notary.Service) error {
-				dir, err := os.MkdirTemp("", "mcphub-rebuild-*") // a running hub uses the one in its data directory
+			return withNotary(cmd, func(ctx context.Context, h *app.Hub, s *notary.Service) error {
+				dir, err := os.MkdirTemp("", "mcphub-rebuild-*") // A running hub uses the one in its data directory.
 				if err != nil {
 					return err
 				}
 				defer os.RemoveAll(dir)
 
-				if err := d.config.addProvenance(&s.Config, d.blobs, dir); err != nil {
+				if err := h.AddProvenance(&s.Config, dir); err != nil {
 					return err
 				}
 
-				v, err := d.registry.Version(ctx, args[0], args[1])
+				v, err := h.Registry.Version(ctx, args[0], args[1])
 				if err != nil {
 					return err
 				}
@@ -206,9 +208,9 @@ func newAdminPolicy() *cobra.Command {
 		Long:    "Show the policy of the hub. With a file, replace it; a file with [] removes it.",
 		Example: "  mcphub admin policy\n  mcphub admin policy policy.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return atNotary(cmd, func(ctx context.Context, d *desk, s *notary.Service) error {
+			return withNotary(cmd, func(ctx context.Context, h *app.Hub, s *notary.Service) error {
 				if len(args) == 0 {
-					p, err := s.Policy(ctx, d.actor, "")
+					p, err := s.Policy(ctx, adminActor, "")
 					if err != nil {
 						return err
 					}
@@ -221,7 +223,7 @@ func newAdminPolicy() *cobra.Command {
 					return core.Errorf(core.Invalid, "%s %v", args[0], err)
 				}
 
-				if _, err = s.SetPolicy(ctx, d.actor, "", text); err == nil {
+				if _, err = s.SetPolicy(ctx, adminActor, "", text); err == nil {
 					fmt.Fprintln(cmd.OutOrStdout(), "Saved the policy of the hub.")
 				}
 
@@ -229,4 +231,12 @@ func newAdminPolicy() *cobra.Command {
 			})
 		},
 	}
+}
+
+func addTrustCommands(root, admin *cobra.Command) {
+	root.AddCommand(newWitness(), &cobra.Command{Use: app.RebuildStep, Short: "Run a step of a rebuild", Hidden: true, Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return rebuild.Step(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout())
+		}})
+	admin.AddCommand(newAdminTrust(), newAdminPolicy())
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/security/notary/witness"
 	"github.com/spf13/cobra"
 )
@@ -29,14 +30,12 @@ func newWitness() *cobra.Command {
 			"Run it apart from the hub, and keep its directory: it has the key, and what the witness has seen.",
 		Example: "  mcphub witness --name witness.example.com --hub https://hub.example.com --listen :8090",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := loadConfig(cmd)
+			c, log, err := configure(cmd)
 			if err != nil {
 				return err
 			}
 
-			if o.Log, err = newLog(c); err != nil {
-				return err
-			}
+			o.Log, o.HTTP, o.Now = log, app.OperatorClient(c, time.Minute), app.Now
 
 			return o.run(cmd.Context(), cmd.OutOrStdout())
 		},
@@ -64,17 +63,15 @@ func (o *witnessOptions) run(ctx context.Context, out io.Writer) error {
 		o.Logs = append(o.Logs, key)
 	}
 
-	if err := makeData(o.Dir); err != nil {
+	if err := app.MakeDataDir(o.Dir); err != nil {
 		return core.Errorf(core.Unavailable, "%v", err).WithHint("choose another with --dir DIR")
 	}
 
-	unlock, err := lockData(o.Dir) // two processes could cosign two histories
+	unlock, err := app.LockDataDir(o.Dir) // Two processes could cosign two histories.
 	if err != nil {
 		return core.Errorf(core.KindOf(err), "cannot lock the directory %s", o.Dir).WithHint("stop the witness that uses it, or choose another with --dir DIR").WithCause(err)
 	}
 	defer unlock.Close()
-
-	o.HTTP, o.Now = operatorClient(), now
 
 	w, err := witness.New(o.Config)
 	if err != nil {

@@ -19,6 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/api/tools"
 	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/hub/health"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/prometheus/client_golang/prometheus"
@@ -44,7 +45,7 @@ type Config struct {
 	Checks   map[string]core.Pinger // dependencies checked by /readyz, by name
 
 	// Degraded returns partially working components for /readyz; nil if only search engines can be degraded.
-	Degraded func() map[string]Degradation
+	Degraded func() map[string]health.Problem
 
 	BaseURL        string       // public URL with path prefix, without a trailing slash
 	Prefix         string       // path prefix of BaseURL, "" or "/hub"

@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/api"
 	"github.com/mcphub/mcphub/internal/hub/backend/bleveindex"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/health"
 	"github.com/mcphub/mcphub/internal/hub/search"
 )
 
@@ -59,7 +60,7 @@ func TestReadyWhileDegraded(t *testing.T) {
 	h := newHub(t, func(c *api.Config) {
 		find = search.New(search.Config{Store: c.Checks["database"].(*sqlstore.Store), Index: stuckIndex{index}, Log: slog.New(slog.NewTextHandler(io.Discard, nil)), Worker: "stuck"})
 		c.Search = find
-		c.Degraded = func() map[string]api.Degradation { return map[string]api.Degradation{"blobs": {Error: "1 missing"}} }
+		c.Degraded = func() map[string]health.Problem { return map[string]health.Problem{"blobs": {Error: "1 missing"}} }
 	})
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan struct{})

@@ -1,9 +1,7 @@
 package api
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"net/http"
 	"strconv"
@@ -11,9 +9,8 @@ import (
 	"time"
 
 	"github.com/gin-gonic/gin"
-	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/health"
 	"github.com/mcphub/mcphub/internal/hub/search"
-	"github.com/mcphub/mcphub/internal/lib/neterr"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
@@ -21,45 +18,27 @@ import (
 // healthz reports that the process responds.
 func (s *server) healthz(c *gin.Context) { c.JSON(http.StatusOK, gin.H{"status": "ok"}) }
 
-// Degradation describes a partially working component.
-type Degradation struct {
-	Behind int64      `json:"events_behind,omitempty"` // for search engines
-	Since  *time.Time `json:"since,omitempty"`
-	Error  string     `json:"error,omitempty"`
-}
-
 // degraded returns partially working components. They do not make the hub unready, since it can still serve reads.
-func (s *server) degraded() map[string]Degradation {
-	out := map[string]Degradation{}
+func (s *server) degraded() map[string]health.Problem {
+	out := map[string]health.Problem{}
 	if s.Config.Degraded != nil {
 		maps.Copy(out, s.Config.Degraded())
 	}
 
 	for engine, status := range s.Search.Degraded() {
-		d := Degradation{Behind: status.Behind}
+		d := health.Problem{Behind: status.Behind}
 		if since := status.Since.UTC().Truncate(time.Second); !status.Since.IsZero() {
 			d.Since = &since
 		}
 
 		if status.Err != nil {
-			d.Error = PublicReason(status.Err)
+			d.Error = health.PublicReason(status.Err)
 		}
 
 		out[engine] = d
 	}
 
 	return out
-}
-
-// PublicReason returns what /readyz says about an error. Addresses and other details are only logged.
-func PublicReason(err error) string {
-	if e := (*core.Error)(nil); errors.As(err, &e) {
-		return e.Message
-	}
-
-	reason, _ := neterr.Explain(err)
-
-	return cmp.Or(reason, "internal error, see the hub's log")
 }
 
 // readyz returns 200 if the hub can answer reads. It lists failed parts with the reason, and degraded ones.
@@ -115,7 +94,7 @@ func (s *server) failedParts(ctx context.Context) map[string]string {
 			continue
 		}
 
-		if failed[name] = PublicReason(err); failed[name] != s.ready.failed[name] {
+		if failed[name] = health.PublicReason(err); failed[name] != s.ready.failed[name] {
 			s.Log.WarnContext(ctx, "health check failed", "part", name, "error", err)
 		}
 	}

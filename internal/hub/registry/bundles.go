@@ -2,7 +2,9 @@ package registry
 
 import (
 	"context"
+	"fmt"
 	"io"
+	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 )
@@ -41,7 +43,7 @@ func (s *Service) openBundle(ctx context.Context, v *core.Version) (io.ReadClose
 // BundleCheck is the result of CheckBundles.
 type BundleCheck struct {
 	Looked  int
-	Missing []core.BundleUse
+	Missing MissingBundles
 }
 
 // CheckBundles checks that the storage has the bundles of the latest published versions, at most limit (0 for all).
@@ -65,4 +67,23 @@ func (s *Service) CheckBundles(ctx context.Context, limit int) (BundleCheck, err
 	}
 
 	return check, nil
+}
+
+// MissingBundles lists bundles that are absent from the storage, or damaged.
+type MissingBundles []core.BundleUse
+
+// String counts the bundles, and names the first few.
+func (list MissingBundles) String() string {
+	first, more := core.First(list, 3)
+
+	var names []string
+	for _, u := range first {
+		names = append(names, strings.TrimSpace(u.Name.String()+" "+u.Version))
+	}
+
+	if more > 0 {
+		names = append(names, fmt.Sprintf("and %d more", more))
+	}
+
+	return fmt.Sprintf("%s missing or damaged (%s)", core.Count(len(list), "bundle is", "bundles are"), strings.Join(names, ", "))
 }

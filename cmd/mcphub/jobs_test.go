@@ -1,0 +1,41 @@
+package main
+
+import (
+	"log/slog"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/app"
+	"github.com/mcphub/mcphub/internal/hub/config"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+)
+
+func TestJobCommands(t *testing.T) {
+	ctx, data := t.Context(), t.TempDir()
+
+	c, err := config.Parse("--data", data)
+	must(t, err)
+
+	h, err := app.Open(ctx, c, slog.New(slog.DiscardHandler))
+	must(t, err)
+
+	defer h.Close()
+
+	actor := core.Actor{AccountID: "acme", Scopes: []core.Scope{core.ScopePublish}, Namespaces: []string{"acme"}}
+	_, err = h.Registry.Publish(ctx, actor, registry.Publish{Format: core.FormatMCP, Bundle: strings.NewReader("unchecked"),
+		Manifest: []byte(`{"name": "@acme/db", "version": "1.0.0", "description": "Queries a database.", "servers": {"db": {"command": "bin/db"}}}`)})
+	must(t, err)
+
+	job, err := h.Store.ClaimJob(ctx, "test", []string{core.JobPublish}, app.Now(), app.Now().Add(time.Minute))
+	must(t, err)
+	must(t, h.Store.ParkJob(ctx, job.ID, "test", "blobs cannot be read"))
+
+	for _, step := range [][2]string{{"list", `@acme/db +1.0.0 +failed .* 1 +blobs cannot be read`}, {"retry", "Queued 1 failed job"}, {"list", "waiting"}} {
+		if got := said(t, "admin", "jobs", step[0], "--data", data); !regexp.MustCompile(step[1]).MatchString(got) {
+			t.Errorf("%s: %s", step[0], got)
+		}
+	}
+}

@@ -1,0 +1,91 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/app"
+	"github.com/mcphub/mcphub/internal/hub/backup"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/spf13/cobra"
+)
+
+func newRestore() *cobra.Command {
+	return &cobra.Command{
+		Use: "restore FILE", Short: "Restore a backup to an empty hub", Args: cobra.ExactArgs(1),
+		Long:    "Restore a backup to an empty database and blob store. All bundles and images are checked against their digests. The command fails if the hub is not empty.",
+		Example: "  mcphub admin restore hub-2026-11-22.tar.gz --data new-data",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, log, err := configure(cmd)
+			if err != nil {
+				return err
+			}
+
+			f, err := backup.Open(args[0]) // A wrong file must not leave a new data directory behind.
+			if err != nil {
+				return err
+			}
+			defer f.Close()
+
+			ctx := cmd.Context()
+
+			store, err := app.OpenStore(ctx, c, log, false)
+			if err != nil {
+				return err
+			}
+			defer store.Close()
+
+			blobs, err := app.OpenBlobs(ctx, c)
+			if err != nil {
+				return err
+			}
+
+			n, err := backup.Restore(ctx, f, store.Load, blobs)
+			if err != nil {
+				return err
+			}
+
+			check, err := registry.New(registry.Config{Store: store, Blobs: blobs, Log: log, Now: app.Now}).CheckBundles(ctx, 0)
+			if err != nil {
+				return err
+			}
+
+			if len(check.Missing) > 0 {
+				fmt.Fprintf(cmd.ErrOrStderr(), "warning: this backup is incomplete: %s. Their versions can't be installed until you restore them.\n"+
+					"hint: copy the blobs directory of the old hub to the new one, or publish the versions again with new version numbers\n", check.Missing)
+			}
+
+			fmt.Fprintf(cmd.OutOrStdout(), "Restored all records and %s. Start the hub: mcphub serve%s\n", n, sameStore(cmd))
+
+			return printRestoreNotice(ctx, cmd.OutOrStdout(), store)
+		},
+	}
+}
+
+// printRestoreNotice says what a restore has lost, and what users will see because of it.
+func printRestoreNotice(ctx context.Context, out io.Writer, store core.Events) error {
+	last, err := store.LastEvent(ctx)
+	if err != nil {
+		return err
+	}
+
+	events, err := store.EventsAfter(ctx, last-1, 1)
+	if err != nil || len(events) == 0 {
+		return err
+	}
+
+	_, err = fmt.Fprintf(out, `
+The last change in this backup is from %s. If the hub ran after that:
+- Later versions are lost. Their publishers can publish them again.
+- Later quarantines, advisories, and imports of advisories are lost, and so are revocations of keys and roles. Repeat them now:
+  machines that know a recall keep refusing the version, but others can install it. mcpm doctor names such recalls.
+- Users who saw later changes get errors about the hub's log and its list of recalls (exit code 6), also in CI.
+  Tell them to run this once, and to commit the lockfiles that it repairs:
+    mcpm trust reset
+  If this is not their default hub, they add --registry and its URL.
+`, events[0].At.UTC().Format("2006-01-02 15:04 UTC"))
+
+	return err
+}

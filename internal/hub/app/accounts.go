@@ -1,0 +1,97 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"net/url"
+	"path/filepath"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/hub/auth/oauth"
+	"github.com/mcphub/mcphub/internal/hub/auth/sso"
+	"github.com/mcphub/mcphub/internal/hub/config"
+	"github.com/mcphub/mcphub/internal/hub/email"
+)
+
+// openAuth opens accounts and email.
+func (h *Hub) openAuth(ctx context.Context) (err error) {
+	c, s := h.Config, h.Config.Accounts
+
+	if s.LeakedURL != "" && !config.IsHTTP(s.LeakedURL) {
+		return core.Errorf(core.Invalid, "leaked-passwords-url %q is not an http or https URL", config.Masked(s.LeakedURL)).
+			WithHint("example: https://api.pwnedpasswords.com/range")
+	}
+
+	host := "localhost"
+	if u, err := url.Parse(c.BaseURL); err == nil && net.ParseIP(u.Hostname()) == nil {
+		host = cmp.Or(u.Hostname(), host)
+	}
+
+	outbox, err := email.Open(email.Config{URL: s.SMTP, Dir: filepath.Join(c.Data, "mail"), From: cmp.Or(s.MailFrom, "mcphub <noreply@"+host+">"), Log: h.Log})
+	if err != nil {
+		return err
+	}
+
+	h.closers = append(h.closers, outbox)
+
+	if h.Auth, err = auth.New(ctx, h.Store, Now); err != nil {
+		return err
+	}
+
+	return h.Auth.Configure(auth.Options{
+		BaseURL: c.BaseURL, Mailer: outbox, Log: h.Log,
+		SignUp: auth.SignUp(s.SignUp), Domains: s.SignUpDomains, ProvidersOnly: s.SSOOnly,
+		RequireMFA: s.RequireMFA, PasskeyThreshold: s.PasskeyThreshold,
+		LeakedURL: s.LeakedURL, LeakedClient: OperatorClient(c, time.Minute),
+	})
+}
+
+// openSignIn adds identity providers and the OAuth server, and connects accounts with the registry.
+func (h *Hub) openSignIn(context.Context) (err error) {
+	c := h.Config
+
+	providers, err := sso.ParseProviders(c.Accounts.Providers)
+	if err != nil {
+		return err
+	}
+
+	h.SSO = sso.New(sso.Config{
+		Providers: providers, Store: h.Store, Auth: h.Auth, BaseURL: c.BaseURL, Now: Now, Log: h.Log, Affiliate: h.Registry.Affiliate,
+		HTTP: OperatorClient(c, 15*time.Second),
+	})
+
+	// Client metadata documents must be public, whatever the operator allows for other addresses.
+	public := *c
+	public.AllowPrivate = false
+
+	h.OAuth = oauth.New(oauth.Config{Store: h.Store, Auth: h.Auth, Limiter: h.limiter, BaseURL: c.BaseURL, Now: Now, HTTP: userClient(&public, 5*time.Second)})
+
+	h.Registry.AddCondition(h.Auth.Condition(h.Store))
+	h.Registry.SetNotifier(h.Auth)
+	h.Registry.SetPeople(h.Auth)
+	h.Auth.SetRights(h.Registry)
+
+	if c.Accounts.SMTP != "" && c.Accounts.CheckDomains && c.Worker() && !c.Offline {
+		h.tasks = append(h.tasks, h.checkEmailDomains)
+	}
+
+	return nil
+}
+
+// checkEmailDomains asks every hour; auth decides whether a day has passed.
+func (h *Hub) checkEmailDomains(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(time.Hour):
+		}
+
+		if err := h.Auth.CheckEmailDomains(ctx, net.DefaultResolver); err != nil && ctx.Err() == nil {
+			h.Log.Warn("cannot check all email domains; will retry tomorrow", "error", err)
+		}
+	}
+}

@@ -1,0 +1,237 @@
+// Package app assembles a hub from its settings: it chooses the backends, connects the services, and runs them. cmd/mcphub
+// and tests start hubs with it.
+package app
+
+import (
+	"context"
+	"io"
+	"log/slog"
+	"net/http"
+	"slices"
+	"sync"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/catalogs"
+	"github.com/mcphub/mcphub/internal/format/release"
+	"github.com/mcphub/mcphub/internal/hub/api"
+	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/hub/auth/federation"
+	"github.com/mcphub/mcphub/internal/hub/auth/oauth"
+	"github.com/mcphub/mcphub/internal/hub/auth/sso"
+	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/config"
+	"github.com/mcphub/mcphub/internal/hub/health"
+	"github.com/mcphub/mcphub/internal/hub/limiter"
+	"github.com/mcphub/mcphub/internal/hub/oci"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/search"
+	"github.com/mcphub/mcphub/internal/hub/security/advisories"
+	"github.com/mcphub/mcphub/internal/hub/security/notary"
+	"github.com/mcphub/mcphub/internal/hub/security/scans"
+	"github.com/mcphub/mcphub/internal/hub/web"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+)
+
+// Hub has the backends and services of a hub.
+type Hub struct {
+	Config *config.Config
+	Log    *slog.Logger
+
+	// Open sets these fields.
+	Store    *sqlstore.Store
+	Blobs    *blobstore.Store
+	Registry *registry.Service
+	Auth     *auth.Service
+	Releases *release.Shelf
+
+	// New also sets these fields.
+	Instance   string // Instance identifies this hub among those that share a database.
+	Search     *search.Service
+	Images     *oci.Service
+	SSO        *sso.Service
+	OAuth      *oauth.Service
+	Federation *federation.Service
+	Notary     *notary.Service
+	Advisories *advisories.Service
+	Scans      *scans.Service
+	Health     *health.Monitor
+	Handler    http.Handler
+
+	cache, searches core.Cache
+	limiter         core.Limiter
+	rendering       *limiter.Limiter
+	clientOf        func(*http.Request) string // clientOf returns the address of a caller, also behind a proxy.
+	required        map[string]core.Pinger     // required has the parts without which the hub cannot answer reads.
+	tasks           []func(context.Context)    // tasks run in the background until the hub stops.
+	closers         []io.Closer
+}
+
+// Open opens the data of a hub for a command. The hub itself can be running or stopped.
+func Open(ctx context.Context, c *config.Config, log *slog.Logger) (*Hub, error) {
+	h := &Hub{Config: c, Log: log, Instance: "command"}
+	return h.assemble(ctx, h.openStorage, h.openAuth)
+}
+
+// New assembles a whole hub, which has the data directory to itself until it is closed. Run starts its background work.
+func New(ctx context.Context, c *config.Config, log *slog.Logger) (*Hub, error) {
+	h := &Hub{Config: c, Log: log}
+
+	// Each step uses the services of earlier ones. The order is also that of the checks of a new version.
+	return h.assemble(ctx, h.claimDataDir, h.openStorage, h.openAuth, h.openLimits, h.openSearch, h.reclaimJobs, h.seed,
+		h.openImages, h.openSignIn, h.openFederation, h.openNotary, h.openAdvisories, h.openScans, h.openHandler)
+}
+
+func (h *Hub) assemble(ctx context.Context, steps ...func(context.Context) error) (*Hub, error) {
+	for _, step := range steps {
+		if err := step(ctx); err != nil {
+			h.Close()
+			return nil, err
+		}
+	}
+
+	return h, nil
+}
+
+// Close closes the backends, and releases the data directory.
+func (h *Hub) Close() {
+	for _, c := range slices.Backward(h.closers) {
+		if err := c.Close(); err != nil {
+			h.Log.Error("closing", "error", err)
+		}
+	}
+}
+
+// Run does the background work until ctx ends.
+func (h *Hub) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+
+	wg.Go(func() { h.Registry.Run(ctx, h.Config.Worker()) })
+	wg.Go(func() { h.Search.Run(ctx) })
+	wg.Go(func() { h.Health.Run(ctx) })
+	wg.Go(func() { h.logWarnings(ctx) })
+
+	for _, task := range h.tasks {
+		wg.Go(func() { task(ctx) })
+	}
+
+	wg.Wait()
+}
+
+func (h *Hub) claimDataDir(context.Context) error {
+	if err := MakeDataDir(h.Config.Data); err != nil {
+		return err
+	}
+
+	lock, err := LockDataDir(h.Config.Data)
+	if err != nil {
+		return err
+	}
+
+	h.closers = append(h.closers, lock)
+	h.Instance, err = instanceID(h.Config.Data)
+
+	return err
+}
+
+func (h *Hub) openStorage(ctx context.Context) (err error) {
+	c := h.Config
+	if h.Store, err = OpenStore(ctx, c, h.Log, false); err != nil {
+		return err
+	}
+
+	h.closers = append(h.closers, h.Store)
+
+	if h.Blobs, err = OpenBlobs(ctx, c); err != nil {
+		return err
+	}
+
+	h.required = map[string]core.Pinger{"database": h.Store, "blobs": h.Blobs}
+	h.Releases = &release.Shelf{Settings: h.Store, Blobs: h.Blobs, BaseURL: c.BaseURL}
+	h.Registry = registry.New(registry.Config{
+		Store: h.Store, Blobs: h.Blobs, Log: h.Log, Now: Now, Worker: h.Instance,
+		MaxBytes: c.MaxBundle, BaseURL: c.BaseURL, Visibility: core.Visibility(c.Visibility),
+	})
+
+	return nil
+}
+
+func (h *Hub) openLimits(context.Context) (err error) {
+	if h.cache, h.searches, h.limiter, err = openCache(h.Config); err != nil {
+		return err
+	}
+
+	h.clientOf, err = api.ClientOf(h.Config.TrustedProxies)
+
+	return err
+}
+
+// reclaimJobs frees the jobs of an earlier run. The data directory is locked, so no other process has this instance's name.
+func (h *Hub) reclaimJobs(ctx context.Context) error { return h.Registry.Reclaim(ctx) }
+
+// seed imports the starter catalog into a hub that has never had a server. It may already have accounts and keys.
+func (h *Hub) seed(ctx context.Context) error {
+	if !h.Config.Starter {
+		return nil
+	}
+
+	servers, _, err := h.Store.CountServers(ctx)
+	if err != nil || servers > 0 {
+		return err
+	}
+
+	// The catalog is empty. It must not be seeded again if its servers were removed.
+	for seq := int64(0); ; {
+		events, err := h.Store.EventsAfter(ctx, seq, 500)
+		if err != nil || slices.ContainsFunc(events, func(e core.Event) bool { return e.Action == core.ActionServerCreated }) {
+			return err
+		}
+
+		if len(events) == 0 {
+			break
+		}
+
+		seq = events[len(events)-1].Seq
+	}
+
+	entries, err := catalogs.Starter()
+	if err != nil {
+		return err
+	}
+
+	_, err = h.Registry.Import(ctx, core.System("starter"), entries)
+
+	return err
+}
+
+func (h *Hub) openHandler(ctx context.Context) error {
+	c, metrics := h.Config, prometheus.NewRegistry()
+	metrics.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+
+	h.Health = health.New(health.Config{
+		Settings: c, Instance: h.Instance, Store: h.Store, Blobs: h.Blobs, Registry: h.Registry, Search: h.Search,
+		Required: h.required, Metrics: metrics, Log: h.Log,
+	})
+
+	var document func() ([]byte, error) // The API sets this, and needs the site first.
+
+	site, err := h.newSite(ctx, func() ([]byte, error) { return document() })
+	if err != nil {
+		return err
+	}
+
+	a := api.Config{
+		Registry: h.Registry, Search: h.Search, Auth: h.Auth, Cache: h.cache, Searches: h.searches, Limiter: h.limiter,
+		Images: h.Images, ImageUsage: h.imageUsage, Downloads: h.Releases, Pages: site, Describe: func(d func() ([]byte, error)) { document = d },
+		Log: h.Log, Now: Now, Metrics: metrics, Checks: h.required, Degraded: h.Health.Degraded, HealthOnly: c.Role == "worker",
+		BaseURL: c.BaseURL, Prefix: c.Prefix, Version: c.Version, Commit: c.Commit, Mcpm: c.LatestMcpm(), TrustedProxies: c.TrustedProxies,
+		AllowAnonymous: c.AllowAnonymous, RateLimit: c.RateLimit, KeyRateLimit: c.KeyRateLimit, AccessLog: c.AccessLog,
+	}
+	a.PagePaths, a.FormPaths = web.Paths()
+	a.OAuth, a.Trusted, a.Notary, a.Advisories, a.Security = h.OAuth, h.Federation, h.Notary, h.Advisories, h.Scans
+
+	h.Handler, err = api.New(a)
+
+	return err
+}

@@ -1,0 +1,69 @@
+package app
+
+import (
+	"context"
+	"log/slog"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
+	"github.com/mcphub/mcphub/internal/hub/backend/memcache"
+	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/config"
+)
+
+// Now is the clock of the hub.
+func Now() time.Time { return time.Now().UTC() }
+
+// OpenStore opens the database. With relaxed, commits do not wait for the disk, which suits work that can be repeated.
+func OpenStore(ctx context.Context, c *config.Config, log *slog.Logger, relaxed bool) (*sqlstore.Store, error) {
+	target := c.Backends().Database
+	if c.Database == "" {
+		if err := MakeDataDir(c.Data); err != nil {
+			return nil, err
+		}
+	}
+
+	switch scheme, _, _ := strings.Cut(target, ":"); scheme {
+	case "sqlite", "postgres", "postgresql":
+	default:
+		return nil, noBackend("database", target, "sqlite:PATH, postgres://USER:PASSWORD@HOST/NAME")
+	}
+
+	return sqlstore.Open(ctx, target, sqlstore.Options{Now: Now, Log: log, Relaxed: relaxed})
+}
+
+// OpenBlobs opens the storage for bundles and images.
+func OpenBlobs(ctx context.Context, c *config.Config) (*blobstore.Store, error) {
+	target := c.Backends().Blobs
+	switch scheme, _, _ := strings.Cut(target, ":"); scheme {
+	case "file", "mem", "s3":
+	default:
+		return nil, noBackend("blobs", target, "file:///DIR, s3://BUCKET?region=REGION, mem://")
+	}
+
+	return blobstore.Open(ctx, target)
+}
+
+// openCache makes the cache of pages and answers, the one of searches, and the limiter.
+func openCache(c *config.Config) (all, searches core.Cache, limiter core.Limiter, err error) {
+	scheme, size, _ := strings.Cut(c.Cache, ":")
+	if scheme != "memory" {
+		return nil, nil, nil, noBackend("cache", c.Cache, "memory:SIZE, such as memory:32MiB")
+	}
+
+	n, err := config.ParseSize(size)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+
+	share := n / 2
+
+	return memcache.NewCache(n-share, time.Now), memcache.NewCache(share, time.Now), memcache.NewLimiter(100_000, time.Now), nil
+}
+
+func noBackend(setting, value, works string) error {
+	scheme, _, _ := strings.Cut(value, ":")
+	return core.Errorf(core.Invalid, "%s: %q is not supported", setting, scheme).WithHint("use %s", works)
+}

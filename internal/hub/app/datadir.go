@@ -1,0 +1,56 @@
+package app
+
+import (
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/mcphub/mcphub/internal/core"
+)
+
+// MakeDataDir creates a directory that only this user can read.
+func MakeDataDir(dir string) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return core.Errorf(core.Unavailable, "cannot create the data directory %s: %v", dir, err).WithHint("choose another with --data DIR")
+	}
+
+	return nil
+}
+
+// instanceID names this data directory in leases and cursors; it stays the same over restarts.
+func instanceID(dir string) (string, error) {
+	path := filepath.Join(dir, "instance")
+
+	b, err := os.ReadFile(path)
+	if err == nil && len(strings.TrimSpace(string(b))) > 0 {
+		return strings.TrimSpace(string(b)), nil
+	}
+
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return "", core.Errorf(core.Unavailable, "cannot read %s: %v", path, err)
+	}
+
+	id := uuid.NewString()
+	if err := os.WriteFile(path, []byte(id+"\n"), 0o600); err != nil {
+		return "", core.Errorf(core.Unavailable, "cannot write %s: %v", path, err).WithHint("choose another directory with --data DIR")
+	}
+
+	return id, nil
+}
+
+// markRunning leaves a file in the data directory until the returned function is called, and reports one that an earlier
+// run left. A process that is killed cannot log that itself.
+func markRunning(data string, log *slog.Logger) (stopped func()) {
+	path := filepath.Join(data, "running")
+	if info, err := os.Stat(path); err == nil {
+		log.Warn("the previous run crashed or was killed; its unfinished publishes continue", "started", info.ModTime().UTC().Format(time.RFC3339))
+	}
+
+	_ = os.WriteFile(path, nil, 0o600) // A full disk must not keep a hub from answering reads.
+
+	return func() { _ = os.Remove(path) }
+}

@@ -1,0 +1,41 @@
+package app
+
+import (
+	"context"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/oci"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+)
+
+// NewImages returns the registry for container images, which are stored next to the bundles.
+func (h *Hub) NewImages(ctx context.Context) (*oci.Service, error) {
+	return oci.New(context.WithoutCancel(ctx), oci.Config{
+		Catalog: h.Registry, Auth: h.Auth, Settings: h.Store, Storage: h.Blobs.Images(), Limiter: h.limiter, Client: h.clientOf,
+		BaseURL: h.Config.BaseURL, Quota: h.Config.Quota, Log: h.Log, Now: Now,
+	})
+}
+
+func (h *Hub) openImages(ctx context.Context) (err error) {
+	if h.Images, err = h.NewImages(ctx); err != nil {
+		return err
+	}
+
+	h.Registry.AddStage(registry.Stage{Name: "images", State: core.Scanning, Check: h.Images.CheckVersion})
+
+	if h.Config.Worker() {
+		h.tasks = append(h.tasks, h.Images.Run)
+	}
+
+	return nil
+}
+
+func (h *Hub) imageUsage(ctx context.Context, actor core.Actor, namespace string) (*wire.ImageUsage, error) {
+	u, err := h.Images.UsageOf(ctx, actor, namespace)
+	if err != nil {
+		return nil, err
+	}
+
+	return &wire.ImageUsage{Namespace: u.Namespace, Repositories: u.Repositories, Tags: u.Tags, Bytes: u.Bytes, Quota: u.Quota}, nil
+}

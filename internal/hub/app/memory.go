@@ -1,0 +1,70 @@
+package app
+
+import (
+	"context"
+	"os"
+	"runtime/debug"
+	"runtime/metrics"
+	"sync"
+	"time"
+)
+
+const (
+	memoryFloor = 64 << 20 // smallest limit, so that small hubs rarely collect garbage
+	memorySlack = 8 << 20  // garbage that may accumulate, in addition to a fifth of the live heap
+	memoryEvery = time.Second
+	memoryGrow  = 1000 // GOGC, for the time until the limit is set
+)
+
+// limitMemory keeps garbage at a fifth of the live heap and a little more. With the default of Go, the heap would be
+// twice as large as what lives in it. The limit falls slowly, because requests wait while much memory is returned to the
+// system. GOGC and GOMEMLIMIT replace all of this. The returned function stops it.
+func limitMemory() (stop func()) {
+	if os.Getenv("GOGC") != "" || os.Getenv("GOMEMLIMIT") != "" {
+		return func() {}
+	}
+
+	debug.SetGCPercent(memoryGrow) // the limit is reached first
+
+	ctx, cancel := context.WithCancel(context.Background())
+
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		tick := time.NewTicker(memoryEvery)
+		defer tick.Stop()
+
+		var last int64
+
+		for {
+			limit := max(memoryLimit(readMemory()), last-last/8)
+			if limit > last+last/16 || limit < last-last/16 { // setting it stops all goroutines for a moment
+				debug.SetMemoryLimit(limit)
+				last = limit
+			}
+
+			select {
+			case <-ctx.Done():
+				return
+			case <-tick.C:
+			}
+		}
+	})
+
+	return func() { cancel(); wg.Wait() }
+}
+
+// memoryLimit returns the limit for a heap with so many live bytes, and so many bytes that Go uses besides it.
+func memoryLimit(live, other int64) int64 {
+	return max(memoryFloor, live+live/5+memorySlack) + other
+}
+
+// readMemory returns the bytes that the last collection left in the heap, and those that Go uses besides it.
+func readMemory() (live, other int64) {
+	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/total:bytes"},
+		{Name: "/memory/classes/heap/released:bytes"}, {Name: "/memory/classes/heap/free:bytes"}, {Name: "/memory/classes/heap/objects:bytes"}}
+	metrics.Read(sample)
+
+	n := func(i int) int64 { return int64(sample[i].Value.Uint64()) }
+
+	return n(0), max(0, n(1)-n(2)-n(3)-n(4))
+}

@@ -1,0 +1,96 @@
+package app
+
+import (
+	"context"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/safehttp"
+	"github.com/mcphub/mcphub/internal/hub/config"
+)
+
+// This file makes all clients for outgoing requests of a hub, so that its proxies and the setting offline apply everywhere.
+
+// OperatorClient returns a client for an address that the operator named. It may be private, and HTTPS_PROXY applies.
+func OperatorClient(c *config.Config, timeout time.Duration) *http.Client {
+	return safehttp.NewClient(safehttp.Options{AllowPrivate: true, Proxy: http.ProxyFromEnvironment, Timeout: timeout, UserAgent: userAgent(c)})
+}
+
+// MirrorClient is OperatorClient for another registry, whose answers can lead anywhere. Private addresses need a setting.
+func MirrorClient(c *config.Config, timeout time.Duration) *http.Client {
+	return safehttp.NewClient(safehttp.Options{AllowPrivate: c.AllowPrivate, Proxy: http.ProxyFromEnvironment, Timeout: timeout, UserAgent: userAgent(c)})
+}
+
+// defaultsClient is OperatorClient for services whose addresses have defaults, such as GitHub. An offline hub only reaches
+// those that the operator named.
+func defaultsClient(c *config.Config) *http.Client {
+	client := OperatorClient(c, time.Minute)
+	if c.Offline {
+		client.Transport = safehttp.OnlyHosts(client.Transport, namedAddresses(c)...)
+	}
+
+	return client
+}
+
+// namedAddresses returns the addresses with which the operator replaced or extended the defaults.
+func namedAddresses(c *config.Config) (named []string) {
+	for setting, address := range map[string]string{
+		"publisher-github-api": c.Publishing.GitHubAPI, "publisher-github-issuer": c.Publishing.GitHubIssuer,
+		"secret-scanning-keys": c.Publishing.ScannerKeys, "provenance-npm": c.Trust.NPM, "provenance-pypi": c.Trust.PyPI,
+	} {
+		if c.IsSet(setting) {
+			named = append(named, address)
+		}
+	}
+
+	for _, issuer := range c.Publishing.Issuers {
+		_, address, _ := strings.Cut(issuer, "=")
+		named = append(named, address)
+	}
+
+	return named
+}
+
+// userClient returns a client for addresses that users choose. It ignores HTTPS_PROXY, because a proxy resolves names
+// itself, and a general one may reach internal hosts.
+func userClient(c *config.Config, timeout time.Duration) *http.Client {
+	options := safehttp.Options{AllowPrivate: c.AllowPrivate, Timeout: timeout, UserAgent: userAgent(c)}
+	if c.EgressProxy != "" {
+		options.Proxy = func(*http.Request) (*url.URL, error) { return url.Parse(c.EgressProxy) }
+	}
+
+	client := safehttp.NewClient(options)
+	if c.Offline {
+		client.Transport = safehttp.OnlyHosts(client.Transport)
+	}
+
+	return client
+}
+
+func userAgent(c *config.Config) string { return "mcphub/" + c.Version }
+
+// lookupTXT returns the function that reads DNS records for the verification of namespaces.
+func lookupTXT(c *config.Config) (func(context.Context, string) ([]string, error), error) {
+	address := c.Publishing.Resolver
+
+	switch {
+	case address == "" && c.Offline:
+		return func(_ context.Context, domain string) ([]string, error) { return nil, safehttp.Offline(domain) }, nil
+	case address == "":
+		return net.DefaultResolver.LookupTXT, nil
+	}
+
+	if _, _, err := net.SplitHostPort(address); err != nil {
+		return nil, core.Errorf(core.Invalid, "publisher-dns-resolver: %q is not HOST:PORT", address).WithHint("for example 192.0.2.53:53")
+	}
+
+	resolver := &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, network, address)
+	}}
+
+	return resolver.LookupTXT, nil
+}

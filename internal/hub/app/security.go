@@ -1,0 +1,125 @@
+package app
+
+import (
+	"context"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/scan/checks"
+	"github.com/mcphub/mcphub/internal/format/osv"
+	"github.com/mcphub/mcphub/internal/hub/config"
+	"github.com/mcphub/mcphub/internal/hub/security/alerts"
+	"github.com/mcphub/mcphub/internal/hub/security/moderation"
+	"github.com/mcphub/mcphub/internal/hub/security/scans"
+)
+
+func scanPolicy(c config.Security) (p scans.Policy, err error) {
+	p = scans.Policy{Require: c.Require, AllowFailures: c.AllowFailures, Everything: c.Scan == "first"}
+
+	if !slices.Contains([]string{"quick", "full", "first"}, c.Scan) {
+		return p, core.Errorf(core.Invalid, "scan: %q is not quick, full, or first", c.Scan)
+	}
+
+	if _, err := time.Parse("15:04", c.Nightly); err != nil && c.Nightly != "off" {
+		return p, core.Errorf(core.Invalid, "scan-nightly: %q is not a time such as 03:00, or off", c.Nightly)
+	}
+
+	if c.Workers < 1 || c.Workers > 256 {
+		return p, core.Errorf(core.Invalid, "scan-workers: %d is not between 1 and 256", c.Workers)
+	}
+
+	if u, err := url.Parse(c.Contact); c.Contact != "" && (err != nil || (u.Scheme != "mailto" && u.Scheme != "https")) {
+		return p, core.Errorf(core.Invalid, "security-contact: %q is not a mailto: or https URL", c.Contact)
+	}
+
+	if c.Hold != "" {
+		if p.Hold, err = core.ParseRisk(c.Hold); err != nil {
+			return p, err
+		}
+	}
+
+	return p, checks.Known(c.Require)
+}
+
+func (h *Hub) openScans(context.Context) error {
+	settings, base := h.Config.Security, h.Config.BaseURL
+
+	policy, err := scanPolicy(settings)
+	if err != nil {
+		return err
+	}
+
+	dir, err := filepath.Abs(filepath.Join(h.Config.Data, "scans"))
+	if err != nil {
+		return err
+	}
+
+	c := scans.Config{
+		Store: h.Store, Registry: h.Registry, Notary: h.Notary, Log: h.Log, Now: Now, BaseURL: base, Policy: policy,
+		Moderation: &moderation.Service{Store: h.Store, Registry: h.Registry, Notifier: h.Auth, Now: Now, BaseURL: base},
+		Alerts: &alerts.Service{Store: h.Store, Notifier: h.Auth, ViewerOf: h.Auth.ViewerOf, Changed: h.Registry.Changed, Now: Now, BaseURL: base,
+			HTTP: userClient(h.Config, time.Minute)},
+		Dir: filepath.Join(dir, "work"), Environ: scannerEnvironment(os.Environ(), dir, h.Config.EgressProxy),
+		Workers: settings.Workers, Nightly: strings.TrimSuffix(settings.Nightly, "off"),
+		AllowPrivate: h.Config.AllowPrivate, Layers: h.Images.ReadLayers,
+		Options: h.checkOptions,
+	}
+
+	if settings.Scan != "quick" {
+		self, err := os.Executable()
+		if err != nil {
+			return err
+		}
+
+		c.Command = []string{self, "scan", "--job"}
+	}
+
+	if err := os.RemoveAll(c.Dir); err != nil { // A killed hub leaves the files of its scans behind.
+		h.Log.Warn("could not remove the files of earlier scans", "error", err)
+	}
+
+	h.Scans = scans.New(c)
+	h.tasks = append(h.tasks, func(ctx context.Context) { h.Scans.Run(ctx, h.Config.Worker()) })
+
+	return nil
+}
+
+// scannerEnvironment leaves out the hub's secrets and the operator's logins, with which publishers could have it download private
+// packages. Settings for scans go into the home directory that it names.
+func scannerEnvironment(all []string, home, proxy string) []string {
+	kept := slices.DeleteFunc(all, func(kv string) bool {
+		name, _, _ := strings.Cut(strings.ToUpper(kv), "=")
+
+		return !strings.HasSuffix(name, "_PROXY") && !slices.Contains([]string{"PATH", "LANG", "TMPDIR", "SYSTEMROOT", "PYENV_ROOT", "SSL_CERT_FILE", "SSL_CERT_DIR",
+			"NODE_EXTRA_CA_CERTS", "NPM_CONFIG_REGISTRY", "PIP_INDEX_URL", "UV_DEFAULT_INDEX"}, name)
+	})
+
+	if proxy != "" { // Publishers choose most addresses that a scan contacts.
+		kept = append(kept, "HTTPS_PROXY="+proxy, "HTTP_PROXY="+proxy, "https_proxy="+proxy, "http_proxy="+proxy)
+	}
+
+	return append(kept, "HOME="+home, "USERPROFILE="+home)
+}
+
+// checkOptions returns the options of a scan, and whether the advisories are outdated.
+func (h *Hub) checkOptions(ctx context.Context) (o checks.Options, outdated bool, err error) {
+	o = checks.Options{YARARules: h.Config.Security.YARARules, Clamd: h.Config.Security.Clamd}
+
+	db, err := h.Advisories.Database(ctx)
+	if core.KindOf(err) == core.NotFound {
+		return o, false, nil
+	}
+
+	if err != nil {
+		return o, false, err
+	}
+
+	o.Database = db.Path
+
+	return o, Now().Sub(db.Date()) > osv.MaxAge, nil
+}

@@ -1,0 +1,84 @@
+package app
+
+import (
+	"context"
+	"net/http"
+	"path/filepath"
+	"runtime"
+
+	"github.com/mcphub/mcphub/internal/hub/playground"
+	"github.com/mcphub/mcphub/internal/hub/web"
+	"github.com/mcphub/mcphub/internal/hub/web/pictures"
+)
+
+// openPictures returns the store for icons and images in readmes.
+func (h *Hub) openPictures() *pictures.Store {
+	c := pictures.Config{Dir: filepath.Join(h.Config.Data, "pictures")}
+	if h.Config.RemoteImages && !h.Config.Offline {
+		c.Client = userClient(h.Config, pictures.FetchTime)
+	}
+
+	return pictures.New(c)
+}
+
+// openPlayground returns the service with which visitors try tools, or nil if it is off. Without a sandbox, it only runs remote servers.
+func (h *Hub) openPlayground(ctx context.Context) (*playground.Service, error) {
+	c := h.Config
+	if c.Playground == "off" || c.Role == "worker" {
+		return nil, nil
+	}
+
+	s, err := playground.New(playground.Config{
+		Blobs: h.Blobs, Dir: filepath.Join(c.Data, "playground"), Version: c.Version, AtOnce: runtime.GOMAXPROCS(0),
+		HTTP: userClient(c, playground.CallTime),
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	if err := playground.Check(); err != nil {
+		h.Log.WarnContext(ctx, "the playground can't run servers published as bundles on this machine", "error", err)
+	}
+
+	return s, nil
+}
+
+// newSite returns the pages. The API explorer reads the OpenAPI document when it is first shown.
+func (h *Hub) newSite(ctx context.Context, openAPI func() ([]byte, error)) (http.Handler, error) {
+	c := h.Config
+
+	play, err := h.openPlayground(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	site := web.Config{
+		Registry: h.Registry, Search: h.Search, Auth: h.Auth, Cache: h.cache, Searches: h.searches, Limiter: h.limiter, Client: h.clientOf,
+		Playground: play, TryAnyone: c.Playground == "everyone", Pictures: h.openPictures(), Rendering: h.rendering,
+		McpmWays: h.mcpmWays, OpenAPI: openAPI, BaseURL: c.BaseURL, Prefix: c.Prefix, Version: c.Version, Log: h.Log, Now: Now,
+	}
+	site.SSO, site.OAuth, site.Trusted = h.SSO, h.OAuth, h.Federation
+	site.Notary, site.Advisories, site.Security, site.SecurityContact = h.Notary, h.Advisories, h.Scans, c.Security.Contact
+
+	for _, provider := range h.SSO.Providers {
+		site.Providers = append(site.Providers, web.Provider{ID: provider.ID, Name: provider.Name})
+	}
+
+	for _, s := range c.Effective() {
+		site.Settings = append(site.Settings, web.Setting(s))
+	}
+
+	return web.New(site), nil
+}
+
+// mcpmWays returns the commands that install mcpm from this hub, if the hub has a release.
+func (h *Hub) mcpmWays(ctx context.Context) []web.McpmWay {
+	if _, err := h.Releases.Release(ctx); err != nil {
+		return nil
+	}
+
+	return []web.McpmWay{
+		{Label: "Linux and macOS", Command: "curl -fsSL " + h.Config.BaseURL + "/install.sh | sh"},
+		{Label: "Windows", Command: "irm " + h.Config.BaseURL + "/install.ps1 | iex"},
+	}
+}

@@ -1,0 +1,325 @@
+package app
+
+import (
+	"encoding/json"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+)
+
+// newLeaver returns a company in which "leaver" is a second owner, with the private server @acme/vault.
+func newLeaver(t *testing.T, args ...string) *company {
+	t.Helper()
+
+	c := newCompany(t, args...)
+	c.publish(registry.Publish{Visibility: core.Private, Manifest: manifestOf("@acme/vault", "1.0.0", "Keeps things.", "keep", "")})
+
+	c.people["leaver"] = &core.Account{ID: core.NewID(), Name: "leaver", Email: "leaver@example.com", Role: core.RoleUser}
+	must(t, c.Store.CreateAccount(t.Context(), c.people["leaver"], core.Event{}))
+	must(t, c.Registry.AddMember(t.Context(), core.System(""), "acme", "leaver", core.Owner))
+
+	return c
+}
+
+// endings are the ways in which an owner stops being one.
+var endings = map[string]func(*company){
+	"removed":  func(c *company) { c.does("owner", "DELETE /api/v1/orgs/acme/members/leaver", "", 204) },
+	"left":     func(c *company) { c.does("leaver", "DELETE /api/v1/orgs/acme/members/leaver", "", 204) },
+	"demoted":  func(c *company) { c.does("owner", "PUT /api/v1/orgs/acme/members/leaver", `{"role":"reader"}`, 204) },
+	"disabled": func(c *company) { c.does("admin", "POST /admin/standing", "name=leaver&standing=disabled", saved) },
+	"deleted":  func(c *company) { c.does("leaver", "POST /account/delete/now", "again=leaver", saved) },
+	"suspended": func(c *company) {
+		must(c.t, c.Store.SuspendAccount(c.t.Context(), c.people["leaver"].ID, core.Event{}))
+	},
+}
+
+// legacies are what an owner can leave behind, by the kind of its record or table. Each starts something as "leaver", and returns
+// a function that reports whether it still works.
+var legacies = map[string]func(*company) (works func() bool){
+	"offer": func(c *company) func() bool {
+		c.does("leaver", "POST /api/v1/orgs/acme/invitations", `{"who":"outsider","role":"owner"}`, 200)
+		id := c.offerTo("outsider")
+
+		return func() bool { return c.status("outsider", "POST /api/v1/offers/"+id+"/accept") == 204 }
+	},
+	"received offer": func(c *company) func() bool {
+		var sent wire.Transfer
+
+		c.publish(registry.Publish{Manifest: manifestOf("@acme/gift", "1.0.0", "Moves.", "move", "")})
+		must(c.t, json.Unmarshal([]byte(c.does("leaver", "POST /api/v1/servers/acme%2Fgift/move", `{"name":"@outsider/gift"}`, 200)), &sent))
+
+		return func() bool { return c.status("outsider", "POST /api/v1/offers/"+sent.Offer.ID+"/accept") == 204 }
+	},
+	"sign-up invitation": func(c *company) func() bool {
+		c.does("leaver", "POST /api/v1/orgs/acme/invitations", `{"who":"new@example.com","role":"reader"}`, 200)
+		return func() bool { return c.Auth.MaySignUp(c.t.Context(), "new@example.com") == nil }
+	},
+	"shares": func(c *company) func() bool {
+		c.people["friend"] = &core.Account{ID: core.NewID(), Name: "friend", Role: core.RoleUser}
+		must(c.t, c.Store.CreateAccount(c.t.Context(), c.people["friend"], core.Event{}))
+		c.does("leaver", "PUT /api/v1/shares?target=@acme/vault&holder=friend", `{"role":"reader"}`, 204)
+
+		return func() bool { return c.status("friend", "GET /api/v1/servers/acme%2Fvault") == 200 }
+	},
+	"review": func(c *company) func() bool {
+		v, err := c.Registry.Publish(c.t.Context(), c.actor("leaver"), registry.Publish{Format: core.FormatMCP, Stage: true, Manifest: manifestOf("@acme/open", "2.0.0", "Is staged.", "query", "")})
+		must(c.t, err)
+
+		return func() bool {
+			approver := c.actor("owner")
+			approver.Login.Factor = core.PasskeyFactor
+			_, err := c.Registry.Approve(c.t.Context(), approver, v.ID)
+
+			return err == nil
+		}
+	},
+	core.KindPublisher: func(c *company) func() bool {
+		var added struct{ ID string }
+
+		must(c.t, json.Unmarshal([]byte(c.does("leaver", "POST /api/v1/publishers",
+			`{"server":"@acme/open","issuer":"github","repository":"leaver/open","repositoryId":"1","ownerId":"1","workflow":"release.yml"}`, 201)), &added))
+
+		_, token, err := c.Auth.IssueGuestToken(c.t.Context(), "job", core.Guest{ID: core.GuestPrefix + "job:" + added.ID, Publisher: added.ID}, nil, nil, 0, "")
+		must(c.t, err)
+
+		return func() bool {
+			_, err := c.Auth.Actor(c.t.Context(), "Bearer "+token, "")
+			return err == nil
+		}
+	},
+	"tokens": func(c *company) func() bool {
+		_, key, err := c.Auth.CreateKey(c.t.Context(), c.actor("leaver"), auth.KeyRequest{Name: "ci", Scopes: []core.Scope{core.ScopePublish}})
+		must(c.t, err)
+
+		image := c.imageToken(c.credential("leaver"), "acme/open")
+
+		return func() bool {
+			return c.send(key, "PUT", "/api/v1/servers/acme%2Fopen/tags/beta", `{"version":"1.0.0"}`).Code < 300 || c.send(image, "POST", "/v2/acme/open/blobs/uploads/", "").Code < 300
+		}
+	},
+}
+
+// readers are like legacies, but only need the right to read.
+var readers = map[string]func(*company) func() bool{
+	"registry secret": func(c *company) func() bool {
+		path := c.registryURL("leaver")
+
+		return func() bool {
+			return c.status("anonymous", "GET "+path+"/v0.1/servers/acme%2Fvault/versions/latest") == 200
+		}
+	},
+}
+
+// otherKinds are the records that need no entry above, with the reason.
+var otherKinds = map[string]string{
+	"oauth-code": "needs the session that approved it", "oauth-device": "needs the session that approved it", "oauth-client": "gives no access",
+	"alert subscription": "is checked for each alert", "alert delivery": "is checked for each attempt", "alert": "is filtered by the viewer",
+	"identity": "is checked at each sign-in", "second factors": "needs an enabled account", "namespace proof": "counts for the current owner only",
+	"list of issuers": "only serves trusted publishers", "registry URL": "is the setting for registry secrets", "team": "has only members",
+	"approved name": "counts for the current owner only", "removed member": "restricts", "staging rule": "restricts", "rename": "restricts",
+	"used proof": "restricts", "unverified email": "restricts", "default visibility": "is a setting of the owner", "version origin": "describes",
+	"email domain check": "is the hub's own", "missing email domain": "is the hub's own",
+}
+
+func (c *company) status(role, request string) int {
+	method, target, _ := strings.Cut(request, " ")
+	return c.send(c.credential(role), method, target, "").Code
+}
+
+// registryURL creates the registry URL of acme if it has none, and returns the path that a member gets.
+func (c *company) registryURL(role string) string {
+	var u wire.RegistryURL
+
+	c.does("owner", "PUT /api/v1/orgs/acme/registry-url", `{"listing":true}`, 200)
+	must(c.t, json.Unmarshal([]byte(c.does(role, "GET /api/v1/orgs/acme/registry-url", "", 200)), &u))
+
+	return strings.TrimPrefix(u.URL, c.Config.BaseURL)
+}
+
+func TestAccessEndsWithTheRight(t *testing.T) {
+	all := maps.Clone(endings)
+	all["stays"] = func(*company) {}
+	all["renamed"] = func(c *company) { c.does("leaver", "POST /account/rename/save", "name=stayer", saved) }
+
+	for how, end := range all {
+		t.Run(how, func(t *testing.T) {
+			c, started := newLeaver(t, "--signup=invite"), map[string]func() bool{}
+
+			for _, kind := range slices.Sorted(maps.Keys(legacies)) {
+				started[kind] = legacies[kind](c)
+			}
+
+			for kind, start := range readers {
+				started[kind] = start(c)
+			}
+
+			end(c)
+
+			for kind, works := range started {
+				if want := endings[how] == nil || how == "demoted" && readers[kind] != nil; works() != want {
+					t.Errorf("%s works: %v, want %v", kind, !want, want)
+				}
+			}
+		})
+	}
+}
+
+// sources calls fn for each function in the packages that deal with accounts.
+func sources(t *testing.T, fn func(where string, f *ast.FuncDecl)) {
+	t.Helper()
+
+	for _, dir := range []string{"auth", "auth/oauth", "auth/sso", "auth/federation", "registry", "security/alerts"} {
+		paths, err := filepath.Glob("../" + dir + "/*.go")
+		must(t, err)
+
+		for _, path := range slices.DeleteFunc(paths, func(p string) bool { return strings.HasSuffix(p, "_test.go") }) {
+			file, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
+			must(t, err)
+
+			for _, d := range file.Decls {
+				if f, ok := d.(*ast.FuncDecl); ok {
+					fn(dir+"."+f.Name.Name, f)
+				}
+			}
+		}
+	}
+}
+
+func TestEveryRecordEndsWithItsRight(t *testing.T) {
+	sources(t, func(where string, f *ast.FuncDecl) {
+		ast.Inspect(f, func(n ast.Node) bool {
+			table, ok := n.(*ast.CompositeLit)
+			if !ok || table.Type == nil || !strings.HasPrefix(types.ExprString(table.Type), "hub.Table[") {
+				return true
+			}
+
+			kind := types.ExprString(table.Elts[len(table.Elts)-1].(*ast.KeyValueExpr).Value)
+			if kind = strings.Trim(strings.Replace(kind, "hub.KindPublisher", core.KindPublisher, 1), `"`); legacies[kind] == nil && readers[kind] == nil && otherKinds[kind] == "" {
+				t.Errorf("%s stores %q: if it can give access later, ask registry.Entitled then and add it to legacies; otherwise add it to otherKinds", where, kind)
+			}
+
+			return true
+		})
+	})
+}
+
+func TestBanEndsOffersAndUploads(t *testing.T) {
+	c := newLeaver(t)
+	started := map[string]func() bool{"offer": legacies["offer"](c), "review": legacies["review"](c), "publisher": legacies[core.KindPublisher](c)}
+
+	must(t, c.Store.WriteRecords(t.Context(), core.Event{}, core.RecordChange{Record: core.Record{Kind: "ban", Key: "case", Owner: "bans of " + c.people["leaver"].ID, Data: []byte("{}")}}))
+
+	for kind, works := range started {
+		if works() {
+			t.Errorf("the %s of a banned account works", kind)
+		}
+	}
+}
+
+func TestInvitationOfAFormerAdministrator(t *testing.T) {
+	c := newCompany(t)
+	link, err := c.Auth.Invite(t.Context(), c.actor("admin"), "ceo@example.com", "")
+	must(t, err)
+
+	_, secret, _ := strings.Cut(link, "token=")
+	_, err = c.Auth.CheckSignUp(t.Context(), secret)
+	must(t, err)
+	must(t, c.Registry.SetStanding(t.Context(), core.System(""), "admin", core.RoleUser, false))
+
+	if _, err := c.Auth.CheckSignUp(t.Context(), secret); core.KindOf(err) != core.Gone {
+		t.Errorf("the link still claims the address: %v", err)
+	}
+}
+
+func TestRemovedMemberStaysOut(t *testing.T) {
+	c := newCompany(t)
+	affiliate := func(want ...core.Affiliation) {
+		must(t, c.Registry.Affiliate(t.Context(), c.people["outsider"].ID, "corp", want))
+	}
+	group := core.Affiliation{Organization: "acme", Team: "data", Role: core.Reader}
+
+	c.does("owner", "POST /api/v1/orgs/acme/invitations", `{"who":"outsider@example.com","role":"owner"}`, 200)
+	id := c.offerTo("outsider")
+
+	affiliate(group)
+	c.does("owner", "DELETE /api/v1/orgs/acme/members/outsider", "", 204)
+	affiliate(group)
+	c.does("outsider", "POST /api/v1/offers/"+id+"/accept", "", 404)
+	c.does("outsider", "GET /api/v1/orgs/acme", "", 403)
+
+	affiliate()
+	affiliate(group)
+	c.does("outsider", "GET /api/v1/orgs/acme", "", 200)
+}
+
+func TestLogNamesWhatWasLeftOpen(t *testing.T) {
+	c := newLeaver(t)
+	shared := legacies["shares"](c)
+	legacies[core.KindPublisher](c)
+	legacies["offer"](c)
+	endings["removed"](c)
+
+	// An earlier release accepted the invitation.
+	org, err := c.Store.Account(t.Context(), "acme")
+	must(t, err)
+
+	joined := c.actor("outsider").Event("member.added", org.ID, "acme: outsider")
+	joined.After = []byte(`{"role":"owner"}`)
+	must(t, c.Store.SetMember(t.Context(), core.Member{GroupID: org.ID, AccountID: joined.Actor, Role: core.Owner}, joined))
+	must(t, c.Store.CreateAccount(t.Context(), &core.Account{ID: core.NewID(), Name: "microsoft", Role: core.RoleUser}, core.Event{}))
+
+	c.logWarnings(t.Context())
+	c.reports("mcphub admin member acme outsider --remove", "holder=friend given_by=leaver", "that leaver added no longer works", "mcphub admin namespace microsoft ACCOUNT --move")
+
+	c.does("owner", "GET /orgs/acme", "", 200, "Outside access", "friend", "(ended)")
+	c.does("owner", "POST /manage/acme/vault/share", "holder=friend&role=reader", saved)
+
+	if !shared() {
+		t.Error("sharing again gives no access")
+	}
+}
+
+func TestHandOver(t *testing.T) {
+	c := newCompany(t)
+	c.publish(registry.Publish{Visibility: core.Private, Manifest: manifestOf("@owner/own", "1.0.0", "Stays.", "stay", "")})
+
+	if _, err := c.Registry.HandOver(t.Context(), c.actor("outsider"), "owner", "outsider"); core.KindOf(err) != core.Forbidden {
+		t.Errorf("a user takes a namespace: %v", err)
+	}
+
+	c.does("admin", "POST /manage/owner/transfer", "to=outsider", 409, "if the account is disabled")
+	c.does("admin", "POST /admin/standing", "name=owner&standing=disabled", saved)
+	c.does("admin", "POST /manage/owner/transfer", "to=outsider", saved)
+	c.does("outsider", "POST /manage/@owner/own/tag", "tag=beta&version=1.0.0", saved)
+
+	if err := c.Registry.DeleteAccount(t.Context(), c.actor("outsider"), "owner"); core.KindOf(err) != core.NotFound {
+		t.Errorf("the heir reaches the former account: %v", err)
+	}
+
+	c.logWarnings(t.Context())
+	c.reports("mcphub admin member acme ACCOUNT --role owner")
+	must(t, c.Registry.AddMember(t.Context(), core.System(""), "acme", "outsider", core.Owner))
+	c.does("outsider", "POST /orgs/acme/remove", "member=reader", saved)
+}
+
+func TestRegistryURLStaysEnded(t *testing.T) {
+	c := newCompany(t)
+	old := c.registryURL("reader")
+
+	c.does("owner", "DELETE /api/v1/orgs/acme/members/reader", "", 204)
+	must(t, c.Registry.AddMember(t.Context(), c.actor("admin"), "acme", "reader", core.Reader))
+
+	c.does("anonymous", "GET "+old+"/v0.1/servers", "", 404)
+	c.does("anonymous", "GET "+c.registryURL("reader")+"/v0.1/servers", "", 200)
+}

@@ -1,0 +1,86 @@
+package app
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/security/notary"
+	"github.com/mcphub/mcphub/internal/hub/security/notary/attest"
+	"github.com/mcphub/mcphub/internal/hub/security/notary/rebuild"
+	"github.com/mcphub/mcphub/internal/hub/security/notary/sigstore"
+	"github.com/mcphub/mcphub/internal/lib/input"
+)
+
+// RebuildStep is the command with which the hub starts itself in the sandbox of a rebuild.
+const RebuildStep = "rebuild-step"
+
+func (h *Hub) openNotary(ctx context.Context) error {
+	c := notary.Config{Store: h.Store, Registry: h.Registry, Log: h.Log, Now: Now, HTTP: OperatorClient(h.Config, time.Minute)}
+
+	for _, text := range h.Config.Trust.Witnesses {
+		w, err := notary.ParseWitness(text)
+		if err != nil {
+			return err
+		}
+
+		c.Witnesses = append(c.Witnesses, w)
+	}
+
+	if err := h.AddProvenance(&c, filepath.Join(h.Config.Data, "rebuild")); err != nil {
+		return err
+	}
+
+	service, err := notary.New(ctx, c)
+	if err != nil {
+		return err
+	}
+
+	h.Registry.AddCondition(service.CheckUpload)
+	h.Notary = service
+	h.tasks = append(h.tasks, service.Run)
+
+	return nil
+}
+
+// AddProvenance lets a notary look for attestations, and rebuild bundles in dir, if the settings ask for it.
+func (h *Hub) AddProvenance(to *notary.Config, dir string) error {
+	c, t := h.Config, h.Config.Trust
+
+	if t.SigstoreRoot != "" {
+		var roots sigstore.Roots
+
+		text, err := input.File(t.SigstoreRoot, 4<<20)
+		if err == nil {
+			roots, err = sigstore.ParseRoots(text)
+		}
+
+		if err != nil {
+			return core.Errorf(core.Invalid, "sigstore-root %s: %v", t.SigstoreRoot, err).WithHint("write the file with: gh attestation trusted-root")
+		}
+
+		to.Attester = (&attest.Finder{
+			Roots: roots, NPM: strings.TrimRight(t.NPM, "/"), PyPI: strings.TrimRight(t.PyPI, "/"), Now: Now,
+			GitHubAPI: strings.TrimRight(c.Publishing.GitHubAPI, "/"), GitHubToken: t.GitHubToken, OperatorHTTP: defaultsClient(c),
+			UserHTTP: userClient(c, 2*time.Minute),
+		}).Find
+	}
+
+	if !t.Rebuild || c.Offline { // A rebuild clones the repository that the publisher names.
+		return nil
+	}
+
+	program, err := os.Executable()
+	if err != nil {
+		return err
+	}
+
+	to.Rebuilder = (&rebuild.Builder{
+		Blobs: h.Blobs, Dir: dir, Command: []string{program, RebuildStep}, NPM: t.NPM, GoProxy: t.GoProxy, AllowPrivate: c.AllowPrivate,
+	}).Rebuild
+
+	return nil
+}

@@ -1,0 +1,194 @@
+// Package backup writes and restores backups: a .tar.gz with all records, bundles, and container images. Later releases must read it.
+package backup
+
+import (
+	"archive/tar"
+	"compress/gzip"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/distribution/distribution/v3/registry/storage/driver"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
+)
+
+// recordsName is the first entry of a backup: all records as JSON lines, from one snapshot. The blobs
+// follow it; they never change, so reading them later than the snapshot is safe.
+const recordsName = "records.jsonl"
+
+// Blobs is the storage for bundles and container images.
+type Blobs interface {
+	core.Blobs
+	Images() driver.StorageDriver
+}
+
+// Source is the hub to back up.
+type Source struct {
+	Store interface {
+		Dump(context.Context, io.Writer) error
+	}
+	Blobs    Blobs
+	Registry *registry.Service
+	BlobsURL string // BlobsURL names the storage in errors, so it must not contain a password.
+}
+
+// Contents counts the files in a backup.
+type Contents struct {
+	Bundles int
+	Images  int                     // Images is the number of files of container images.
+	Missing registry.MissingBundles // Missing lists the bundles that the records name, and that are absent or damaged.
+}
+
+// String returns a summary such as "3 bundles".
+func (n Contents) String() string {
+	out := fmt.Sprintf("%d bundles", n.Bundles)
+	if n.Bundles == 1 {
+		out = "1 bundle"
+	}
+
+	if n.Images > 0 {
+		out += fmt.Sprintf(", and %d files of container images", n.Images)
+	}
+
+	return out
+}
+
+// Write writes a temporary file and renames it at the end: a file of that name is always whole. Without partial it
+// fails when a bundle is missing.
+func Write(ctx context.Context, from Source, path string, partial bool) (n Contents, err error) {
+	f, err := os.CreateTemp(filepath.Dir(path), ".backup-*")
+	if err != nil {
+		return n, core.Errorf(core.Unavailable, "cannot write to the directory of %s: %v", path, err)
+	}
+	defer atomicfile.Discard(f)
+
+	zip := gzip.NewWriter(f)
+
+	out := tar.NewWriter(zip)
+	if err := addRecords(ctx, from, out); err != nil {
+		return n, err
+	}
+
+	// After the records: a bundle is stored before the version that names it.
+	check, err := from.Registry.CheckBundles(ctx, 0)
+	if err != nil {
+		return n, err
+	}
+
+	n.Missing = check.Missing
+	if len(n.Missing) > 0 && !partial {
+		return n, incomplete(from, check)
+	}
+
+	if err := addBundles(ctx, from.Blobs, out, &n, partial); err != nil {
+		return n, err
+	}
+
+	if n.Images, err = addImages(ctx, from.Blobs.Images(), out); err != nil {
+		return n, err
+	}
+
+	if err := errors.Join(out.Close(), zip.Close()); err != nil {
+		return n, fmt.Errorf("write backup: %w", err)
+	}
+
+	return n, atomicfile.Commit(f, path, filepath.Dir(path))
+}
+
+// incomplete is the error of a backup that would lack bundles.
+func incomplete(from Source, check registry.BundleCheck) error {
+	err := core.Errorf(core.NotFound, "no backup was written: %s in %s", check.Missing, from.BlobsURL)
+	if len(check.Missing) == check.Looked {
+		return err.WithHint("use the same --blobs as mcphub serve; there, mcphub config prints it")
+	}
+
+	return err.WithHint("restore the files, or write the backup without them: --partial")
+}
+
+// addBundles writes every blob whose bytes are those of its digest. Of the others, partial leaves out what it noted as
+// missing.
+func addBundles(ctx context.Context, blobs core.Blobs, out *tar.Writer, n *Contents, partial bool) error {
+	return blobs.List(ctx, func(digest string) error {
+		data, err := readBlob(ctx, blobs, digest)
+		if core.KindOf(err) == core.Integrity && partial {
+			if !slices.ContainsFunc(n.Missing, func(u core.BundleUse) bool { return u.Digest == digest }) {
+				n.Missing = append(n.Missing, core.BundleUse{Version: digest, Digest: digest}) // CheckBundles only compares sizes.
+			}
+
+			return nil
+		}
+
+		if err != nil {
+			return err
+		}
+
+		n.Bundles++
+
+		if err := out.WriteHeader(&tar.Header{Name: "blobs/" + strings.ReplaceAll(digest, ":", "/"), Mode: 0o600, Size: int64(len(data))}); err != nil {
+			return err
+		}
+
+		_, err = out.Write(data)
+
+		return err
+	})
+}
+
+// readBlob reads a bundle, which is never larger than registry.DefaultMaxBundle, and compares it with its digest.
+func readBlob(ctx context.Context, blobs core.Blobs, want string) ([]byte, error) {
+	r, err := blobs.Open(ctx, want, 0, -1)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+
+	data, err := io.ReadAll(io.LimitReader(r, registry.DefaultMaxBundle+1))
+	if err != nil {
+		return nil, err
+	}
+
+	if got := digest.SHA256(data); got != want {
+		return nil, core.Errorf(core.Integrity, "no backup was written: the bundle %s is damaged", want).
+			WithHint("restore the file, or write the backup without it: --partial")
+	}
+
+	return data, nil
+}
+
+// addRecords dumps the database into a temporary file first, because tar needs the size before the content.
+func addRecords(ctx context.Context, from Source, out *tar.Writer) error {
+	tmp, err := os.CreateTemp("", "mcphub-records-*")
+	if err != nil {
+		return err
+	}
+	defer atomicfile.Discard(tmp)
+
+	if err := from.Store.Dump(ctx, tmp); err != nil {
+		return err
+	}
+
+	size, err := tmp.Seek(0, io.SeekCurrent)
+	if err != nil {
+		return err
+	}
+
+	if _, err := tmp.Seek(0, io.SeekStart); err != nil {
+		return err
+	}
+
+	if err := out.WriteHeader(&tar.Header{Name: recordsName, Mode: 0o600, Size: size}); err != nil {
+		return err
+	}
+
+	_, err = io.Copy(out, tmp)
+
+	return err
+}

@@ -1,0 +1,211 @@
+// Package health checks the parts of a hub that can fail while reads still work: database, jobs, disks, storage, and certificate.
+package health
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"errors"
+	"log/slog"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/config"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/search"
+	"github.com/mcphub/mcphub/internal/lib/neterr"
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+const (
+	checkEvery   = 2 * time.Second
+	checkTimeout = 10 * time.Second
+	remindEvery  = 10 * time.Minute // A lasting problem is logged again after this time.
+)
+
+// errUnknown is the result of a check that could not run. The part that it depends on reports the reason.
+var errUnknown = errors.New("not checked")
+
+// check looks at one part of a hub that can fail while reads still work.
+type check struct {
+	part  string
+	every time.Duration
+	again time.Duration // again is the interval while there is a problem.
+	run   func(context.Context) error
+}
+
+// Store is the database of the hub.
+type Store interface {
+	core.Pinger
+	core.Settings
+	core.Jobs
+	Queue(ctx context.Context, limit int) ([]core.QueuedJob, error)
+	Connections() sql.DBStats
+}
+
+// Blobs is the storage for bundles and images.
+type Blobs interface {
+	Dir() string
+	Check(ctx context.Context) error
+}
+
+// Config has the parts of the hub that a Monitor checks.
+type Config struct {
+	Settings *config.Config
+	Instance string // Instance identifies this hub among those that share a database.
+	Store    Store
+	Blobs    Blobs
+	Registry *registry.Service
+	Search   *search.Service
+	Required map[string]core.Pinger // Required has the parts without which the hub cannot answer reads.
+	Metrics  *prometheus.Registry
+	Log      *slog.Logger
+}
+
+// Problem describes a part that works only partly.
+type Problem struct {
+	Behind int64      `json:"events_behind,omitempty"` // Behind is the lag of a search engine.
+	Since  *time.Time `json:"since,omitempty"`
+	Error  string     `json:"error,omitempty"`
+}
+
+// Monitor runs the checks in the background, and reports their problems at /readyz, in metrics, and in the log.
+type Monitor struct {
+	Config
+
+	checks  []check
+	metrics *gauges
+
+	mu       sync.Mutex
+	problems map[string]Problem
+	logged   map[string]time.Time
+}
+
+// New returns a monitor, and registers its metrics.
+func New(c Config) *Monitor {
+	m := &Monitor{Config: c, problems: map[string]Problem{}, logged: map[string]time.Time{}}
+	m.checks = []check{
+		{"database", heartbeatEvery, checkEvery, m.checkDatabase},
+		{"jobs", checkEvery, checkEvery, m.checkJobs},
+		{"disk", checkEvery, checkEvery, m.checkDisks},
+		{"storage", 30 * time.Second, checkEvery, c.Blobs.Check},
+		{"blobs", 10 * time.Minute, time.Minute, m.checkBundles},
+	}
+
+	if c.Settings.CheckCert {
+		m.checks = append(m.checks, check{"certificate", time.Minute, 5 * time.Second, m.checkCertificate})
+	}
+
+	m.metrics = newGauges(m, c.Metrics)
+
+	return m
+}
+
+// problem returns the result of a failed check. Its message is public; its cause and hint are only logged.
+func problem(format string, args ...any) *core.Error {
+	return core.Errorf(core.Unavailable, format, args...)
+}
+
+// Run checks until ctx ends. Each check has its own loop, since it may hang on the part that it checks.
+func (m *Monitor) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+	for _, c := range m.checks {
+		wg.Go(func() { m.repeat(ctx, c) })
+	}
+
+	wg.Wait()
+	m.SignOff(ctx)
+}
+
+// Check runs each check once.
+func (m *Monitor) Check(ctx context.Context) {
+	for _, c := range m.checks {
+		m.note(c.part, c.run(ctx))
+	}
+}
+
+func (m *Monitor) repeat(ctx context.Context, c check) {
+	for {
+		limited, cancel := context.WithTimeout(ctx, max(checkTimeout, c.again))
+		err := c.run(limited)
+
+		cancel()
+
+		if ctx.Err() != nil {
+			return
+		}
+
+		m.note(c.part, err)
+
+		pause := c.every
+		if err != nil {
+			pause = c.again
+		}
+
+		if core.Sleep(ctx, pause) != nil {
+			return
+		}
+	}
+}
+
+// note records the result of a check, and logs the start and the end of a problem.
+func (m *Monitor) note(part string, err error) {
+	if errors.Is(err, errUnknown) {
+		return
+	}
+
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	d, known := m.problems[part]
+	if err == nil {
+		if known {
+			m.Log.Info("recovered", "part", part, "after", time.Since(*d.Since).Round(time.Second))
+		}
+
+		delete(m.problems, part)
+
+		return
+	}
+
+	if !known {
+		since := time.Now().UTC().Truncate(time.Second)
+		d.Since = &since
+	}
+
+	// Messages with counts and ages change all the time.
+	reason, quiet := PublicReason(err), time.Since(m.logged[part])
+	if !known || quiet > remindEvery || (reason != d.Error && quiet > time.Minute) {
+		attrs := []any{"part", part, "error", err}
+		if e := (*core.Error)(nil); errors.As(err, &e) && e.Hint != "" {
+			attrs = append(attrs, "hint", e.Hint)
+		}
+
+		m.Log.Warn("degraded", attrs...)
+		m.logged[part] = time.Now()
+	}
+
+	d.Error = reason
+	m.problems[part] = d
+}
+
+// Degraded returns the current problems by part.
+func (m *Monitor) Degraded() map[string]Problem {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	return maps.Clone(m.problems)
+}
+
+// PublicReason returns what /readyz says about an error. Addresses and other details are only logged.
+func PublicReason(err error) string {
+	if e := (*core.Error)(nil); errors.As(err, &e) {
+		return e.Message
+	}
+
+	reason, _ := neterr.Explain(err)
+
+	return cmp.Or(reason, "internal error, see the hub's log")
+}

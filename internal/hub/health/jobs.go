@@ -1,0 +1,143 @@
+package health
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"maps"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+)
+
+const (
+	heartbeatsKey  = "heartbeats" // This setting lists the running hubs.
+	heartbeatEvery = 5 * time.Second
+	heartbeatLife  = 30 * time.Second // This also allows for clocks that differ.
+	longestQueue   = time.Minute      // A publish that waits longer is reported.
+)
+
+// heartbeat is the last sign of life of a hub.
+type heartbeat struct {
+	At     time.Time `json:"at"`
+	Worker bool      `json:"worker"`
+}
+
+// living returns the recent heartbeats in a stored value, by instance.
+func living(stored []byte) map[string]heartbeat {
+	var all map[string]heartbeat
+	if json.Unmarshal(stored, &all) != nil || all == nil {
+		return map[string]heartbeat{} // The next heartbeats replace the value.
+	}
+
+	maps.DeleteFunc(all, func(_ string, b heartbeat) bool { return time.Since(b.At) > heartbeatLife })
+
+	return all
+}
+
+// setHeartbeat stores the heartbeat of this hub. The zero value removes it.
+func (m *Monitor) setHeartbeat(ctx context.Context, beat heartbeat) error {
+	for {
+		before, err := m.Store.SetSettingOnce(ctx, heartbeatsKey, []byte("{}"))
+		if err != nil {
+			return err
+		}
+
+		all := living(before)
+
+		all[m.Instance] = beat
+		if beat.At.IsZero() {
+			delete(all, m.Instance)
+		}
+
+		after, err := json.Marshal(all)
+		if err != nil {
+			return err
+		}
+
+		if stored, err := m.Store.SwapSetting(ctx, heartbeatsKey, before, after); stored || err != nil {
+			return err
+		}
+	}
+}
+
+// checkDatabase writes the heartbeat, which also shows whether the database accepts writes.
+func (m *Monitor) checkDatabase(ctx context.Context) error {
+	if err := m.Store.Ping(ctx); err != nil { // A write would wait for the database to come back.
+		return err
+	}
+
+	err := m.setHeartbeat(ctx, heartbeat{At: time.Now().UTC(), Worker: m.Settings.Worker()})
+	if errors.Is(err, context.DeadlineExceeded) {
+		return problem("the database did not complete a write within %s", checkTimeout).WithHint("check its locks, its disk, and its synchronous standbys")
+	}
+
+	return err
+}
+
+// SignOff removes the heartbeat of a hub that stops, so that others know at once.
+func (m *Monitor) SignOff(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
+	defer cancel()
+
+	if err := m.setHeartbeat(ctx, heartbeat{}); err != nil {
+		m.Log.Warn("could not remove the heartbeat; other hubs count this one until it expires", "error", err)
+	}
+}
+
+// checkJobs fails if publishes do not complete, and says why.
+func (m *Monitor) checkJobs(ctx context.Context) error {
+	waiting, running, failed, err := m.Store.JobCounts(ctx, time.Now().UTC())
+	if err != nil {
+		return errUnknown
+	}
+
+	first, err := m.Store.Queue(ctx, 1)
+	if err != nil {
+		return errUnknown
+	}
+
+	workers, err := m.countWorkers(ctx)
+	if err != nil {
+		return errUnknown
+	}
+
+	var age time.Duration
+	if len(first) > 0 && !first[0].Parked {
+		age = time.Since(first[0].CreatedAt).Round(time.Second)
+	}
+
+	m.metrics.jobs.WithLabelValues("waiting").Set(float64(waiting))
+	m.metrics.jobs.WithLabelValues("running").Set(float64(running))
+	m.metrics.jobs.WithLabelValues("failed").Set(float64(failed))
+	m.metrics.oldestJob.Set(age.Seconds())
+	m.metrics.workers.Set(float64(workers))
+
+	const startWorker = "start a hub with --role worker or --role all"
+
+	switch queued := core.Count(waiting+running, "publish is", "publishes are"); {
+	case workers == 0 && waiting+running > 0:
+		return problem("no worker is running; %s waiting, the oldest for %s", queued, age).WithHint(startWorker)
+	case workers == 0:
+		return problem("no worker is running, so bundles cannot be published").WithHint(startWorker)
+	case failed > 0:
+		return problem("%s failed too often", core.Plural(failed, "job")).WithHint("see mcphub admin jobs list, then run mcphub admin jobs retry")
+	case age > longestQueue:
+		return problem("%s waiting, the oldest for %s", queued, age).WithHint("see mcphub admin jobs list")
+	}
+
+	return nil
+}
+
+func (m *Monitor) countWorkers(ctx context.Context) (int, error) {
+	stored, err := m.Store.Setting(ctx, heartbeatsKey)
+	if err != nil && core.KindOf(err) != core.NotFound {
+		return 0, err
+	}
+
+	all := living(stored)
+	all[m.Instance] = heartbeat{Worker: m.Settings.Worker()} // The heartbeat of this hub may not be stored yet.
+	maps.DeleteFunc(all, func(_ string, b heartbeat) bool { return !b.Worker })
+
+	return len(all), nil
+}
