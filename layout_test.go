@@ -14,6 +14,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -68,11 +69,21 @@ type source struct {
 	fset      *token.FileSet
 }
 
-var generatedRE = regexp.MustCompile(`(?m)^// Code generated .* DO NOT EDIT\.$`)
-
+// readSources returns all Go files of the module. The tests share them, and must not change them.
 func readSources(t *testing.T) []source {
 	t.Helper()
 
+	all, err := parsedSources()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	return all
+}
+
+var parsedSources = sync.OnceValues(parseSources)
+
+func parseSources() ([]source, error) {
 	var all []source
 
 	err := filepath.WalkDir(".", func(p string, d fs.DirEntry, err error) error {
@@ -101,15 +112,12 @@ func readSources(t *testing.T) []source {
 		}
 
 		all = append(all, source{path: filepath.ToSlash(p), dir: path.Dir(filepath.ToSlash(p)), test: strings.HasSuffix(p, "_test.go"),
-			generated: generatedRE.Match(text), file: f, fset: fset})
+			generated: ast.IsGenerated(f), file: f, fset: fset})
 
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 
-	return all
+	return all, err
 }
 
 // broken reports a violation, unless it is an exception.

@@ -6,6 +6,7 @@ import (
 	"os"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -13,7 +14,20 @@ import (
 func filesWith(t *testing.T, pattern string) map[string]string {
 	t.Helper()
 
-	found, re := map[string]string{}, regexp.MustCompile(pattern)
+	all, err := programTexts()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	found, re := maps.Clone(all), regexp.MustCompile(pattern)
+	maps.DeleteFunc(found, func(_, text string) bool { return !re.MatchString(text) })
+
+	return found
+}
+
+// programTexts reads the files for filesWith once.
+var programTexts = sync.OnceValues(func() (map[string]string, error) {
+	all := map[string]string{}
 
 	for _, root := range []string{"cmd", "internal"} {
 		err := fs.WalkDir(os.DirFS("."), root, func(name string, _ fs.DirEntry, err error) error {
@@ -23,19 +37,17 @@ func filesWith(t *testing.T, pattern string) map[string]string {
 			}
 
 			text, err := os.ReadFile(name)
-			if re.Match(text) {
-				found[name] = string(text)
-			}
+			all[name] = string(text)
 
 			return err
 		})
 		if err != nil {
-			t.Fatal(err)
+			return nil, err
 		}
 	}
 
-	return found
-}
+	return all, nil
+})
 
 // onlyIn fails for a file that matches a pattern and is not listed, and for a listed one that no longer matches.
 func onlyIn(t *testing.T, found map[string]string, listed map[string]string, advice string) {
@@ -98,4 +110,9 @@ func TestEveryPathChecksRecalls(t *testing.T) {
 		"internal/hub/security/scans/scan.go":             "scans it",
 		"internal/hub/security/scans/republished.go":      "compares it with a new version",
 	}, "call registry.RefuseRecalled before the hub hands out or runs a bundle")
+}
+
+// TestOneCacheLibrary protects the compile time: each further use of otter generates its code again in many packages.
+func TestOneCacheLibrary(t *testing.T) {
+	onlyIn(t, filesWith(t, `maypok86/otter`), map[string]string{"internal/lib/cache/cache.go": "hides the library"}, "use lib/cache")
 }

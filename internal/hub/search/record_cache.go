@@ -8,9 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/maypok86/otter/v2"
-
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/cache"
 )
 
 const (
@@ -23,14 +22,14 @@ const (
 // recordCache caches records of the store by ID, since popular servers are among the results of most searches. Callers
 // must not change them.
 type recordCache[T any] struct {
-	load  otter.BulkLoader[string, T]
-	cache *otter.Cache[string, T]
+	load  func(ctx context.Context, ids []string) (map[string]T, error)
+	cache cache.Cache[T]
 }
 
 // newRecordCache returns a cache for records that load reads. size returns the bytes that a record takes.
 func newRecordCache[T any](load func(ctx context.Context, ids []string) (map[string]T, error), size func(T) int) recordCache[T] {
 	return recordCache[T]{
-		load: otter.BulkLoaderFunc[string, T](func(ctx context.Context, ids []string) (map[string]T, error) {
+		load: func(ctx context.Context, ids []string) (map[string]T, error) {
 			ctx, stop := context.WithTimeout(core.SeeingPublic(context.WithoutCancel(ctx)), recordTimeout) // other searches get the same record
 			defer stop()
 
@@ -45,13 +44,13 @@ func newRecordCache[T any](load func(ctx context.Context, ids []string) (map[str
 			}
 
 			return out, nil
-		}),
-		cache: otter.Must(&otter.Options[string, T]{
-			MaximumWeight: maxRecordBytes,
-			Weigher:       func(_ string, it T) uint32 { return uint32(size(it)) },
-			ExpiryCalculator: otter.ExpiryWritingFunc(func(otter.Entry[string, T]) time.Duration {
+		},
+		cache: cache.New(cache.Options[T]{
+			Max:  maxRecordBytes,
+			Size: func(_ string, it T) uint32 { return uint32(size(it)) },
+			TTL: func(T) time.Duration {
 				return recordTTL + rand.N(recordTTL) // otherwise all preloaded records would expire at the same time
-			}),
+			},
 		}),
 	}
 }
@@ -64,7 +63,7 @@ func (r *recordCache[T]) get(ctx context.Context, ids []string) ([]T, error) {
 	var missing []string
 
 	for i, id := range ids {
-		it, ok := r.cache.GetIfPresent(id)
+		it, ok := r.cache.Get(id)
 		if out[i] = it; !ok {
 			missing = append(missing, id)
 		}
@@ -74,7 +73,7 @@ func (r *recordCache[T]) get(ctx context.Context, ids []string) ([]T, error) {
 		return out, nil
 	}
 
-	read, err := r.cache.BulkGet(ctx, missing, r.load)
+	read, err := r.cache.Load(ctx, missing, r.load)
 	if err != nil {
 		return nil, err
 	}
@@ -89,7 +88,7 @@ func (r *recordCache[T]) get(ctx context.Context, ids []string) ([]T, error) {
 }
 
 // invalidate removes a record from the cache.
-func (r *recordCache[T]) invalidate(id string) { r.cache.Invalidate(id) }
+func (r *recordCache[T]) invalidate(id string) { r.cache.Delete(id) }
 
 // preloadRecords reads the records of all servers, if they fit into the cache, so that searches do not have to wait for
 // them. It pauses half of the time to leave the store to other requests.

@@ -105,8 +105,8 @@ func New(c Config) *Service {
 	s.alikes = newRecordCache(s.readAlikes, func(w string) int { return standingSize + len(w) })
 	s.repositories = newRecordCache(s.readShared, sizeOfServers)
 	s.onChange = func() {
-		s.capabilities.cache.InvalidateAll()
-		s.alikes.cache.InvalidateAll()
+		s.capabilities.cache.Clear()
+		s.alikes.cache.Clear()
 
 		if c.OnChange != nil {
 			c.OnChange()
@@ -131,7 +131,7 @@ func (s *Service) invalidate(found []*core.Server, gone []string) {
 	}
 
 	for _, id := range gone {
-		if srv, ok := s.servers.cache.GetIfPresent(id); ok && srv != nil { // as it was before the change
+		if srv, ok := s.servers.cache.Get(id); ok && srv != nil { // as it was before the change
 			s.repositories.invalidate(core.RepositoryKey(srv.Repository))
 		}
 
@@ -142,10 +142,10 @@ func (s *Service) invalidate(found []*core.Server, gone []string) {
 
 // invalidateAll drops all cached records.
 func (s *Service) invalidateAll() {
-	s.standings.cache.InvalidateAll()
-	s.servers.cache.InvalidateAll()
-	s.texts.cache.InvalidateAll()
-	s.repositories.cache.InvalidateAll()
+	s.standings.cache.Clear()
+	s.servers.cache.Clear()
+	s.texts.cache.Clear()
+	s.repositories.cache.Clear()
 	s.onChange()
 }
 

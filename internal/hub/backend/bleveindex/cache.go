@@ -4,12 +4,13 @@ import (
 	"slices"
 
 	"github.com/blevesearch/bleve/v2/index/scorch"
-	"github.com/maypok86/otter/v2"
+
+	"github.com/mcphub/mcphub/internal/lib/cache"
 )
 
-// cache holds results by query. A result is valid while the index has the same documents.
-type cache[T any] struct {
-	entries *otter.Cache[string, cacheEntry[T]]
+// resultCache holds results by query. A result is valid while the index has the same documents.
+type resultCache[T any] struct {
+	entries cache.Cache[cacheEntry[T]]
 }
 
 type cacheEntry[T any] struct {
@@ -39,14 +40,14 @@ func stateOf(segments []*scorch.SegmentSnapshot) state {
 
 // newCache returns a cache. Sizes are in units of 8 bytes, the size of a match. The length of the key counts too, since
 // hostile queries are long.
-func newCache[T any](most uint64, size func(T) int) cache[T] {
-	return cache[T]{otter.Must(&otter.Options[string, cacheEntry[T]]{MaximumWeight: most, Weigher: func(asked string, a cacheEntry[T]) uint32 {
+func newCache[T any](most uint64, size func(T) int) resultCache[T] {
+	return resultCache[T]{cache.New(cache.Options[cacheEntry[T]]{Max: most, Size: func(asked string, a cacheEntry[T]) uint32 {
 		return uint32(size(a.value) + len(asked)/8 + 32)
 	}})}
 }
 
-func (k cache[T]) get(s state, asked string) (T, bool) {
-	have, ok := k.entries.GetIfPresent(asked)
+func (k resultCache[T]) get(s state, asked string) (T, bool) {
+	have, ok := k.entries.Get(asked)
 	if !ok || !slices.Equal(have.state, s) {
 		var none T
 		return none, false
@@ -55,4 +56,6 @@ func (k cache[T]) get(s state, asked string) (T, bool) {
 	return have.value, true
 }
 
-func (k cache[T]) set(s state, asked string, value T) { k.entries.Set(asked, cacheEntry[T]{s, value}) }
+func (k resultCache[T]) set(s state, asked string, value T) {
+	k.entries.Set(asked, cacheEntry[T]{s, value})
+}

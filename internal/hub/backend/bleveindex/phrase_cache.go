@@ -11,9 +11,9 @@ import (
 // phraseCache caches what words and phrases match until the index changes, since people search for the same words in
 // ever new sentences.
 type phraseCache struct {
-	matches     cache[[]match]
-	docFreqs    cache[uint64] // approximate number of documents per phrase
-	corrections cache[string] // corrected words; "" for those that are correct
+	matches     resultCache[[]match]
+	docFreqs    resultCache[uint64] // approximate number of documents per phrase
+	corrections resultCache[string] // corrected words; "" for those that are correct
 }
 
 const (

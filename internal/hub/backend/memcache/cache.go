@@ -4,9 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/maypok86/otter/v2"
-
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/cache"
 )
 
 // entryOverhead is the approximate size of an entry besides its key and value.
@@ -14,7 +13,7 @@ const entryOverhead = 128
 
 // Cache is a core.Cache with a maximum size in bytes. It evicts the least useful entries.
 type Cache struct {
-	entries *otter.Cache[string, entry]
+	entries cache.Cache[entry]
 	now     func() time.Time
 	max     int64
 }
@@ -34,12 +33,12 @@ func NewCache(maxBytes int64, now func() time.Time) *Cache {
 
 	maxBytes = max(maxBytes, 1)
 
-	return &Cache{now: now, max: maxBytes, entries: otter.Must(&otter.Options[string, entry]{
-		MaximumWeight: uint64(maxBytes),
-		ExpiryCalculator: otter.ExpiryWritingFunc(func(e otter.Entry[string, entry]) time.Duration {
-			return max(e.Value.until.Sub(now()), 1) // expired entries are removed at once
-		}),
-		Weigher: func(key string, e entry) uint32 {
+	return &Cache{now: now, max: maxBytes, entries: cache.New(cache.Options[entry]{
+		Max: uint64(maxBytes),
+		TTL: func(e entry) time.Duration {
+			return max(e.until.Sub(now()), 1) // expired entries are removed at once
+		},
+		Size: func(key string, e entry) uint32 {
 			return uint32(min(int64(len(key)+len(e.value)+entryOverhead), 1<<31))
 		},
 	})}
@@ -47,7 +46,7 @@ func NewCache(maxBytes int64, now func() time.Time) *Cache {
 
 // Get implements core.Cache.
 func (c *Cache) Get(_ context.Context, key string) ([]byte, bool) {
-	e, ok := c.entries.GetIfPresent(key)
+	e, ok := c.entries.Get(key)
 	if !ok || !c.now().Before(e.until) {
 		return nil, false
 	}
@@ -58,7 +57,7 @@ func (c *Cache) Get(_ context.Context, key string) ([]byte, bool) {
 // Set implements core.Cache. It does not store values larger than an eighth of the cache, which would evict many others.
 func (c *Cache) Set(_ context.Context, key string, value []byte, ttl time.Duration) {
 	if ttl <= 0 || int64(len(key)+len(value)) > c.max/8 {
-		c.entries.Invalidate(key)
+		c.entries.Delete(key)
 		return
 	}
 

@@ -5,16 +5,15 @@ import (
 	"sync"
 	"time"
 
-	"github.com/maypok86/otter/v2"
-
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/cache"
 )
 
 // Limiter is a core.Limiter with the generic cell rate algorithm: for each key it stores when the previous calls would
 // be finished if they were evenly spaced. It stores a limited number of keys; a forgotten key may use a full burst
 // again.
 type Limiter struct {
-	keys *otter.Cache[string, *debt]
+	keys cache.Cache[*debt]
 	now  func() time.Time
 }
 
@@ -32,7 +31,7 @@ func NewLimiter(maxKeys int, now func() time.Time) *Limiter {
 		now = time.Now
 	}
 
-	return &Limiter{now: now, keys: otter.Must(&otter.Options[string, *debt]{MaximumSize: max(maxKeys, 1)})}
+	return &Limiter{now: now, keys: cache.New(cache.Options[*debt]{Max: uint64(max(maxKeys, 1))})}
 }
 
 // Allow implements core.Limiter. A rate without calls or without a window allows nothing.
@@ -50,9 +49,9 @@ func (l *Limiter) check(key string, rate core.Rate, count bool) core.Allowance {
 		return core.Allowance{Retry: rate.Window, Reset: rate.Window}
 	}
 
-	d, ok := l.keys.GetIfPresent(key)
+	d, ok := l.keys.Get(key)
 	if !ok {
-		d, _ = l.keys.SetIfAbsent(key, &debt{})
+		d = l.keys.SetIfAbsent(key, &debt{})
 	}
 
 	each := rate.Window / time.Duration(rate.Limit)
