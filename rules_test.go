@@ -134,7 +134,7 @@ var ownFiles = []string{
 
 // A list that is cut must say so: core.First and core.Some count the rest, and core.AllServers and paged reach all of it.
 func TestNoListEndsSilently(t *testing.T) {
-	for _, f := range functions(t, "cmd", "internal/hub/api", "internal/hub/auth", "internal/mcpm/cli", "internal/hub/registry", "internal/hub/security", "internal/mcpm/trial", "internal/hub/web") {
+	for _, f := range functions(t, "cmd", "internal/hub/api", "internal/hub/auth", "internal/mcpm/cli", "internal/hub/registry", "internal/hub/ownership", "internal/hub/mirror", "internal/hub/security", "internal/mcpm/trial", "internal/hub/web") {
 		for node := range ast.Preorder(f.decl) {
 			switch n := node.(type) {
 			case *ast.SliceExpr:

@@ -109,7 +109,7 @@ func newUserAdd() *cobra.Command {
 					return err
 				}
 
-				if err := h.Registry.ClaimNamespace(ctx, adminActor, a.Name, a.ID); err != nil { // This approves a name that resembles a maker's.
+				if err := h.Ownership.ClaimNamespace(ctx, adminActor, a.Name, a.ID); err != nil { // This approves a name that resembles a maker's.
 					return err
 				}
 

@@ -23,11 +23,11 @@ func newAdminNamespace() *cobra.Command {
 
 				switch {
 				case move:
-					renamed, err = h.Registry.HandOver(ctx, adminActor, args[0], args[1])
+					renamed, err = h.Ownership.HandOver(ctx, adminActor, args[0], args[1])
 				case share:
-					err = h.Registry.Share(ctx, adminActor, args[0], args[1], core.Maintainer)
+					err = h.Ownership.Share(ctx, adminActor, args[0], args[1], core.Maintainer)
 				default:
-					err = h.Registry.ClaimNamespace(ctx, adminActor, args[0], args[1])
+					err = h.Ownership.ClaimNamespace(ctx, adminActor, args[0], args[1])
 				}
 
 				if renamed != "" {
@@ -62,9 +62,9 @@ func newAdminMember() *cobra.Command {
 			return withHub(cmd, func(ctx context.Context, h *app.Hub) (err error) {
 				result := "has the role " + role + " in"
 				if remove {
-					result, err = "is no longer a member of", h.Registry.RemoveMember(ctx, adminActor, args[0], args[1])
+					result, err = "is no longer a member of", h.Ownership.RemoveMember(ctx, adminActor, args[0], args[1])
 				} else {
-					err = h.Registry.AddMember(ctx, adminActor, args[0], args[1], core.MemberRole(role))
+					err = h.Ownership.AddMember(ctx, adminActor, args[0], args[1], core.MemberRole(role))
 				}
 
 				if err == nil {
@@ -89,7 +89,7 @@ func newServerMove() *cobra.Command {
 		Example: "  mcphub admin server move @leaver/db @acme/db",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
-				if _, err := h.Registry.MoveServer(ctx, adminActor, args[0], args[1]); err != nil {
+				if _, err := h.Ownership.MoveServer(ctx, adminActor, args[0], args[1]); err != nil {
 					return err
 				}
 
@@ -107,7 +107,7 @@ func newUserRename() *cobra.Command {
 		Example: "  mcphub admin user rename acme globex",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
-				if err := h.Registry.RenameAccount(ctx, adminActor, args[0], args[1]); err != nil {
+				if err := h.Ownership.RenameAccount(ctx, adminActor, args[0], args[1]); err != nil {
 					return err
 				}
 

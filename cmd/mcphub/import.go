@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/catalogs"
 	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/config"
+	"github.com/mcphub/mcphub/internal/hub/mirror"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/spf13/cobra"
@@ -102,13 +103,13 @@ func readCatalog(in io.Reader, path, format string) ([]catalogs.Entry, error) {
 }
 
 // allRefused returns the paths that had entries, but none that could be imported. The entries of paths[i] end at ends[i].
-func allRefused(paths []string, ends []int, r *registry.ImportReport) []string {
+func allRefused(paths []string, ends []int, r *mirror.ImportReport) []string {
 	var out []string
 
 	begin := 0
 	for i, end := range ends {
 		rows := r.Entries[begin:end]
-		if len(rows) > 0 && !slices.ContainsFunc(rows, func(e registry.ImportEntry) bool { return e.Status != "refused" }) {
+		if len(rows) > 0 && !slices.ContainsFunc(rows, func(e mirror.ImportEntry) bool { return e.Status != "refused" }) {
 			out = append(out, progress.Clean(paths[i]))
 		}
 
@@ -119,13 +120,13 @@ func allRefused(paths []string, ends []int, r *registry.ImportReport) []string {
 }
 
 // openCatalog opens the registry without indexes and jobs. A running hub learns of the changes from their events.
-func openCatalog(cmd *cobra.Command, c *config.Config, log *slog.Logger, blobs core.Blobs) (*registry.Service, func(), error) {
+func openCatalog(cmd *cobra.Command, c *config.Config, log *slog.Logger, blobs core.Blobs) (*mirror.Service, func(), error) {
 	store, err := app.OpenStore(cmd.Context(), c, log, true)
 	if err != nil {
 		return nil, nil, err
 	}
 
-	s := registry.New(registry.Config{Store: store, Blobs: blobs, MaxBytes: c.MaxBundle, Log: log, Now: app.Now, Worker: "command"})
+	s := mirror.New(registry.New(registry.Config{Store: store, Blobs: blobs, MaxBytes: c.MaxBundle, Log: log, Now: app.Now, Worker: "command"}))
 
 	return s, func() {
 		if err := store.Close(); err != nil {
@@ -135,12 +136,12 @@ func openCatalog(cmd *cobra.Command, c *config.Config, log *slog.Logger, blobs c
 }
 
 // printReport shows what needs a look, then the counts.
-func printReport(out io.Writer, r *registry.ImportReport) error {
+func printReport(out io.Writer, r *mirror.ImportReport) error {
 	w := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
 
 	for _, e := range r.Entries {
 		switch {
-		case e.Status == registry.Blocked: // An allowlist may block thousands.
+		case e.Status == mirror.Blocked: // An allowlist may block thousands.
 		case e.Reason != "" && e.Name != e.Source && e.Status == "refused":
 			fmt.Fprintf(w, "%s\t%s\t%s\n", e.Status, progress.Clean(cmp.Or(e.Name, "no name")), progress.Clean(e.Reason+" (in "+e.Source+")"))
 		case e.Reason != "":

@@ -9,7 +9,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/app"
-	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/mirror"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/spf13/cobra"
 )
@@ -27,13 +27,13 @@ func newAdminList(allowlist bool) *cobra.Command {
 	cmd.Long = cmd.Short + ". A pattern is NAMESPACE/NAME, where * stands for any text. If the allowlist has patterns, " +
 		"only matching servers are imported. The blocklist takes precedence. Both also apply to servers that were imported before, " +
 		"but not to those published on this hub."
-	cmd.AddCommand(newListChange(cmd.Use, registry.ListChange{Allowlist: allowlist}),
-		newListChange(cmd.Use, registry.ListChange{Allowlist: allowlist, Remove: true}), newListShow(cmd.Use, allowlist))
+	cmd.AddCommand(newListChange(cmd.Use, mirror.ListChange{Allowlist: allowlist}),
+		newListChange(cmd.Use, mirror.ListChange{Allowlist: allowlist, Remove: true}), newListShow(cmd.Use, allowlist))
 
 	return cmd
 }
 
-func newListChange(list string, change registry.ListChange) *cobra.Command {
+func newListChange(list string, change mirror.ListChange) *cobra.Command {
 	verb, short := "add", "Add patterns to the "+list
 	if change.Remove {
 		verb, short = "remove", "Remove patterns from the "+list
@@ -46,7 +46,7 @@ func newListChange(list string, change registry.ListChange) *cobra.Command {
 			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
 				change.Patterns = args
 
-				effect, err := h.Registry.ChangeLists(ctx, adminActor, change)
+				effect, err := h.Mirror.ChangeLists(ctx, adminActor, change)
 				if err != nil {
 					return err
 				}
@@ -97,7 +97,7 @@ func newListShow(list string, allowlist bool) *cobra.Command {
 		Use: "list", Short: "Show the " + list, Args: cobra.NoArgs, Example: "  mcphub admin " + list + " list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
-				lists, err := h.Registry.Lists(ctx, adminActor)
+				lists, err := h.Mirror.Lists(ctx, adminActor)
 				if err != nil {
 					return err
 				}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/app"
-	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/mirror"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/spf13/cobra"
 )
@@ -34,7 +34,7 @@ func newServerRemove() *cobra.Command {
 				for _, arg := range args {
 					name, version := splitVersion(arg)
 
-					removed, err := h.Registry.Remove(ctx, adminActor, name, version, reason)
+					removed, err := h.Mirror.Remove(ctx, adminActor, name, version, reason)
 					if err != nil {
 						return err
 					}
@@ -59,7 +59,7 @@ func newServerAllow() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
 				for _, name := range args {
-					allowed, err := h.Registry.Allow(ctx, adminActor, name)
+					allowed, err := h.Mirror.Allow(ctx, adminActor, name)
 					if err != nil {
 						return err
 					}
@@ -78,7 +78,7 @@ func newServerList() *cobra.Command {
 		Use: "list", Short: "List imported servers that were removed from this hub", Args: cobra.NoArgs, Example: "  mcphub admin server list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
-				list, err := h.Registry.Removals(ctx, adminActor)
+				list, err := h.Mirror.Removals(ctx, adminActor)
 				if err != nil {
 					return err
 				}
@@ -111,7 +111,7 @@ func splitVersion(s string) (name, version string) {
 }
 
 // printReimported warns about removed servers that an older mcphub imported again.
-func printReimported(ctx context.Context, out io.Writer, s *registry.Service, where string) error {
+func printReimported(ctx context.Context, out io.Writer, s *mirror.Service, where string) error {
 	servers, command, err := app.Reimported(ctx, s)
 	if err != nil || len(servers) == 0 {
 		return err
@@ -124,7 +124,7 @@ func printReimported(ctx context.Context, out io.Writer, s *registry.Service, wh
 }
 
 // printKept says how many entries stay removed or are blocked.
-func printKept(out io.Writer, r *registry.ImportReport) {
+func printKept(out io.Writer, r *mirror.ImportReport) {
 	if r.Removed > 0 {
 		fmt.Fprintf(out, "%d kept removed by an administrator. To see them: mcphub admin server list; to allow one again: mcphub admin server allow NAME\n", r.Removed)
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/config"
 	"github.com/mcphub/mcphub/internal/hub/health"
-	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/mirror"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/spf13/cobra"
 )
@@ -105,7 +105,7 @@ stay removed. The hub can be running or stopped. Private and loopback addresses 
 }
 
 // openMirror opens the database and the storage for bundles. It warns if that does not seem to be the storage of the hub.
-func openMirror(cmd *cobra.Command, c *config.Config, log *slog.Logger) (*registry.Service, func(), error) {
+func openMirror(cmd *cobra.Command, c *config.Config, log *slog.Logger) (*mirror.Service, func(), error) {
 	blobs, err := app.OpenBlobs(cmd.Context(), c)
 	if err != nil {
 		return nil, nil, err
@@ -116,7 +116,7 @@ func openMirror(cmd *cobra.Command, c *config.Config, log *slog.Logger) (*regist
 		return nil, nil, err
 	}
 
-	if check, err := s.CheckBundles(cmd.Context(), health.BundleSample); err == nil && check.Looked > 0 && len(check.Missing) == check.Looked {
+	if check, err := s.Registry.CheckBundles(cmd.Context(), health.BundleSample); err == nil && check.Looked > 0 && len(check.Missing) == check.Looked {
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s\nhint: use the same --blobs as mcphub serve\n", check.Missing)
 	}
 
@@ -124,7 +124,7 @@ func openMirror(cmd *cobra.Command, c *config.Config, log *slog.Logger) (*regist
 }
 
 // printSync says what a run did.
-func printSync(out io.Writer, base string, r *registry.SyncReport) {
+func printSync(out io.Writer, base string, r *mirror.SyncReport) {
 	named, more := core.First(r.Entries, mostNamed)
 	for _, e := range named {
 		fmt.Fprintf(out, "refused  %s  %s\n", progress.Clean(e.Name), progress.Clean(e.Reason))

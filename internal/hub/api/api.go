@@ -20,6 +20,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/api/tools"
 	"github.com/mcphub/mcphub/internal/hub/auth"
 	"github.com/mcphub/mcphub/internal/hub/health"
+	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/prometheus/client_golang/prometheus"
@@ -33,16 +34,17 @@ type Config struct {
 	AdvisoryConfig
 	SecurityConfig
 
-	Registry *registry.Service
-	Search   *search.Service
-	Auth     *auth.Service
-	Cache    core.Cache
-	Searches core.Cache // for search responses; nil: Cache
-	Limiter  core.Limiter
-	Log      *slog.Logger
-	Now      func() time.Time
-	Metrics  *prometheus.Registry
-	Checks   map[string]core.Pinger // dependencies checked by /readyz, by name
+	Registry  *registry.Service
+	Ownership *ownership.Service
+	Search    *search.Service
+	Auth      *auth.Service
+	Cache     core.Cache
+	Searches  core.Cache // for search responses; nil: Cache
+	Limiter   core.Limiter
+	Log       *slog.Logger
+	Now       func() time.Time
+	Metrics   *prometheus.Registry
+	Checks    map[string]core.Pinger // dependencies checked by /readyz, by name
 
 	// Degraded returns partially working components for /readyz; nil if only search engines can be degraded.
 	Degraded func() map[string]health.Problem

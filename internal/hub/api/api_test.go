@@ -22,6 +22,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/hub/backend/memcache"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/prometheus/client_golang/prometheus"
@@ -57,7 +58,7 @@ func newHub(t testing.TB, change func(*api.Config)) *hubUnderTest {
 	h.auth, err = auth.New(t.Context(), store, clock)
 	must(t, err)
 
-	c := api.Config{Registry: h.registry, Search: find, Auth: h.auth, Cache: memcache.NewCache(8<<20, time.Now), Limiter: memcache.NewLimiter(1000, time.Now),
+	c := api.Config{Registry: h.registry, Ownership: ownership.New(h.registry), Search: find, Auth: h.auth, Cache: memcache.NewCache(8<<20, time.Now), Limiter: memcache.NewLimiter(1000, time.Now),
 		Log: log, Now: clock, Metrics: prometheus.NewRegistry(), Checks: map[string]core.Pinger{"database": store}, BaseURL: "http://hub.example.com", Version: "test", AllowAnonymous: true,
 		ImageUsage: func(_ context.Context, actor core.Actor, namespace string) (*wire.ImageUsage, error) {
 			return &wire.ImageUsage{Namespace: namespace, Bytes: 7, Quota: 10}, h.registry.MayPushImages(actor, namespace)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/catalogs"
+	"github.com/mcphub/mcphub/internal/hub/mirror"
 	"github.com/santhosh-tekuri/jsonschema/v6"
 )
 
@@ -221,7 +222,7 @@ func TestContractWithRealServers(t *testing.T) {
 		sample = append(sample, entries[i])
 	}
 
-	_, err = h.registry.Import(t.Context(), core.System("test"), sample)
+	_, err = mirror.New(h.registry).Import(t.Context(), core.System("test"), sample)
 	must(t, err)
 
 	names := strings.Fields(h.names("/api/v1/servers?limit=100"))

@@ -7,7 +7,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/wire"
-	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/ownership"
 )
 
 // ownersOperation declares an operation about who owns what.
@@ -85,18 +85,18 @@ type (
 )
 
 func (s *server) organizationRoutes(api huma.API) {
-	op, r := ownersOperation, s.Registry
+	op := ownersOperation
 
 	register(s, api, op("listOrganizations", "GET /api/v1/orgs", "List your organizations", "Returns each with your role in it."), reading(s.organizations))
 	register(s, api, op("createOrganization", "POST /api/v1/orgs", "Create an organization", "You become its owner."),
 		changing(func(ctx context.Context, a core.Actor, in *nameIn) error {
-			_, err := r.CreateOrganization(ctx, a, in.Body.Name)
+			_, err := s.Ownership.CreateOrganization(ctx, a, in.Body.Name)
 			return err
 		}))
 	register(s, api, op("getOrganization", "GET /api/v1/orgs/{org}", "Get an organization", "Returns its members and teams to its members."), reading(s.organization))
 	register(s, api, op("invite", "POST /api/v1/orgs/{org}/invitations", "Invite a person", "They become a member when they accept the offer."),
 		reading(func(ctx context.Context, a core.Actor, in *invitationIn) (wire.Offer, error) {
-			o, err := r.Invite(ctx, a, in.Org, in.Body.Who, core.MemberRole(in.Body.Role))
+			o, err := s.Ownership.Invite(ctx, a, in.Org, in.Body.Who, core.MemberRole(in.Body.Role))
 			if err != nil {
 				return wire.Offer{}, err
 			}
@@ -105,51 +105,51 @@ func (s *server) organizationRoutes(api huma.API) {
 		}))
 	register(s, api, op("setMemberRole", "PUT /api/v1/orgs/{org}/members/{member}", "Change the role of a member", "An organization keeps at least one owner."),
 		changing(func(ctx context.Context, a core.Actor, in *roleIn) error {
-			return r.SetRole(ctx, a, in.Org, in.Member, core.MemberRole(in.Body.Role))
+			return s.Ownership.SetRole(ctx, a, in.Org, in.Member, core.MemberRole(in.Body.Role))
 		}))
 	register(s, api, op("removeMember", "DELETE /api/v1/orgs/{org}/members/{member}", "Remove a member", "They also leave its teams, and lose what it shared with them."),
 		changing(func(ctx context.Context, a core.Actor, in *MemberRef) error {
-			return r.RemoveMember(ctx, a, in.Org, in.Member)
+			return s.Ownership.RemoveMember(ctx, a, in.Org, in.Member)
 		}))
 
 	register(s, api, op("createTeam", "PUT /api/v1/orgs/{org}/teams/{team}", "Create a team", "Servers and namespaces can then be shared with it."),
 		changing(func(ctx context.Context, a core.Actor, in *teamIn) error {
-			return r.CreateTeam(ctx, a, in.Org, in.Team)
+			return s.Ownership.CreateTeam(ctx, a, in.Org, in.Team)
 		}))
 	register(s, api, op("deleteTeam", "DELETE /api/v1/orgs/{org}/teams/{team}", "Delete a team", "Its members lose what was shared with it."),
 		changing(func(ctx context.Context, a core.Actor, in *teamIn) error {
-			return r.DeleteTeam(ctx, a, in.Org, in.Team)
+			return s.Ownership.DeleteTeam(ctx, a, in.Org, in.Team)
 		}))
 	register(s, api, op("addTeamMember", "PUT /api/v1/orgs/{org}/teams/{team}/members/{member}", "Add a member to a team", "They must be a member of the organization."),
 		changing(func(ctx context.Context, a core.Actor, in *teamMemberIn) error {
-			return r.SetTeamMember(ctx, a, in.Org, in.Team, in.Member, true)
+			return s.Ownership.SetTeamMember(ctx, a, in.Org, in.Team, in.Member, true)
 		}))
 	register(s, api, op("removeTeamMember", "DELETE /api/v1/orgs/{org}/teams/{team}/members/{member}", "Remove a member from a team", "They stay in the organization."),
 		changing(func(ctx context.Context, a core.Actor, in *teamMemberIn) error {
-			return r.SetTeamMember(ctx, a, in.Org, in.Team, in.Member, false)
+			return s.Ownership.SetTeamMember(ctx, a, in.Org, in.Team, in.Member, false)
 		}))
 
 	register(s, api, op("getRegistryUrl", "GET /api/v1/orgs/{org}/registry-url", "Get the registry URL of an organization",
 		"AI applications read the organization's servers there without a token."),
 		reading(func(ctx context.Context, a core.Actor, in *OrganizationRef) (wire.RegistryURL, error) {
-			return s.registryURLOf(r.RegistryURL(ctx, a, in.Org))
+			return s.registryURLOf(s.Ownership.RegistryURL(ctx, a, in.Org))
 		}))
 	register(s, api, op("setRegistryUrl", "PUT /api/v1/orgs/{org}/registry-url", "Create, change, or renew the registry URL", "Returns the URL that works from now on."),
 		reading(func(ctx context.Context, a core.Actor, in *registryURLIn) (wire.RegistryURL, error) {
-			return s.registryURLOf(r.SetRegistryURL(ctx, a, in.Org, in.Body.Listing, in.Body.Renew))
+			return s.registryURLOf(s.Ownership.SetRegistryURL(ctx, a, in.Org, in.Body.Listing, in.Body.Renew))
 		}))
 }
 
-func (s *server) registryURLOf(u registry.RegistryURL, err error) (wire.RegistryURL, error) {
+func (s *server) registryURLOf(u ownership.RegistryURL, err error) (wire.RegistryURL, error) {
 	if u.Secret == "" {
 		return wire.RegistryURL{}, err
 	}
 
-	return wire.RegistryURL{URL: s.Registry.URLOf(u), Listing: u.Listing}, err
+	return wire.RegistryURL{URL: s.Ownership.URLOf(u), Listing: u.Listing}, err
 }
 
 func (s *server) organizations(ctx context.Context, actor core.Actor, _ *struct{}) (wire.MemberList, error) {
-	memberships, err := s.Registry.Memberships(ctx, actor)
+	memberships, err := s.Ownership.Memberships(ctx, actor)
 	out := wire.MemberList{Items: []wire.Member{}}
 
 	for _, m := range memberships {
@@ -162,7 +162,7 @@ func (s *server) organizations(ctx context.Context, actor core.Actor, _ *struct{
 }
 
 func (s *server) organization(ctx context.Context, actor core.Actor, in *OrganizationRef) (wire.Organization, error) {
-	o, err := s.Registry.Organization(ctx, actor, core.MayRead, in.Org)
+	o, err := s.Ownership.Organization(ctx, actor, core.MayRead, in.Org)
 	if err != nil {
 		return wire.Organization{}, err
 	}

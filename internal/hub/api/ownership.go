@@ -7,7 +7,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/wire"
-	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/ownership"
 )
 
 // TargetRef is a server or namespace in a query.
@@ -70,11 +70,11 @@ func (s *server) ownershipRoutes(api huma.API) {
 	register(s, api, op("listShares", "GET /api/v1/shares", "List who has access to a server or namespace", "Members of the owner's organization are not listed."), reading(s.shares))
 	register(s, api, op("share", "PUT /api/v1/shares", "Share a server or namespace", "Gives a person or team any role but owner."),
 		changing(func(ctx context.Context, a core.Actor, in *shareIn) error {
-			return r.Share(ctx, a, in.Target, in.Holder, core.MemberRole(in.Body.Role))
+			return s.Ownership.Share(ctx, a, in.Target, in.Holder, core.MemberRole(in.Body.Role))
 		}))
 	register(s, api, op("unshare", "DELETE /api/v1/shares", "Stop sharing a server or namespace", "The role ends immediately."),
 		changing(func(ctx context.Context, a core.Actor, in *HolderRef) error {
-			return r.Share(ctx, a, in.Target, in.Holder, "")
+			return s.Ownership.Share(ctx, a, in.Target, in.Holder, "")
 		}))
 
 	register(s, api, op("setVisibility", "PUT /api/v1/servers/{id}/visibility", "Change who can see a server", "Applies to all its versions and images."),
@@ -84,25 +84,29 @@ func (s *server) ownershipRoutes(api huma.API) {
 	register(s, api, op("moveServer", "POST /api/v1/servers/{id}/move", "Rename or transfer a server",
 		"The old name keeps leading to it. The owner of another namespace has to accept it first."),
 		reading(func(ctx context.Context, a core.Actor, in *moveServerIn) (wire.Transfer, error) {
-			return transferOf(r.MoveServer(ctx, a, in.ID, in.Body.Name))
+			return transferOf(s.Ownership.MoveServer(ctx, a, in.ID, in.Body.Name))
 		}))
 	register(s, api, op("transferNamespace", "POST /api/v1/namespaces/{namespace}/transfer", "Transfer a namespace",
 		"The person or organization with the name has to accept it first."),
 		reading(func(ctx context.Context, a core.Actor, in *moveNamespaceIn) (wire.Transfer, error) {
-			return transferOf(r.MoveNamespace(ctx, a, in.Namespace, in.Body.Name))
+			return transferOf(s.Ownership.MoveNamespace(ctx, a, in.Namespace, in.Body.Name))
 		}))
 
 	register(s, api, op("listOffers", "GET /api/v1/offers", "List invitations and transfers", "Includes those of the organizations that you own."), reading(s.offers))
 	register(s, api, op("acceptOffer", "POST /api/v1/offers/{offer}/accept", "Accept an invitation or transfer", "It takes effect immediately."),
-		changing(func(ctx context.Context, a core.Actor, in *offerIn) error { return r.Answer(ctx, a, in.Offer, true) }))
+		changing(func(ctx context.Context, a core.Actor, in *offerIn) error {
+			return s.Ownership.Answer(ctx, a, in.Offer, true)
+		}))
 	register(s, api, op("declineOffer", "DELETE /api/v1/offers/{offer}", "Decline or withdraw an invitation or transfer", "Both sides can do this."),
-		changing(func(ctx context.Context, a core.Actor, in *offerIn) error { return r.Answer(ctx, a, in.Offer, false) }))
+		changing(func(ctx context.Context, a core.Actor, in *offerIn) error {
+			return s.Ownership.Answer(ctx, a, in.Offer, false)
+		}))
 
 	register(s, api, op("searchAuditLog", "GET /api/v1/audit", "Search the audit log", "Returns who changed what, when, and from where."), reading(s.auditLog))
 }
 
 func (s *server) shares(ctx context.Context, actor core.Actor, in *TargetRef) (wire.MemberList, error) {
-	shares, err := s.Registry.Shares(ctx, actor, in.Target)
+	shares, err := s.Ownership.Shares(ctx, actor, in.Target)
 	out := wire.MemberList{Items: []wire.Member{}}
 
 	for _, h := range shares {
@@ -112,11 +116,11 @@ func (s *server) shares(ctx context.Context, actor core.Actor, in *TargetRef) (w
 	return out, err
 }
 
-func offerOf(o registry.Offer) wire.Offer {
+func offerOf(o ownership.Offer) wire.Offer {
 	return wire.Offer{ID: o.ID, Kind: string(o.Kind), What: o.What, Role: string(o.Role), NewName: o.NewName.String(), By: o.By, To: o.To, ExpiresAt: o.Expires.UTC()}
 }
 
-func transferOf(o *registry.Offer, err error) (wire.Transfer, error) {
+func transferOf(o *ownership.Offer, err error) (wire.Transfer, error) {
 	if o == nil {
 		return wire.Transfer{Done: true}, err
 	}
@@ -125,7 +129,7 @@ func transferOf(o *registry.Offer, err error) (wire.Transfer, error) {
 }
 
 func (s *server) offers(ctx context.Context, actor core.Actor, _ *struct{}) (wire.OfferList, error) {
-	received, sent, err := s.Registry.Offers(ctx, actor)
+	received, sent, err := s.Ownership.Offers(ctx, actor)
 	out := wire.OfferList{Received: []wire.Offer{}, Sent: []wire.Offer{}}
 
 	for _, o := range received {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
@@ -109,10 +110,10 @@ func TestStagingOutlastsMoves(t *testing.T) {
 
 	o.release(owner, "acme/weather", "1.0.0", 200)
 	must(t, o.registry.RequireStaging(t.Context(), actor, "acme", true))
-	must(t, o.registry.RenameAccount(t.Context(), actor, "acme", "apex"))
+	must(t, ownership.New(o.registry).RenameAccount(t.Context(), actor, "acme", "apex"))
 	o.release(owner, "apex/weather", "1.1.0", 400)
 
-	_, err := o.registry.MoveServer(t.Context(), afterPasskey(core.System(""), 0), "apex/weather", "@other/weather")
+	_, err := ownership.New(o.registry).MoveServer(t.Context(), afterPasskey(core.System(""), 0), "apex/weather", "@other/weather")
 	must(t, err)
 	o.held(other, "other/weather", "1.1.0")
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/safehttp"
 	"github.com/mcphub/mcphub/internal/hub/auth/federation"
+	"github.com/mcphub/mcphub/internal/hub/ownership"
 )
 
 // TestTrustedGitHub: a workflow publishes a server that does not exist yet, with either format of the subject.
@@ -149,7 +150,7 @@ func TestTrustedFollowsOwner(t *testing.T) {
 	boss, _ := o.user("boss", core.RoleAdmin)
 	ctx, system := t.Context(), core.System("")
 
-	must(t, o.registry.ClaimNamespace(ctx, system, "example.acme", "acme"))
+	must(t, ownership.New(o.registry).ClaimNamespace(ctx, system, "example.acme", "acme"))
 	o.trust(boss, nil)
 	o.trust(boss, claims{"server": "example.acme/db"})
 
@@ -163,20 +164,20 @@ func TestTrustedFollowsOwner(t *testing.T) {
 		t.Errorf("the server is %v", m["visibility"])
 	}
 
-	_, err := o.registry.MoveServer(ctx, system, "acme/weather", "@acme/forecast")
+	_, err := ownership.New(o.registry).MoveServer(ctx, system, "acme/weather", "@acme/forecast")
 	must(t, err)
 	o.release(job("@acme/forecast", 200), "acme/forecast", "1.1.0", 200)
 	job("@acme/weather", 200)
 
 	before := job("@acme/forecast", 200)
-	_, err = o.registry.MoveServer(ctx, system, "acme/forecast", "@other/forecast")
+	_, err = ownership.New(o.registry).MoveServer(ctx, system, "acme/forecast", "@other/forecast")
 	must(t, err)
 	job("@other/forecast", 403)
 	job("@acme/forecast", 403)
 	o.release(before, "other/forecast", "1.2.0", 403)
 
 	before = job("example.acme/db", 200)
-	_, err = o.registry.MoveNamespace(ctx, system, "example.acme", "other")
+	_, err = ownership.New(o.registry).MoveNamespace(ctx, system, "example.acme", "other")
 	must(t, err)
 	job("example.acme/db", 403)
 	o.release(before, "example.acme/db", "1.0.0", 401)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/auth/federation"
+	"github.com/mcphub/mcphub/internal/hub/ownership"
 	publisher "github.com/modelcontextprotocol/registry/cmd/publisher/auth"
 )
 
@@ -123,7 +124,7 @@ func TestOpenLoginSparesOwners(t *testing.T) {
 	before := o.login(publisher.NewDNSProvider(o.server.URL, "acme.example", signer), 200)
 	o.release(before, "example.acme/weather", "1.0.0", 200)
 
-	must(t, o.registry.ClaimNamespace(t.Context(), core.System(""), "example.acme.team", "acme"))
+	must(t, ownership.New(o.registry).ClaimNamespace(t.Context(), core.System(""), "example.acme.team", "acme"))
 	o.release(before, "example.acme.team/db", "1.0.0", 401)
 
 	after := o.login(publisher.NewDNSProvider(o.server.URL, "acme.example", signer), 200)

@@ -7,14 +7,14 @@ import (
 
 	"github.com/gin-gonic/gin"
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/ownership"
 )
 
 // withViewer lets each request see only public servers until it is known who asks. Below the registry URL of an organization, it
 // serves the reads of the official API with the servers of that organization.
 func (s *server) withViewer(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		rest, ok := strings.CutPrefix(r.URL.Path, registry.RegistryURLPrefix)
+		rest, ok := strings.CutPrefix(r.URL.Path, ownership.RegistryURLPrefix)
 		if !ok || s.HealthOnly {
 			next.ServeHTTP(w, r.WithContext(core.SeeingPublic(r.Context())))
 			return
@@ -22,7 +22,7 @@ func (s *server) withViewer(next http.Handler) http.Handler {
 
 		secret, path, _ := strings.Cut(rest, "/")
 
-		viewer, listing, err := s.Registry.ViewerOfURL(r.Context(), secret)
+		viewer, listing, err := s.Ownership.ViewerOfURL(r.Context(), secret)
 		if reads := r.Method == http.MethodGet || r.Method == http.MethodHead || r.Method == http.MethodOptions; err == nil &&
 			(!reads || !strings.HasPrefix(path, "v0.1/servers") && !strings.HasPrefix(path, "v0/servers")) {
 			err = core.Errorf(core.NotFound, "a registry URL only serves GET /v0.1/servers and the paths below it")
@@ -33,13 +33,13 @@ func (s *server) withViewer(next http.Handler) http.Handler {
 		r.Header.Del("Authorization") // meant for another registry
 
 		if err != nil { // so that no log has the secret
-			r.URL.Path, r.URL.RawPath = registry.RegistryURLPrefix+"-", ""
+			r.URL.Path, r.URL.RawPath = ownership.RegistryURLPrefix+"-", ""
 			next.ServeHTTP(w, r)
 
 			return
 		}
 
-		http.StripPrefix(registry.RegistryURLPrefix+secret, next).ServeHTTP(w, r)
+		http.StripPrefix(ownership.RegistryURLPrefix+secret, next).ServeHTTP(w, r)
 	})
 }
 

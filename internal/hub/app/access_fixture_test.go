@@ -104,7 +104,7 @@ func newCompany(t testing.TB, args ...string) *company {
 		must(t, c.Store.CreateAccount(ctx, c.people[name], core.Event{}))
 	}
 
-	org, err := c.Registry.CreateOrganization(ctx, c.actor("owner"), "acme")
+	org, err := c.Ownership.CreateOrganization(ctx, c.actor("owner"), "acme")
 	must(t, err)
 
 	for _, role := range core.MemberRoles {

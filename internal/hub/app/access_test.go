@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/api"
+	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
@@ -197,10 +198,10 @@ func TestRegistryURL(t *testing.T) {
 	c.addZebra(core.Private)
 
 	set := func(listing, renew bool) string {
-		u, err := c.Registry.SetRegistryURL(t.Context(), c.owner, "acme", listing, renew)
+		u, err := c.Ownership.SetRegistryURL(t.Context(), c.owner, "acme", listing, renew)
 		must(t, err)
 
-		return registry.RegistryURLPrefix + u.Secret
+		return ownership.RegistryURLPrefix + u.Secret
 	}
 	check := func(target string, status int, shows bool) {
 		t.Helper()

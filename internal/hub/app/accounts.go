@@ -14,6 +14,8 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/auth/sso"
 	"github.com/mcphub/mcphub/internal/hub/config"
 	"github.com/mcphub/mcphub/internal/hub/email"
+	"github.com/mcphub/mcphub/internal/hub/ownership"
+	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
 // openAuth opens accounts and email.
@@ -59,7 +61,7 @@ func (h *Hub) openSignIn(context.Context) (err error) {
 	}
 
 	h.SSO = sso.New(sso.Config{
-		Providers: providers, Store: h.Store, Auth: h.Auth, BaseURL: c.BaseURL, Now: Now, Log: h.Log, Affiliate: h.Registry.Affiliate,
+		Providers: providers, Store: h.Store, Auth: h.Auth, BaseURL: c.BaseURL, Now: Now, Log: h.Log, Affiliate: h.Ownership.Affiliate,
 		HTTP: OperatorClient(c, 15*time.Second),
 	})
 
@@ -72,7 +74,8 @@ func (h *Hub) openSignIn(context.Context) (err error) {
 	h.Registry.AddCondition(h.Auth.Condition(h.Store))
 	h.Registry.SetNotifier(h.Auth)
 	h.Registry.SetPeople(h.Auth)
-	h.Auth.SetRights(h.Registry)
+	h.Ownership.People, h.Ownership.Notifier = h.Auth, h.Auth
+	h.Auth.SetRights(rights{h.Registry, h.Ownership})
 
 	if c.Accounts.SMTP != "" && c.Accounts.CheckDomains && c.Worker() && !c.Offline {
 		h.tasks = append(h.tasks, h.checkEmailDomains)
@@ -94,4 +97,15 @@ func (h *Hub) checkEmailDomains(ctx context.Context) {
 			h.Log.Warn("cannot check all email domains; will retry tomorrow", "error", err)
 		}
 	}
+}
+
+// rights implements auth.Rights with the two services that decide about names and invitations.
+type rights struct {
+	*registry.Service
+
+	ownership *ownership.Service
+}
+
+func (r rights) Invited(ctx context.Context, address string) (bool, error) {
+	return r.ownership.Invited(ctx, address)
 }

@@ -62,7 +62,7 @@ func TestAdvisoryReachesPagesDependentsAndMirrors(t *testing.T) {
 	upstream, mirror := httptest.NewServer(c.Handler), &company{watched: newWatched(t)}
 	defer upstream.Close()
 
-	_, err := mirror.Registry.Sync(t.Context(), core.System(""), &catalogs.Mirror{HTTP: upstream.Client()}, upstream.URL, false)
+	_, err := mirror.Mirror.Sync(t.Context(), core.System(""), &catalogs.Mirror{HTTP: upstream.Client()}, upstream.URL, false)
 	must(t, err)
 	_, err = mirror.Advisories.Sync(t.Context(), core.System(""), upstream.URL, "")
 	must(t, err)

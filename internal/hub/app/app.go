@@ -23,7 +23,9 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/config"
 	"github.com/mcphub/mcphub/internal/hub/health"
 	"github.com/mcphub/mcphub/internal/hub/limiter"
+	"github.com/mcphub/mcphub/internal/hub/mirror"
 	"github.com/mcphub/mcphub/internal/hub/oci"
+	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
@@ -40,11 +42,13 @@ type Hub struct {
 	Log    *slog.Logger
 
 	// Open sets these fields.
-	Store    *sqlstore.Store
-	Blobs    *blobstore.Store
-	Registry *registry.Service
-	Auth     *auth.Service
-	Releases *release.Shelf
+	Store     *sqlstore.Store
+	Blobs     *blobstore.Store
+	Registry  *registry.Service
+	Auth      *auth.Service
+	Ownership *ownership.Service
+	Mirror    *mirror.Service
+	Releases  *release.Shelf
 
 	// New also sets these fields.
 	Instance   string // Instance identifies this hub among those that share a database.
@@ -153,6 +157,7 @@ func (h *Hub) openStorage(ctx context.Context) (err error) {
 		Store: h.Store, Blobs: h.Blobs, Log: h.Log, Now: Now, Worker: h.Instance,
 		MaxBytes: c.MaxBundle, BaseURL: c.BaseURL, Visibility: core.Visibility(c.Visibility),
 	})
+	h.Ownership, h.Mirror = ownership.New(h.Registry), mirror.New(h.Registry)
 
 	return nil
 }
@@ -200,7 +205,7 @@ func (h *Hub) seed(ctx context.Context) error {
 		return err
 	}
 
-	_, err = h.Registry.Import(ctx, core.System("starter"), entries)
+	_, err = h.Mirror.Import(ctx, core.System("starter"), entries)
 
 	return err
 }
@@ -222,7 +227,7 @@ func (h *Hub) openHandler(ctx context.Context) error {
 	}
 
 	a := api.Config{
-		Registry: h.Registry, Search: h.Search, Auth: h.Auth, Cache: h.cache, Searches: h.searches, Limiter: h.limiter,
+		Registry: h.Registry, Ownership: h.Ownership, Search: h.Search, Auth: h.Auth, Cache: h.cache, Searches: h.searches, Limiter: h.limiter,
 		Images: h.Images, ImageUsage: h.imageUsage, Downloads: h.Releases, Pages: site, Describe: func(d func() ([]byte, error)) { document = d },
 		Log: h.Log, Now: Now, Metrics: metrics, Checks: h.required, Degraded: h.Health.Degraded, HealthOnly: c.Role == "worker",
 		BaseURL: c.BaseURL, Prefix: c.Prefix, Version: c.Version, Commit: c.Commit, Mcpm: c.LatestMcpm(), TrustedProxies: c.TrustedProxies,

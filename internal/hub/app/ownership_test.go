@@ -153,7 +153,7 @@ func TestDeletionKeepsVersions(t *testing.T) {
 func TestGroupsOfAProvider(t *testing.T) {
 	c := newCompany(t)
 	affiliate := func(name string, want ...core.Affiliation) {
-		must(t, c.Registry.Affiliate(t.Context(), c.people[name].ID, "corp", want))
+		must(t, c.Ownership.Affiliate(t.Context(), c.people[name].ID, "corp", want))
 	}
 
 	affiliate("outsider", core.Affiliation{Organization: "acme", Team: "data"}, core.Affiliation{Organization: "acme", Role: core.Publisher}, core.Affiliation{Organization: "missing"})

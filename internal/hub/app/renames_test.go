@@ -87,7 +87,7 @@ func TestReferencesFollowARename(t *testing.T) {
 	c.does("owner", "PUT /api/v1/orgs/acme/members/reader", `{"role":"auditor"}`, 204)
 	c.does("owner", "PUT /api/v1/shares?target=@acme&holder=reader", `{"role":"publisher"}`, 204)
 
-	must(t, c.Registry.Affiliate(t.Context(), c.people["admin"].ID, "corp", []core.Affiliation{{Organization: "acme", Role: core.Publisher}}))
+	must(t, c.Ownership.Affiliate(t.Context(), c.people["admin"].ID, "corp", []core.Affiliation{{Organization: "acme", Role: core.Publisher}}))
 	c.does("owner", "GET /api/v1/orgs/acme", "", 200, `{"name":"admin","role":"publisher"}`, `{"name":"viewer","role":"auditor"}`)
 
 	c.indexed()
@@ -104,11 +104,11 @@ func TestReferencesFollowARename(t *testing.T) {
 // TestEveryNewNameIsChecked: each function that stores a name calls a check for it.
 func TestEveryNewNameIsChecked(t *testing.T) {
 	stores := []string{"CreateAccount", "CreateOrganization", "RenameAccount", "VacateName", "MoveServer", "ClaimNamespace", "Submit", "register", "transfer", "submit"}
-	checks := []string{"CheckName", "checkName", "checkRename", "checkMove", "holdFor", "approveName"}
+	checks := []string{"CheckName", "checkName", "CheckRename", "CheckMove", "holdFor", "ApproveName"}
 	exempt := map[string]string{
-		"auth.CreateAccount": "is for administrators", "auth.Setup": "creates an administrator", "registry.vacate": "makes the name up",
-		"auth.register": "its callers check", "registry.submit": "its callers check", "registry.moveServer": "MoveServer checks",
-		"trusted.assign": "has a proof, and holdFor sees its servers", "registry.MoveNamespace": "keeps the name", "registry.HandOver": "is for administrators",
+		"auth.CreateAccount": "is for administrators", "auth.Setup": "creates an administrator", "ownership.vacate": "makes the name up",
+		"auth.register": "its callers check", "registry.submit": "its callers check", "ownership.moveServer": "MoveServer checks",
+		"auth/federation.assign": "has a proof, and holdFor sees its servers", "ownership.MoveNamespace": "keeps the name", "ownership.HandOver": "is for administrators",
 	}
 
 	sources(t, func(where string, f *ast.FuncDecl) {
@@ -262,7 +262,7 @@ func TestAlertsFollowARenameAndEndWithAccess(t *testing.T) {
 	}))
 	t.Cleanup(receiver.Close)
 
-	c := newLeaver(t, "--allow-private-networks")
+	c := newLeaver(t, "--allow-private-networks", "--offline=false")
 	c.does("reader", "POST /account/alerts/add", "target=@acme&webhook="+receiver.URL+"/namespace", saved)
 	c.does("auditor", "POST /account/alerts/add", "target=@acme/vault&webhook="+receiver.URL+"/server", saved)
 	c.does("leaver", "POST /account/alerts/add", "webhook="+receiver.URL+"/leaver", saved)

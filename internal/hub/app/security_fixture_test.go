@@ -64,6 +64,7 @@ func newGuarded(t *testing.T, args ...string) *guarded {
 	clock := func() time.Time { return Now().Add(g.ahead) }
 
 	g.Registry.SetNotifier(g.mail)
+	g.Ownership.Notifier = g.mail
 	g.Scans.Now, g.Scans.Alerts.Now, g.Scans.Moderation.Notifier, g.Scans.Alerts.Notifier = clock, clock, g.mail, g.mail
 	g.finds()
 	g.settle()

@@ -286,7 +286,7 @@ func TestScannerEnvironment(t *testing.T) {
 }
 
 func TestAlerts(t *testing.T) {
-	g := newGuarded(t, "--allow-private-networks")
+	g := newGuarded(t, "--allow-private-networks", "--offline=false")
 
 	var (
 		bodies, signatures []string

@@ -8,7 +8,9 @@ import (
 
 	"github.com/mcphub/mcphub/internal/hub/playground"
 	"github.com/mcphub/mcphub/internal/hub/web"
+	"github.com/mcphub/mcphub/internal/hub/web/admin"
 	"github.com/mcphub/mcphub/internal/hub/web/pictures"
+	"github.com/mcphub/mcphub/internal/hub/web/signin"
 )
 
 // openPictures returns the store for icons and images in readmes.
@@ -53,7 +55,8 @@ func (h *Hub) newSite(ctx context.Context, openAPI func() ([]byte, error)) (http
 	}
 
 	site := web.Config{
-		Registry: h.Registry, Search: h.Search, Auth: h.Auth, Cache: h.cache, Searches: h.searches, Limiter: h.limiter, Client: h.clientOf,
+		Registry: h.Registry, Ownership: h.Ownership, Search: h.Search, Auth: h.Auth,
+		Cache: h.cache, Searches: h.searches, Limiter: h.limiter, Client: h.clientOf,
 		Playground: play, TryAnyone: c.Playground == "everyone", Pictures: h.openPictures(), Rendering: h.rendering,
 		McpmWays: h.mcpmWays, OpenAPI: openAPI, BaseURL: c.BaseURL, Prefix: c.Prefix, Version: c.Version, Log: h.Log, Now: Now,
 	}
@@ -61,11 +64,11 @@ func (h *Hub) newSite(ctx context.Context, openAPI func() ([]byte, error)) (http
 	site.Notary, site.Advisories, site.Security, site.SecurityContact = h.Notary, h.Advisories, h.Scans, c.Security.Contact
 
 	for _, provider := range h.SSO.Providers {
-		site.Providers = append(site.Providers, web.Provider{ID: provider.ID, Name: provider.Name})
+		site.Providers = append(site.Providers, signin.Provider{ID: provider.ID, Name: provider.Name})
 	}
 
 	for _, s := range c.Effective() {
-		site.Settings = append(site.Settings, web.Setting(s))
+		site.Settings = append(site.Settings, admin.Setting(s))
 	}
 
 	return web.New(site), nil

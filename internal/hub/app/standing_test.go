@@ -27,7 +27,7 @@ func newLeaver(t *testing.T, args ...string) *company {
 
 	c.people["leaver"] = &core.Account{ID: core.NewID(), Name: "leaver", Email: "leaver@example.com", Role: core.RoleUser}
 	must(t, c.Store.CreateAccount(t.Context(), c.people["leaver"], core.Event{}))
-	must(t, c.Registry.AddMember(t.Context(), core.System(""), "acme", "leaver", core.Owner))
+	must(t, c.Ownership.AddMember(t.Context(), core.System(""), "acme", "leaver", core.Owner))
 
 	return c
 }
@@ -179,7 +179,7 @@ func TestAccessEndsWithTheRight(t *testing.T) {
 func sources(t *testing.T, fn func(where string, f *ast.FuncDecl)) {
 	t.Helper()
 
-	for _, dir := range []string{"auth", "auth/oauth", "auth/sso", "auth/federation", "registry", "security/alerts"} {
+	for _, dir := range []string{"auth", "auth/oauth", "auth/sso", "auth/federation", "registry", "ownership", "security/alerts"} {
 		paths, err := filepath.Glob("../" + dir + "/*.go")
 		must(t, err)
 
@@ -200,12 +200,12 @@ func TestEveryRecordEndsWithItsRight(t *testing.T) {
 	sources(t, func(where string, f *ast.FuncDecl) {
 		ast.Inspect(f, func(n ast.Node) bool {
 			table, ok := n.(*ast.CompositeLit)
-			if !ok || table.Type == nil || !strings.HasPrefix(types.ExprString(table.Type), "hub.Table[") {
+			if !ok || table.Type == nil || !strings.HasPrefix(types.ExprString(table.Type), "core.Table[") {
 				return true
 			}
 
 			kind := types.ExprString(table.Elts[len(table.Elts)-1].(*ast.KeyValueExpr).Value)
-			if kind = strings.Trim(strings.Replace(kind, "hub.KindPublisher", core.KindPublisher, 1), `"`); legacies[kind] == nil && readers[kind] == nil && otherKinds[kind] == "" {
+			if kind = strings.Trim(strings.Replace(kind, "core.KindPublisher", core.KindPublisher, 1), `"`); legacies[kind] == nil && readers[kind] == nil && otherKinds[kind] == "" {
 				t.Errorf("%s stores %q: if it can give access later, ask registry.Entitled then and add it to legacies; otherwise add it to otherKinds", where, kind)
 			}
 
@@ -245,7 +245,7 @@ func TestInvitationOfAFormerAdministrator(t *testing.T) {
 func TestRemovedMemberStaysOut(t *testing.T) {
 	c := newCompany(t)
 	affiliate := func(want ...core.Affiliation) {
-		must(t, c.Registry.Affiliate(t.Context(), c.people["outsider"].ID, "corp", want))
+		must(t, c.Ownership.Affiliate(t.Context(), c.people["outsider"].ID, "corp", want))
 	}
 	group := core.Affiliation{Organization: "acme", Team: "data", Role: core.Reader}
 
@@ -294,7 +294,7 @@ func TestHandOver(t *testing.T) {
 	c := newCompany(t)
 	c.publish(registry.Publish{Visibility: core.Private, Manifest: manifestOf("@owner/own", "1.0.0", "Stays.", "stay", "")})
 
-	if _, err := c.Registry.HandOver(t.Context(), c.actor("outsider"), "owner", "outsider"); core.KindOf(err) != core.Forbidden {
+	if _, err := c.Ownership.HandOver(t.Context(), c.actor("outsider"), "owner", "outsider"); core.KindOf(err) != core.Forbidden {
 		t.Errorf("a user takes a namespace: %v", err)
 	}
 
@@ -303,13 +303,13 @@ func TestHandOver(t *testing.T) {
 	c.does("admin", "POST /manage/owner/transfer", "to=outsider", saved)
 	c.does("outsider", "POST /manage/@owner/own/tag", "tag=beta&version=1.0.0", saved)
 
-	if err := c.Registry.DeleteAccount(t.Context(), c.actor("outsider"), "owner"); core.KindOf(err) != core.NotFound {
+	if err := c.Ownership.DeleteAccount(t.Context(), c.actor("outsider"), "owner"); core.KindOf(err) != core.NotFound {
 		t.Errorf("the heir reaches the former account: %v", err)
 	}
 
 	c.logWarnings(t.Context())
 	c.reports("mcphub admin member acme ACCOUNT --role owner")
-	must(t, c.Registry.AddMember(t.Context(), core.System(""), "acme", "outsider", core.Owner))
+	must(t, c.Ownership.AddMember(t.Context(), core.System(""), "acme", "outsider", core.Owner))
 	c.does("outsider", "POST /orgs/acme/remove", "member=reader", saved)
 }
 
@@ -318,7 +318,7 @@ func TestRegistryURLStaysEnded(t *testing.T) {
 	old := c.registryURL("reader")
 
 	c.does("owner", "DELETE /api/v1/orgs/acme/members/reader", "", 204)
-	must(t, c.Registry.AddMember(t.Context(), c.actor("admin"), "acme", "reader", core.Reader))
+	must(t, c.Ownership.AddMember(t.Context(), c.actor("admin"), "acme", "reader", core.Reader))
 
 	c.does("anonymous", "GET "+old+"/v0.1/servers", "", 404)
 	c.does("anonymous", "GET "+c.registryURL("reader")+"/v0.1/servers", "", 200)

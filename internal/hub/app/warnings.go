@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/mirror"
 )
 
 // logWarnings logs damage from earlier releases and access that has outlived its reason, each with its repair.
@@ -12,7 +12,7 @@ func (h *Hub) logWarnings(ctx context.Context) {
 	publishers := func(ctx context.Context) error { return h.Federation.WarnOfPublishers(ctx, h.Log) }
 
 	for _, warn := range []func(context.Context) error{
-		h.warnOfReimported, h.SSO.WarnOfAccounts, publishers, h.Registry.WarnOfAccess, h.Registry.WarnOfSquatters, h.Registry.WarnOfUnseen,
+		h.warnOfReimported, h.SSO.WarnOfAccounts, publishers, h.Ownership.WarnOfAccess, h.Registry.WarnOfSquatters, h.Registry.WarnOfUnseen,
 	} {
 		if err := warn(ctx); err != nil && ctx.Err() == nil {
 			h.Log.Error("could not review accounts, their access, and removed servers", "error", err)
@@ -21,7 +21,7 @@ func (h *Hub) logWarnings(ctx context.Context) {
 }
 
 func (h *Hub) warnOfReimported(ctx context.Context) error {
-	servers, command, err := Reimported(ctx, h.Registry)
+	servers, command, err := Reimported(ctx, h.Mirror)
 	if len(servers) > 0 {
 		h.Log.Warn("an earlier import restored servers that an administrator removed",
 			"servers", len(servers), "remove", command, "keep", "mcphub admin server allow NAME")
@@ -31,7 +31,7 @@ func (h *Hub) warnOfReimported(ctx context.Context) error {
 }
 
 // Reimported returns the removed servers that an import of an older mcphub brought back, with the command that removes them again.
-func Reimported(ctx context.Context, s *registry.Service) (servers []string, command string, err error) {
+func Reimported(ctx context.Context, s *mirror.Service) (servers []string, command string, err error) {
 	list, err := s.Removals(ctx, core.System("removals"))
 	if err != nil {
 		return nil, "", err

@@ -9,9 +9,9 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// stored returns an Unavailable error unless the complete bundle of a version is in the hub's storage. If it is
+// CheckBundle returns an Unavailable error unless the complete bundle of a version is in the hub's storage. If it is
 // missing, the storage lost files or does not belong to this database.
-func (s *Service) stored(ctx context.Context, v *core.Version) error {
+func (s *Service) CheckBundle(ctx context.Context, v *core.Version) error {
 	size, err := s.blobs.Size(ctx, v.Bundle.Digest)
 	switch {
 	case core.KindOf(err) == core.NotFound:
@@ -33,7 +33,7 @@ func lost(v *core.Version, what string, cause error) error {
 // openBundle opens the bundle of a version. It returns an Unavailable error for missing bundles, so that a check that
 // cannot run does not count as failed.
 func (s *Service) openBundle(ctx context.Context, v *core.Version) (io.ReadCloser, error) {
-	if err := s.stored(ctx, v); err != nil {
+	if err := s.CheckBundle(ctx, v); err != nil {
 		return nil, err
 	}
 

@@ -95,7 +95,7 @@ func (f Feedback) Count(kind core.ReportKind) (n int) {
 // Feedback returns the downloads of a server and the reports about it. It fails with Forbidden unless the actor may
 // publish it, since reports can contain private data.
 func (s *Service) Feedback(ctx context.Context, actor core.Actor, srv *core.Server) (f Feedback, err error) {
-	if err := permitted(actor, core.MayPublish, string(srv.Name)); err != nil {
+	if err := Permitted(actor, core.MayPublish, string(srv.Name)); err != nil {
 		return f, err
 	}
 

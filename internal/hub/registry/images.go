@@ -139,5 +139,5 @@ func ImagesOfVersion(v *core.Version) []ImageUse {
 // MayPushImages returns an error unless the actor may publish to a whole namespace. It fails with Unauthenticated, or with
 // Forbidden and the actor's namespaces.
 func (s *Service) MayPushImages(actor core.Actor, namespace string) error {
-	return permitted(actor, core.MayPublish, namespace)
+	return Permitted(actor, core.MayPublish, namespace)
 }

@@ -177,7 +177,7 @@ func (s *Service) Stages(ctx context.Context, actor core.Actor, ref, version str
 		return nil, nil, err
 	}
 
-	if err := permitted(actor, core.MayStage, string(name)); err != nil {
+	if err := Permitted(actor, core.MayStage, string(name)); err != nil {
 		return nil, nil, err
 	}
 
@@ -194,4 +194,42 @@ func (s *Service) Stages(ctx context.Context, actor core.Actor, ref, version str
 	events, err := s.store.EventsOf(ctx, v.ID, core.NoLimit)
 
 	return v, events, err
+}
+
+// notRemoved fails with Forbidden if a publisher would change a version that an administrator removed.
+func (s *Service) notRemoved(ctx context.Context, actor core.Actor, v *core.Version, to core.State) error {
+	if actor.Admin() || v.State != core.Yanked || to == core.Unpublished {
+		return nil
+	}
+
+	events, err := s.store.EventsOf(ctx, v.ID, core.NoLimit)
+	if err != nil {
+		return err
+	}
+
+	if _, removed := BeforeRemoval(events); removed && events[len(events)-1].Actor != actor.AccountID {
+		return core.Errorf(core.Forbidden, "an administrator removed %s", label(v.Name, v.Version)).WithHint("ask them to run: mcphub admin server allow %s", v.Name)
+	}
+
+	return nil
+}
+
+// BeforeRemoval returns the state of a yanked version before its removal. It returns false if the publisher yanked it.
+func BeforeRemoval(events []core.Event) (core.Step, bool) {
+	yanked := core.ActionOf(core.Yanked)
+
+	i := len(events) - 1
+	for i > 0 && events[i].Action == yanked && events[i].Actor != events[0].Actor {
+		i--
+	}
+
+	if i < 0 || i == len(events)-1 || events[i].Action == yanked {
+		return core.Step{}, false
+	}
+
+	if events[i].Action == core.ActionOf(core.Deprecated) {
+		return core.Step{To: core.Deprecated, Reason: events[i].Reason}, true
+	}
+
+	return core.Step{To: core.Published}, true
 }

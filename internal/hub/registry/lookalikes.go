@@ -132,8 +132,8 @@ func (s *Service) resembledServer(ctx context.Context, name core.Name, ownerID s
 	return "", nil
 }
 
-// checkMove refuses to give a server a name for which a new one would wait for an administrator.
-func (s *Service) checkMove(ctx context.Context, actor core.Actor, from, to core.Name) error {
+// CheckMove refuses to give a server a name for which a new one would wait for an administrator.
+func (s *Service) CheckMove(ctx context.Context, actor core.Actor, from, to core.Name) error {
 	if actor.Admin() {
 		return nil
 	}
@@ -154,9 +154,9 @@ func tooClose(name, other core.Name) error {
 	return core.Errorf(core.Invalid, "the name %s can be mistaken for %s", name, other).WithHint("choose another name, or ask an administrator to make the change")
 }
 
-// checkRename refuses a name for an account if it, or one of the account's servers, would pass for someone else's. Servers that
+// CheckRename refuses a name for an account if it, or one of the account's servers, would pass for someone else's. Servers that
 // are published already get no review, so a resemblance is enough.
-func (s *Service) checkRename(ctx context.Context, actor core.Actor, acc *core.Account, name string) error {
+func (s *Service) CheckRename(ctx context.Context, actor core.Actor, acc *core.Account, name string) error {
 	if err := s.CheckName(ctx, actor, name); err != nil || actor.Admin() {
 		return err
 	}

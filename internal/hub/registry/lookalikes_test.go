@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
@@ -25,7 +26,7 @@ func withPopularServers(t *testing.T) *fixture {
 	t.Helper()
 	f := newFixture(t)
 	must(t, f.store.CreateAccount(t.Context(), &core.Account{ID: "microsoft", Name: "microsoft", Role: core.RoleUser}, core.Event{}))
-	must(t, f.ClaimNamespace(t.Context(), core.System(""), "microsoft", "microsoft"))
+	must(t, ownership.New(f.Service).ClaimNamespace(t.Context(), core.System(""), "microsoft", "microsoft"))
 
 	for name, installs := range map[string]int64{"@microsoft/playwright": 500, "io.github.acme/postgres": 100, "@quiet/calendar": 99} {
 		v, _ := f.publishAsOwner(name, "1.0.0", false)

@@ -192,18 +192,18 @@ func (s *Service) approvedNames() core.Table[string] {
 	return core.Table[string]{Store: s.store, Kind: "approved name"}
 }
 
-// nameTaken approves the name that an actor just gave an account, if the actor is an administrator or the maker that it resembles.
-func (s *Service) nameTaken(ctx context.Context, actor core.Actor, name, ownerID string) error {
+// NameTaken approves the name that an actor just gave an account, if the actor is an administrator or the maker that it resembles.
+func (s *Service) NameTaken(ctx context.Context, actor core.Actor, name, ownerID string) error {
 	makers, err := s.makers(ctx)
 	if m, _ := passesFor(makers, core.Namespace{Scope: name}, managedBy(actor)); err != nil || m != nil && !actor.Admin() {
 		return err
 	}
 
-	return s.approveName(ctx, actor, name, ownerID)
+	return s.ApproveName(ctx, actor, name, ownerID)
 }
 
-// approveName lets an owner publish to a namespace that resembles a maker's. For other namespaces, it does nothing.
-func (s *Service) approveName(ctx context.Context, actor core.Actor, scope, ownerID string) error {
+// ApproveName lets an owner publish to a namespace that resembles a maker's. For other namespaces, it does nothing.
+func (s *Service) ApproveName(ctx context.Context, actor core.Actor, scope, ownerID string) error {
 	makers, err := s.makers(ctx)
 	if m, _ := passesFor(makers, core.Namespace{Scope: scope}, func(*maker) bool { return false }); err != nil || m == nil {
 		return err
@@ -269,7 +269,7 @@ func (s *Service) WarnOfSquatters(ctx context.Context) error {
 			return err
 		}
 
-		s.log.WarnContext(ctx, "a namespace can be mistaken for that of a known maker", "namespace", shownTarget(n.Scope), "owner", owner.Name, "maker", m.scope,
+		s.log.WarnContext(ctx, "a namespace can be mistaken for that of a known maker", "namespace", ShownTarget(n.Scope), "owner", owner.Name, "maker", m.scope,
 			"approve", "mcphub admin namespace "+n.Scope+" "+owner.Name, "take_away", "mcphub admin namespace "+n.Scope+" ACCOUNT --move",
 			"remove_servers", "mcphub admin server remove NAME")
 	}

@@ -11,7 +11,8 @@ import (
 // MaxEvents is the size of a page of the audit log.
 const MaxEvents = 1000
 
-func mustAdminister(actor core.Actor) error {
+// MustAdminister fails unless the actor is an administrator.
+func MustAdminister(actor core.Actor) error {
 	switch {
 	case actor.Anonymous():
 		return core.Errorf(core.Unauthenticated, "you are not signed in").WithHint("sign in: mcpm login")
@@ -28,7 +29,7 @@ func (s *Service) AuditLog(ctx context.Context, actor core.Actor, of string, q c
 	q.Limit, q.OfAccount, q.Namespaces = min(q.Limit, MaxEvents), "", nil
 
 	if of == "" {
-		if err := mustAdminister(actor); err != nil {
+		if err := MustAdminister(actor); err != nil {
 			return nil, err
 		}
 
@@ -109,7 +110,7 @@ func (s *Service) Record(ctx context.Context, ev core.Event) {
 
 // Accounts returns all people and organizations to an administrator.
 func (s *Service) Accounts(ctx context.Context, actor core.Actor) ([]*core.Account, error) {
-	if err := mustAdminister(actor); err != nil {
+	if err := MustAdminister(actor); err != nil {
 		return nil, err
 	}
 
@@ -119,11 +120,11 @@ func (s *Service) Accounts(ctx context.Context, actor core.Actor) ([]*core.Accou
 // SetStanding changes the role of a person, and whether they are disabled. Administrators cannot change their own, so that
 // there is always one left.
 func (s *Service) SetStanding(ctx context.Context, actor core.Actor, name string, role core.Role, disabled bool) error {
-	if err := mustAdminister(actor); err != nil {
+	if err := MustAdminister(actor); err != nil {
 		return err
 	}
 
-	acc, err := s.accountNamed(ctx, name)
+	acc, err := s.AccountNamed(ctx, name)
 	if err != nil {
 		return err
 	}
@@ -144,14 +145,16 @@ func (s *Service) SetStanding(ctx context.Context, actor core.Actor, name string
 	}
 
 	state := map[bool]string{false: "has the role " + string(role), true: "is disabled"}[disabled]
-	s.tell(ctx, acc.ID, "An administrator changed your account", actor.Name+" changed your account. It "+state+" now.")
+	if s.notifier != nil {
+		s.notifier.Notify(ctx, acc.ID, core.Notice{Subject: "An administrator changed your account", Text: actor.Name + " changed your account. It " + state + " now."})
+	}
 
 	return nil
 }
 
 // AllNamespaces returns the namespaces that contain a text to an administrator, at most limit.
 func (s *Service) AllNamespaces(ctx context.Context, actor core.Actor, text string, limit int) ([]core.Namespace, error) {
-	if err := mustAdminister(actor); err != nil {
+	if err := MustAdminister(actor); err != nil {
 		return nil, err
 	}
 
@@ -160,7 +163,7 @@ func (s *Service) AllNamespaces(ctx context.Context, actor core.Actor, text stri
 
 // Queue returns the unfinished jobs to an administrator, at most limit.
 func (s *Service) Queue(ctx context.Context, actor core.Actor, limit int) ([]core.QueuedJob, error) {
-	if err := mustAdminister(actor); err != nil {
+	if err := MustAdminister(actor); err != nil {
 		return nil, err
 	}
 
@@ -169,7 +172,7 @@ func (s *Service) Queue(ctx context.Context, actor core.Actor, limit int) ([]cor
 
 // RetryJobs queues the jobs again that failed too often, and returns their number.
 func (s *Service) RetryJobs(ctx context.Context, actor core.Actor) (int64, error) {
-	if err := mustAdminister(actor); err != nil {
+	if err := MustAdminister(actor); err != nil {
 		return 0, err
 	}
 

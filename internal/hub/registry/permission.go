@@ -17,14 +17,15 @@ func (s *Service) AddCondition(r Condition) { s.conditions = append(s.conditions
 // Authorize returns an error unless the actor may do something with a namespace or a server. It fails with Unauthenticated or
 // Forbidden, and says nothing about whether the target exists.
 func (s *Service) Authorize(ctx context.Context, actor core.Actor, p core.Permission, target string) error {
-	if err := permitted(actor, p, target); err != nil || p.Scope() == core.ScopeRead {
+	if err := Permitted(actor, p, target); err != nil || p.Scope() == core.ScopeRead {
 		return err
 	}
 
-	return s.conditionsMet(ctx, actor, p, target)
+	return s.ConditionsMet(ctx, actor, p, target)
 }
 
-func (s *Service) conditionsMet(ctx context.Context, actor core.Actor, p core.Permission, target string) error {
+// ConditionsMet checks only the further conditions, for a target that does not exist yet.
+func (s *Service) ConditionsMet(ctx context.Context, actor core.Actor, p core.Permission, target string) error {
 	for _, condition := range s.conditions {
 		if err := condition(ctx, actor, p, target); err != nil {
 			return err
@@ -34,8 +35,8 @@ func (s *Service) conditionsMet(ctx context.Context, actor core.Actor, p core.Pe
 	return nil
 }
 
-// permitted checks the roles and the credential of an actor.
-func permitted(actor core.Actor, p core.Permission, target string) error {
+// Permitted checks the roles and the credential of an actor.
+func Permitted(actor core.Actor, p core.Permission, target string) error {
 	namespace, _, _ := strings.Cut(target, "/")
 
 	switch {
@@ -49,19 +50,19 @@ func permitted(actor core.Actor, p core.Permission, target string) error {
 		return core.Errorf(core.Forbidden, "this API key is read-only; publishing requires the publish scope").
 			WithHint("create an API key with the publish scope on your account page, or ask an administrator for one")
 	case actor.RolesAllow(p, target):
-		return core.Errorf(core.Forbidden, "this credential does not allow the action %q for %s", p, shownTarget(target)).
+		return core.Errorf(core.Forbidden, "this credential does not allow the action %q for %s", p, ShownTarget(target)).
 			WithHint("sign in yourself, or create an API key with this action")
 	case actor.RolesAllow(core.MayRead, target) || p == core.MayManage || p.Scope() == core.ScopeRead:
-		return core.Errorf(core.Forbidden, "the action %q for %s requires the role %s", p, shownTarget(target), rolesWith(p)).
-			WithHint("ask an owner of %s", shownTarget(namespace))
+		return core.Errorf(core.Forbidden, "the action %q for %s requires the role %s", p, ShownTarget(target), rolesWith(p)).
+			WithHint("ask an owner of %s", ShownTarget(namespace))
 	}
 
 	return core.Errorf(core.Forbidden, "you can't publish to the namespace %q: it belongs to someone else", namespace).
 		WithHint("you can publish to: %s. To use a reverse-DNS namespace, verify it on your account page", publishable(actor))
 }
 
-// shownTarget returns "@acme" or "@acme/db".
-func shownTarget(target string) string {
+// ShownTarget returns "@acme" or "@acme/db".
+func ShownTarget(target string) string {
 	if strings.Contains(target, "/") {
 		return core.Name(target).String()
 	}
@@ -90,7 +91,7 @@ func publishable(actor core.Actor) string {
 			continue
 		}
 
-		shown := shownTarget(g.Target)
+		shown := ShownTarget(g.Target)
 		if !strings.Contains(shown, "/") {
 			shown += "/*"
 		}
@@ -105,4 +106,44 @@ func publishable(actor core.Actor) string {
 	}
 
 	return core.Some(out, 20)
+}
+
+// Managed returns a server of this hub for which the actor has a permission, even before its first version is published.
+func (s *Service) Managed(ctx context.Context, actor core.Actor, p core.Permission, ref string) (*core.Server, error) {
+	srv, err := s.store.Server(ctx, strings.TrimPrefix(ref, "@"))
+	if core.KindOf(err) == core.NotFound || err == nil && srv.Latest.Version == "" && !actor.May(core.MayRead, string(srv.Name)) {
+		return nil, notFound(ref)
+	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	if err := s.Authorize(ctx, actor, p, string(srv.Name)); err != nil {
+		return nil, err
+	}
+
+	if srv.Mirrored() {
+		return nil, core.Errorf(core.Conflict, "%s is mirrored from %s, so it can't be managed on this hub", srv.Name, srv.Origin)
+	}
+
+	return srv, nil
+}
+
+// ManagedNamespace returns a namespace for which the actor has a permission.
+func (s *Service) ManagedNamespace(ctx context.Context, actor core.Actor, p core.Permission, scope string) (*core.Namespace, error) {
+	parsed, err := core.ParseScope(scope)
+	if err != nil {
+		return nil, core.Errorf(core.NotFound, "namespace %.80q not found", scope).WithHint("examples: acme, io.github.acme").WithCause(err)
+	}
+
+	if parsed, err = s.CurrentName(ctx, parsed); err != nil {
+		return nil, err
+	}
+
+	if err := s.Authorize(ctx, actor, p, parsed); err != nil {
+		return nil, err
+	}
+
+	return s.store.Namespace(ctx, parsed)
 }

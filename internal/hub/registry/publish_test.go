@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
@@ -153,10 +154,10 @@ func TestNamespaces(t *testing.T) {
 	f := newFixture(t)
 	must(t, f.store.CreateAccount(t.Context(), &core.Account{ID: "0198f000-0000-7000-8000-000000000001", Name: "acme", Email: "a@example.com", Role: core.RoleUser}, core.Event{Action: core.ActionAccountCreated}))
 	must(t, f.store.CreateAccount(t.Context(), &core.Account{ID: "0198f000-0000-7000-8000-000000000002", Name: "bob", Email: "b@example.com", Role: core.RoleUser}, core.Event{Action: core.ActionAccountCreated}))
-	must(t, f.ClaimNamespace(t.Context(), admin, "org.taken", "bob"))
-	refused(t, "an owner helps himself", f.ClaimNamespace(t.Context(), acme, "com.example", "acme"), core.Forbidden, "only administrators can assign namespaces")
-	must(t, f.ClaimNamespace(t.Context(), admin, "com.example", "acme"))
-	must(t, f.ClaimNamespace(t.Context(), admin, "com.example", "acme")) // which can publish it
+	must(t, ownership.New(f.Service).ClaimNamespace(t.Context(), admin, "org.taken", "bob"))
+	refused(t, "an owner helps himself", ownership.New(f.Service).ClaimNamespace(t.Context(), acme, "com.example", "acme"), core.Forbidden, "only administrators can assign namespaces")
+	must(t, ownership.New(f.Service).ClaimNamespace(t.Context(), admin, "com.example", "acme"))
+	must(t, ownership.New(f.Service).ClaimNamespace(t.Context(), admin, "com.example", "acme")) // which can publish it
 
 	spaces, err := f.store.NamespacesOf(t.Context(), "0198f000-0000-7000-8000-000000000001")
 	if err != nil || fmt.Sprint(spaces) != "[acme com.example]" {
@@ -164,12 +165,12 @@ func TestNamespaces(t *testing.T) {
 	}
 
 	for scope, kind := range map[string]core.Kind{"org.taken": core.Exists, "Bad Scope": core.Invalid, "": core.Invalid} {
-		if err := f.ClaimNamespace(t.Context(), admin, scope, "acme"); core.KindOf(err) != kind {
+		if err := ownership.New(f.Service).ClaimNamespace(t.Context(), admin, scope, "acme"); core.KindOf(err) != kind {
 			t.Errorf("claim %q: %v, want %s", scope, err, kind)
 		}
 	}
 
-	if err := f.ClaimNamespace(t.Context(), admin, "org.example", "nobody"); core.KindOf(err) != core.NotFound {
+	if err := ownership.New(f.Service).ClaimNamespace(t.Context(), admin, "org.example", "nobody"); core.KindOf(err) != core.NotFound {
 		t.Errorf("for nobody: %v", err)
 	}
 }
@@ -179,9 +180,9 @@ func TestNamespaceWithCapitals(t *testing.T) {
 	f := newFixture(t)
 	must(t, f.store.CreateAccount(t.Context(), &core.Account{ID: "0198f000-0000-7000-8000-000000000001", Name: "acme", Email: "a@example.com", Role: core.RoleUser}, core.Event{Action: core.ActionAccountCreated}))
 	must(t, f.store.CreateAccount(t.Context(), &core.Account{ID: "0198f000-0000-7000-8000-000000000002", Name: "bob", Email: "b@example.com", Role: core.RoleUser}, core.Event{Action: core.ActionAccountCreated}))
-	must(t, f.ClaimNamespace(t.Context(), admin, "io.github.BetaHQ", "acme"))
+	must(t, ownership.New(f.Service).ClaimNamespace(t.Context(), admin, "io.github.BetaHQ", "acme"))
 
-	if err := f.ClaimNamespace(t.Context(), admin, "io.github.betahq", "bob"); core.KindOf(err) != core.Exists {
+	if err := ownership.New(f.Service).ClaimNamespace(t.Context(), admin, "io.github.betahq", "bob"); core.KindOf(err) != core.Exists {
 		t.Errorf("the same namespace twice: %v", err)
 	}
 

@@ -111,7 +111,7 @@ func (s *Service) Bundle(ctx context.Context, ref, version string) (*core.Versio
 			WithHint("install it from its packages: mcpm install")
 	}
 
-	if err := s.stored(ctx, v); err != nil {
+	if err := s.CheckBundle(ctx, v); err != nil {
 		return nil, nil, err
 	}
 

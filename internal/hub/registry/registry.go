@@ -1,4 +1,4 @@
-// Package registry implements the hub: publishing, queries, state changes, imports and mirrors, with one file per use
+// Package registry implements the catalog of a hub: publishing, reviews, queries, and state changes, with one file per use
 // case. It checks permissions: every method that changes data or returns restricted data takes the actor first. It does
 // not depend on HTTP, SQL or files.
 package registry
@@ -55,6 +55,7 @@ const DefaultMaxBundle = 64 << 20
 
 // Service is the registry.
 type Service struct {
+	config     Config
 	store      Store
 	blobs      core.Blobs
 	log        *slog.Logger
@@ -84,7 +85,7 @@ func New(c Config) *Service {
 	}
 
 	s := &Service{
-		store: c.Store, blobs: c.Blobs, log: c.Log, now: c.Now, worker: c.Worker,
+		config: c, store: c.Store, blobs: c.Blobs, log: c.Log, now: c.Now, worker: c.Worker,
 		baseURL: c.BaseURL, visibility: c.Visibility, maxBytes: c.MaxBytes, wake: make(chan struct{}, 1),
 	}
 	s.names.store = s.store
@@ -92,6 +93,9 @@ func New(c Config) *Service {
 
 	return s
 }
+
+// Config returns the configuration, for the services that build on the registry.
+func (s *Service) Config() Config { return s.config }
 
 // SetNotifier makes the registry send email. Call it before the first request.
 func (s *Service) SetNotifier(n core.Notifier) { s.notifier = n }
@@ -130,9 +134,13 @@ func (s *Service) wakeWorker() {
 	}
 }
 
-// event returns a new event of an actor.
 func (s *Service) event(actor core.Actor, action, subject, name string) core.Event {
-	return core.Event{At: s.now(), Actor: actor.AccountID, ActorName: actor.Name, Action: action,
+	return NewEvent(s.now(), actor, action, subject, name)
+}
+
+// NewEvent returns an event of an actor.
+func NewEvent(at time.Time, actor core.Actor, action, subject, name string) core.Event {
+	return core.Event{At: at, Actor: actor.AccountID, ActorName: actor.Name, Action: action,
 		Subject: subject, Name: name, RequestID: actor.RequestID}
 }
 
@@ -155,34 +163,10 @@ func (s *Service) hasOwner(ctx context.Context, actor core.Actor, name core.Name
 		WithHint("check the spelling, or assign it to an account on the server: mcphub admin namespace %s ACCOUNT", name.Scope())
 }
 
-// ClaimNamespace assigns a scope to an account, in addition to its other scopes, and approves its name. It fails with Forbidden unless the
-// actor is an administrator, and with Exists if another account owns the scope.
-func (s *Service) ClaimNamespace(ctx context.Context, actor core.Actor, scope, account string) error {
-	if !actor.Admin() {
-		return core.Errorf(core.Forbidden, "only administrators can assign namespaces").WithHint("ask an administrator of this hub")
-	}
+// ChangeEvent returns an event that changes one property.
+func (s *Service) ChangeEvent(actor core.Actor, action, subject, name, property string, before, after any) core.Event {
+	ev := s.event(actor, action, subject, name)
+	ev.Before, ev.After = core.JSON(map[string]any{property: before}), core.JSON(map[string]any{property: after})
 
-	scope, err := core.ParseScope(scope)
-	if err != nil {
-		return err
-	}
-
-	acc, err := s.anyAccount(ctx, account)
-	if err != nil {
-		return err
-	}
-
-	err = s.store.ClaimNamespace(ctx, core.Namespace{Scope: scope, AccountID: acc.ID, ClaimedBy: actor.AccountID, CreatedAt: s.now()},
-		s.event(actor, core.ActionNamespaceClaimed, scope, scope))
-	if core.KindOf(err) == core.Exists {
-		have, lost := s.store.Namespace(ctx, scope)
-		if lost != nil || have.AccountID != acc.ID {
-			return core.Errorf(core.Exists, "%v", err).
-				WithHint("to hand it over with its servers: mcphub admin namespace %s %s --move; to let both publish, use --share instead", scope, acc.Name)
-		}
-	} else if err != nil {
-		return err
-	}
-
-	return s.approveName(ctx, actor, scope, acc.ID)
+	return ev
 }

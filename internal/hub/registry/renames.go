@@ -58,7 +58,7 @@ func (s *Service) followRename(ctx context.Context, actor core.Actor, v *core.Ve
 	}
 
 	if _, err := s.store.Server(core.SeeingAll(ctx), string(v.Name)); core.KindOf(err) == core.NotFound { // nothing would lead from its name to it
-		return core.Errorf(core.Conflict, "%s was renamed to %s", shownTarget(v.Name.Scope()), shownTarget(core.Name(current).Scope())).
+		return core.Errorf(core.Conflict, "%s was renamed to %s", ShownTarget(v.Name.Scope()), ShownTarget(core.Name(current).Scope())).
 			WithHint("name the new server %s", core.Name(current))
 	} else if err != nil {
 		return err
@@ -73,4 +73,24 @@ func (s *Service) followRename(ctx context.Context, actor core.Actor, v *core.Ve
 	v.Name, v.ServerJSON = core.Name(current), core.JSON(members)
 
 	return nil
+}
+
+// PlainName returns the name of a person or organization as it is stored.
+func PlainName(typed string) string {
+	return strings.ToLower(strings.TrimPrefix(strings.TrimSpace(typed), "@"))
+}
+
+// AccountNamed returns the person or organization with a current or former name.
+func (s *Service) AccountNamed(ctx context.Context, name string) (*core.Account, error) {
+	name, err := s.CurrentName(ctx, PlainName(name))
+	if err != nil {
+		return nil, err
+	}
+
+	acc, err := s.store.Account(ctx, name)
+	if core.KindOf(err) == core.NotFound || err == nil && acc.Name != name {
+		return nil, core.Errorf(core.NotFound, "no user or organization has the name %.60q", name).WithHint("check the spelling")
+	}
+
+	return acc, err
 }

@@ -98,8 +98,8 @@ func (s *Service) reviewOf(ctx context.Context, actor core.Actor, row *core.Row[
 	return &Review{Version: v, Hold: row.Value, Origin: origin}, err
 }
 
-// confirmed fails unless the user has just proved who they are. path is the page on which they can.
-func (s *Service) confirmed(actor core.Actor, least core.Factor, path string) error {
+// Confirmed fails unless the user has just proved who they are. path is the page on which they can.
+func (s *Service) Confirmed(actor core.Actor, least core.Factor, path string) error {
 	switch {
 	case actor.Confirmed(least, s.now()):
 		return nil
@@ -136,7 +136,7 @@ func (s *Service) Approve(ctx context.Context, actor core.Actor, id string) (*co
 		return nil, core.Errorf(core.Forbidden, "only an administrator can approve the name %s", v.Name).WithHint("the administrators have been notified")
 	}
 
-	if err := s.confirmed(actor, factor, ReviewPath(id)); err != nil {
+	if err := s.Confirmed(actor, factor, ReviewPath(id)); err != nil {
 		return nil, err
 	}
 
@@ -160,7 +160,7 @@ func (s *Service) renewApproval(ctx context.Context, v *core.Version, h *Hold) e
 		return nil
 	}
 
-	gone, err := lapsed(s.Entitled(ctx, h.ApprovedBy, core.MayMaintain, string(v.Name)))
+	gone, err := Lapsed(s.Entitled(ctx, h.ApprovedBy, core.MayMaintain, string(v.Name)))
 	if gone {
 		h.Staged, h.ApprovedBy = true, ""
 	}

@@ -114,14 +114,14 @@ func (s *Service) RequireStaging(ctx context.Context, actor core.Actor, namespac
 		return nil
 	}
 
-	ev := actor.Event(ActionStagingChanged, namespace, shownTarget(namespace))
+	ev := actor.Event(ActionStagingChanged, namespace, ShownTarget(namespace))
 	ev.Before, ev.After = core.JSON(map[string]bool{"required": !required}), core.JSON(map[string]bool{"required": required})
 
 	if required {
 		return s.stagingRules().Save(ctx, &core.Row[struct{}]{Key: key}, ev)
 	}
 
-	if err := s.confirmed(actor, core.PasskeyFactor, "/account/publishing"); err != nil {
+	if err := s.Confirmed(actor, core.PasskeyFactor, "/account/publishing"); err != nil {
 		return err
 	}
 
@@ -129,8 +129,8 @@ func (s *Service) RequireStaging(ctx context.Context, actor core.Actor, namespac
 		return err
 	}
 
-	s.Notify(ctx, core.MayManage, namespace, core.Notice{Subject: shownTarget(namespace) + " no longer requires approval",
-		Text: fmt.Sprintf("%s turned off required staging for %s.\n\n%s/account/publishing", actor.Name, shownTarget(namespace), s.baseURL)})
+	s.Notify(ctx, core.MayManage, namespace, core.Notice{Subject: ShownTarget(namespace) + " no longer requires approval",
+		Text: fmt.Sprintf("%s turned off required staging for %s.\n\n%s/account/publishing", actor.Name, ShownTarget(namespace), s.baseURL)})
 
 	return nil
 }
@@ -180,7 +180,7 @@ func (s *Service) queueHasRoom(ctx context.Context, namespace string) error {
 	}
 
 	if waiting >= maxHeld || len(rows) >= core.MaxRecords {
-		return core.Errorf(core.Conflict, "too many versions wait for approval (%d in %s)", waiting, shownTarget(namespace)).
+		return core.Errorf(core.Conflict, "too many versions wait for approval (%d in %s)", waiting, ShownTarget(namespace)).
 			WithHint("approve or reject some at %s/account/approvals", s.baseURL)
 	}
 

@@ -2,8 +2,6 @@ package registry
 
 import (
 	"context"
-	"encoding/json"
-	"slices"
 	"strings"
 	"time"
 
@@ -44,8 +42,8 @@ func (s *Service) Entitled(ctx context.Context, id string, p core.Permission, ta
 	return err
 }
 
-// lapsed turns the result of Entitled into whether the right has ended.
-func lapsed(err error) (bool, error) {
+// Lapsed turns the result of Entitled into whether the right has ended.
+func Lapsed(err error) (bool, error) {
 	if core.KindOf(err) == core.Forbidden {
 		return true, nil
 	}
@@ -60,7 +58,7 @@ func (s *Service) FormerActor(ctx context.Context, name string, at time.Time) (s
 		return core.System("").AccountID, nil
 	}
 
-	acc, err := s.accountNamed(ctx, name)
+	acc, err := s.AccountNamed(ctx, name)
 	if core.KindOf(err) == core.NotFound || err == nil && acc.CreatedAt.After(at) {
 		return "deleted", nil
 	}
@@ -82,131 +80,20 @@ func (s *Service) uploaderLapsed(ctx context.Context, v *core.Version) (*core.Er
 	return core.Errorf(core.Conflict, "its uploader can no longer publish %s: %v", v.Name, err).WithHint("upload it again with another account"), nil
 }
 
-// WarnOfAccess logs access that may have outlived its reason, and what has no one left to manage it.
-func (s *Service) WarnOfAccess(ctx context.Context) error {
-	shares, err := s.store.OutsideShares(ctx, "")
-	if err != nil {
-		return err
-	}
+// People is what the registry needs of accounts.
+type People interface {
+	// Invite sends an address a link to sign up, which leads to a path of the site.
+	Invite(ctx context.Context, actor core.Actor, address, next string) (link string, err error)
 
-	for _, h := range shares {
-		page := s.baseURL + "/manage/" + h.Target
+	// EmailVerified reports whether an account has proved its address.
+	EmailVerified(ctx context.Context, a *core.Account) (bool, error)
 
-		switch {
-		case h.Lapsed:
-			s.log.WarnContext(ctx, "a share gives no access, because its giver was removed, demoted, or disabled", "target", shownTarget(h.Target),
-				"holder", h.Holder, "given_by", h.GivenBy, "fix", "to restore it, an owner shares it again at "+page)
-		case h.GivenBy == "":
-			s.log.WarnContext(ctx, "a share may be from an owner who has left", "target", shownTarget(h.Target), "holder", h.Holder,
-				"fix", "an owner removes it, or shares it again, at "+page)
-		}
-	}
+	// ActorOf returns an account with the roles that it has today. It fails with Unauthenticated if it is disabled or gone.
+	ActorOf(ctx context.Context, accountID string) (core.Actor, error)
 
-	accounts, err := s.store.Accounts(ctx)
-	if err != nil {
-		return err
-	}
-
-	for _, acc := range accounts {
-		if acc.Role == core.RoleOrganization {
-			if err := s.warnOfOrganization(ctx, acc); err != nil {
-				return err
-			}
-		}
-	}
-
-	return nil
+	// GuestInForce fails with Forbidden if what admitted a caller without an account has ended.
+	GuestInForce(ctx context.Context, guestID string, grants []core.Grant) error
 }
 
-func (s *Service) warnOfOrganization(ctx context.Context, org *core.Account) error {
-	owners, err := s.store.HoldersOf(ctx, core.MayManage, org.Name)
-	if err != nil {
-		return err
-	}
-
-	if len(owners) == 0 {
-		s.log.WarnContext(ctx, "all owners of an organization are disabled", "organization", org.Name, "fix", "mcphub admin member "+org.Name+" ACCOUNT --role owner")
-	}
-
-	if shared, err := s.sharedURL(ctx, org.ID); err != nil {
-		return err
-	} else if shared != nil {
-		s.log.WarnContext(ctx, "all members of an organization have the same registry URL, so former members can still use it", "organization", org.Name,
-			"fix", "an owner renews it at "+s.baseURL+"/orgs/"+org.Name+"/settings; each member then has their own")
-	}
-
-	return s.warnOfLateMembers(ctx, org)
-}
-
-// warnOfLateMembers logs the members who accepted an invitation after its sender had stopped being an owner.
-func (s *Service) warnOfLateMembers(ctx context.Context, org *core.Account) error {
-	var events []core.Event
-
-	for q := (core.EventQuery{OfAccount: org.ID, Limit: MaxEvents}); ; {
-		page, err := s.store.SearchEvents(ctx, q)
-		if err != nil {
-			return err
-		}
-
-		if events = append(events, page...); len(page) < q.Limit {
-			break
-		}
-
-		q.Before = page[len(page)-1].Seq
-	}
-
-	members, err := s.store.MembersOf(ctx, org.ID)
-	joins := lateJoins(events)
-
-	for _, m := range members {
-		if late, ok := joins[m.AccountID]; ok && m.Team() == "" {
-			s.log.WarnContext(ctx, "a member may have joined with the invitation of an owner who had been removed or demoted", "organization", org.Name,
-				"member", m.Name, "invited_by", late, "fix", "to remove them: mcphub admin member "+org.Name+" "+m.Name+" --remove; to keep them: --role "+string(m.Role))
-		}
-	}
-
-	return err
-}
-
-// lateJoins returns the name of the inviter by the ID of each member who joined late, and whose role no one has set since. The
-// events are those of an organization, the newest first. They name people as they were called then.
-func lateJoins(events []core.Event) map[string]string {
-	type invitation struct {
-		by, to, role string
-		expires      time.Time
-		void         bool
-	}
-
-	var open []*invitation
-
-	late, ids := map[string]string{}, map[string]string{}
-
-	for _, ev := range slices.Backward(events) {
-		var after struct{ To, Role, Inviter string }
-
-		_ = json.Unmarshal(ev.After, &after) // many events have none
-		_, member, _ := strings.Cut(ev.Name, ": ")
-		open = slices.DeleteFunc(open, func(i *invitation) bool { return ev.At.After(i.expires) })
-
-		switch ev.Action {
-		case "offer.offered":
-			open = append(open, &invitation{by: ev.ActorName, to: after.To, role: after.Role, expires: ev.At.Add(offerTTL)})
-		case "member.removed", "member.updated":
-			delete(late, ids[member])
-
-			for _, i := range open {
-				i.void = i.void || i.by == member && after.Role != string(core.Owner)
-			}
-		case "member.added":
-			ids[member] = ev.Actor
-
-			for _, i := range open { // an event with an inviter is from a hub that has checked them
-				if after.Inviter == "" && i.void && i.role == after.Role && (i.to == member || strings.Contains(i.to, "@")) {
-					late[ev.Actor] = i.by
-				}
-			}
-		}
-	}
-
-	return late
-}
+// SetPeople allows invitations by email, and lets Entitled look at accounts. Call it before the first request.
+func (s *Service) SetPeople(p People) { s.people = p }

@@ -3,12 +3,6 @@ package registry
 import (
 	"cmp"
 	"context"
-	"crypto/hmac"
-	"crypto/rand"
-	"crypto/sha256"
-	"encoding/hex"
-	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -48,7 +42,7 @@ func (s *Service) admitNew(ctx context.Context, actor core.Actor, srv *core.Serv
 	}
 
 	if wider := asked == core.Public || asked == core.Internal && usual == core.Private; wider && asked != usual && !actor.RolesAllow(core.MayManage, string(srv.Name)) {
-		return core.Errorf(core.Forbidden, "new servers in %s are %s; only an owner can make one %s", shownTarget(srv.Name.Scope()), usual, asked).
+		return core.Errorf(core.Forbidden, "new servers in %s are %s; only an owner can make one %s", ShownTarget(srv.Name.Scope()), usual, asked).
 			WithHint("publish it without --access")
 	}
 
@@ -100,7 +94,7 @@ func (s *Service) SetDefaultVisibility(ctx context.Context, actor core.Actor, sc
 		return err
 	}
 
-	ev := s.change(actor, "namespace.updated", n.Scope, n.Scope, "defaultVisibility", row.Value, v)
+	ev := s.ChangeEvent(actor, "namespace.updated", n.Scope, n.Scope, "defaultVisibility", row.Value, v)
 	row.Value = v
 
 	return s.defaults().Save(ctx, row, ev)
@@ -118,7 +112,7 @@ func (s *Service) SetVisibility(ctx context.Context, actor core.Actor, ref, visi
 		return err
 	}
 
-	if err := s.store.SetVisibility(ctx, srv.ID, v, s.change(actor, core.ActionServerUpdated, srv.ID, srv.Name.String(), "visibility", srv.Visibility(), v)); err != nil {
+	if err := s.store.SetVisibility(ctx, srv.ID, v, s.ChangeEvent(actor, core.ActionServerUpdated, srv.ID, srv.Name.String(), "visibility", srv.Visibility(), v)); err != nil {
 		return err
 	}
 
@@ -127,201 +121,4 @@ func (s *Service) SetVisibility(ctx context.Context, actor core.Actor, ref, visi
 		Text: actor.Name + " changed its visibility from " + string(srv.Visibility()) + " to " + visibility + "."})
 
 	return nil
-}
-
-// RegistryURLPrefix starts the path of the registry URLs of organizations. AI applications send no token to a registry, so
-// the rest of the path is the credential.
-const RegistryURLPrefix = "/r/"
-
-// RegistryURL is the setting of an organization's registry URL.
-type RegistryURL struct {
-	Secret  string `json:"secret"`  // members need to read it again, and it only reads
-	Listing bool   `json:"listing"` // it lists servers, and does not only answer for exact names
-}
-
-// registryURLs has the setting of each organization, from whose secret those of its members are derived. registrySecrets has
-// "ORGANIZATION ACCOUNT" by the hash of each of those, or only the organization for a secret that all members share.
-func (s *Service) registryURLs() core.Table[RegistryURL] {
-	return core.Table[RegistryURL]{Store: s.store, Kind: "registry URL"}
-}
-
-func (s *Service) registrySecrets() core.Table[string] {
-	return core.Table[string]{Store: s.store, Kind: "registry secret"}
-}
-
-func hashOf(secret string) string {
-	sum := sha256.Sum256([]byte(secret))
-	return hex.EncodeToString(sum[:])
-}
-
-// URLOf returns the address of a registry URL.
-func (s *Service) URLOf(r RegistryURL) string { return s.baseURL + RegistryURLPrefix + r.Secret }
-
-// RegistryURL returns the registry URL of an organization to its members. It has no secret if there is none.
-func (s *Service) RegistryURL(ctx context.Context, actor core.Actor, org string) (RegistryURL, error) {
-	o, err := s.Organization(ctx, actor, core.MayRead, org)
-	if err != nil {
-		return RegistryURL{}, err
-	}
-
-	if !actor.InPerson() && !actor.May(core.MayManage, o.Name) { // it would outlast their own access
-		return RegistryURL{}, core.Errorf(core.Forbidden, "API keys and applications can't read the registry URL").WithHint("sign in to the site")
-	}
-
-	row, err := s.registryURLs().Get(ctx, o.ID)
-	if core.KindOf(err) == core.NotFound {
-		return RegistryURL{}, nil
-	}
-
-	if err != nil {
-		return RegistryURL{}, err
-	}
-
-	return s.personalURL(ctx, actor, row)
-}
-
-// sharedURL returns the record of a secret that all members of an organization know, or nil. Only earlier releases created them.
-func (s *Service) sharedURL(ctx context.Context, orgID string) (*core.Row[string], error) {
-	var shared *core.Row[string]
-
-	row, err := s.registryURLs().Get(ctx, orgID)
-	if err == nil {
-		shared, err = s.registrySecrets().Get(ctx, hashOf(row.Value.Secret))
-	}
-
-	if core.KindOf(err) == core.NotFound {
-		return nil, nil
-	}
-
-	return shared, err
-}
-
-// secretOf returns the secret of one person for an organization's URL. It depends on when they joined, so that a URL that has ended
-// does not work again when they return.
-func (s *Service) secretOf(ctx context.Context, row *core.Row[RegistryURL], accountID string) (string, error) {
-	memberships, err := s.store.MembershipsOf(ctx, accountID)
-
-	mac := hmac.New(sha256.New, []byte(row.Value.Secret))
-	mac.Write([]byte(accountID))
-
-	for _, m := range memberships {
-		if m.GroupID == row.Key {
-			fmt.Fprint(mac, " ", m.Since.UnixMicro())
-		}
-	}
-
-	return hex.EncodeToString(mac.Sum(nil)[:16]), err
-}
-
-// personalURL returns the actor's own URL, which ends with their access.
-func (s *Service) personalURL(ctx context.Context, actor core.Actor, row *core.Row[RegistryURL]) (RegistryURL, error) {
-	if shared, err := s.sharedURL(ctx, row.Key); shared != nil || err != nil {
-		return row.Value, err
-	}
-
-	secret, err := s.secretOf(ctx, row, actor.AccountID)
-	if err != nil {
-		return RegistryURL{}, err
-	}
-
-	own := RegistryURL{Secret: secret, Listing: row.Value.Listing}
-
-	_, err = s.registrySecrets().Get(ctx, hashOf(own.Secret))
-	if core.KindOf(err) == core.NotFound {
-		err = s.registrySecrets().Save(ctx, &core.Row[string]{Key: hashOf(own.Secret), Owner: row.Key, Value: row.Key + " " + actor.AccountID}, core.Event{})
-	}
-
-	if core.KindOf(err) == core.Exists {
-		return own, nil
-	}
-
-	return own, err
-}
-
-// SetRegistryURL creates the registry URL of an organization, or changes it. With renew, the old URL stops working.
-func (s *Service) SetRegistryURL(ctx context.Context, actor core.Actor, org string, listing, renew bool) (RegistryURL, error) {
-	o, err := s.Organization(ctx, actor, core.MayManage, org)
-	if err != nil {
-		return RegistryURL{}, err
-	}
-
-	row, err := s.registryURLs().Get(ctx, o.ID)
-	if core.KindOf(err) == core.NotFound {
-		row, renew, err = &core.Row[RegistryURL]{Key: o.ID, Owner: o.ID}, true, nil
-	}
-
-	if err != nil {
-		return RegistryURL{}, err
-	}
-
-	ev := s.change(actor, "registry-url.updated", o.ID, o.Name, "listing", row.Value.Listing, listing)
-	row.Value.Listing = listing
-
-	var changes []core.RecordChange
-
-	if renew {
-		old, err := s.registrySecrets().List(ctx, o.ID)
-		if err != nil {
-			return RegistryURL{}, err
-		}
-
-		for _, secret := range old {
-			changes = append(changes, s.registrySecrets().Deleting(secret))
-		}
-
-		ev.Action, row.Value.Secret = "registry-url.renewed", strings.ToLower(rand.Text())
-	}
-
-	if err := s.store.WriteRecords(ctx, ev, append(changes, s.registryURLs().Saving(row))...); err != nil {
-		return RegistryURL{}, err
-	}
-
-	return s.personalURL(ctx, actor, row)
-}
-
-// ViewerOfURL returns what the registry URL with a secret can see, and whether it may list it.
-func (s *Service) ViewerOfURL(ctx context.Context, secret string) (v core.Viewer, listing bool, err error) {
-	unknown := core.Errorf(core.NotFound, "this registry URL does not exist, or has ended").WithHint("copy yours from the settings of your organization")
-
-	org, err := s.registrySecrets().Get(ctx, hashOf(secret))
-	if core.KindOf(err) == core.NotFound {
-		return v, false, unknown
-	}
-
-	if err != nil {
-		return v, false, err
-	}
-
-	orgID, holder, personal := strings.Cut(org.Value, " ")
-
-	row, err := s.registryURLs().Get(ctx, orgID)
-	if err != nil {
-		return v, false, err
-	}
-
-	current := row.Value.Secret
-	if personal {
-		if current, err = s.secretOf(ctx, row, holder); err != nil {
-			return v, false, err
-		}
-	}
-
-	if current != secret {
-		return v, false, unknown
-	}
-
-	if v.Namespaces, err = s.store.NamespacesOf(ctx, orgID); err != nil || !personal || s.people == nil {
-		return v, row.Value.Listing, err
-	}
-
-	actor, err := s.people.ActorOf(ctx, holder)
-	if err != nil && core.KindOf(err) != core.Unauthenticated {
-		return core.Viewer{}, false, err
-	}
-
-	if v.Namespaces = slices.DeleteFunc(v.Namespaces, func(n string) bool { return !actor.May(core.MayRead, n) }); len(v.Namespaces) == 0 {
-		return v, false, unknown
-	}
-
-	return v, row.Value.Listing, nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
 	"github.com/mcphub/mcphub/internal/hub/web/markdown"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
 // AdvisoryConfig configures the pages in this file.
@@ -27,48 +28,45 @@ const (
 	advisoryPageSize = 50
 )
 
-// editAdvisoriesPath returns the page on which the advisories of a server are written.
-func editAdvisoriesPath(name core.Name) string { return managePath(name) + "/advisories" }
-
-func (s *site) advisoryRoutes(mux router) {
+func (s securityPages) advisoryRoutes(mux view.Router) {
 	if s.Advisories == nil {
 		return
 	}
 
-	mux.HandleFunc("GET "+advisoriesPath, s.kept(s.advisoryIndex))
-	mux.HandleFunc("GET "+advisoriesPath+".atom", s.kept(s.advisoryFeed))
-	mux.HandleFunc("GET "+advisoriesPath+".zip", s.kept(s.advisoryArchive))
-	mux.HandleFunc("GET "+advisoriesPath+"/{advisory}", s.kept(s.advisory))
+	mux.HandleFunc("GET "+advisoriesPath, s.Cached(s.advisoryIndex))
+	mux.HandleFunc("GET "+advisoriesPath+".atom", s.Cached(s.advisoryFeed))
+	mux.HandleFunc("GET "+advisoriesPath+".zip", s.Cached(s.advisoryArchive))
+	mux.HandleFunc("GET "+advisoriesPath+"/{advisory}", s.Cached(s.advisory))
 
 	service := s.Advisories
 
-	s.console(mux, console{path: "/manage/{scope}/{name}/advisories", show: s.manageAdvisories, actions: map[string]consoleAction{
-		"create": {run: func(c *consoleRequest) error {
-			a, err := service.Create(c.ctx, c.actor, c.target(), advisoryIn(c.PostForm))
+	s.Console(mux, view.Console{Path: "/manage/{scope}/{name}/advisories", Show: s.manageAdvisories, Actions: map[string]view.ConsoleAction{
+		"create": {Run: func(c *view.ConsoleRequest) error {
+			a, err := service.Create(c.Ctx, c.Actor, c.Target(), advisoryIn(c.PostForm))
 			if err == nil {
-				c.next = c.here + "/" + a.ID + "?saved"
+				c.Next = c.Here + "/" + a.ID + "?saved"
 			}
 
 			return err
 		}},
 	}})
 
-	s.console(mux, console{path: "/manage/{scope}/{name}/advisories/{advisory}", show: s.editAdvisory, actions: map[string]consoleAction{
-		"save": {run: func(c *consoleRequest) error {
-			_, err := service.Update(c.ctx, c.actor, c.target(), c.PathValue("advisory"), advisoryIn(c.PostForm))
+	s.Console(mux, view.Console{Path: "/manage/{scope}/{name}/advisories/{advisory}", Show: s.editAdvisory, Actions: map[string]view.ConsoleAction{
+		"save": {Run: func(c *view.ConsoleRequest) error {
+			_, err := service.Update(c.Ctx, c.Actor, c.Target(), c.PathValue("advisory"), advisoryIn(c.PostForm))
 			return err
 		}},
-		"publish": {confirm: true, run: func(c *consoleRequest) error {
-			_, err := service.Publish(c.ctx, c.actor, c.target(), c.PathValue("advisory"))
+		"publish": {Confirm: true, Run: func(c *view.ConsoleRequest) error {
+			_, err := service.Publish(c.Ctx, c.Actor, c.Target(), c.PathValue("advisory"))
 			return err
 		}},
-		"withdraw": {confirm: true, run: func(c *consoleRequest) error {
-			_, err := service.Withdraw(c.ctx, c.actor, c.target(), c.PathValue("advisory"), c.field("reason"))
+		"withdraw": {Confirm: true, Run: func(c *view.ConsoleRequest) error {
+			_, err := service.Withdraw(c.Ctx, c.Actor, c.Target(), c.PathValue("advisory"), c.Field("reason"))
 			return err
 		}},
-		"delete": {run: func(c *consoleRequest) error {
-			c.next = c.here[:strings.LastIndexByte(c.here, '/')] + "?saved"
-			return service.Delete(c.ctx, c.actor, c.target(), c.PathValue("advisory"))
+		"delete": {Run: func(c *view.ConsoleRequest) error {
+			c.Next = c.Here[:strings.LastIndexByte(c.Here, '/')] + "?saved"
+			return service.Delete(c.Ctx, c.Actor, c.Target(), c.PathValue("advisory"))
 		}},
 	}})
 }
@@ -77,13 +75,13 @@ func (s *site) advisoryRoutes(mux router) {
 func advisoryIn(form url.Values) advisories.Content {
 	return advisories.Content{
 		Summary: form.Get("summary"), Details: form.Get("details"), Severity: core.Risk(form.Get("severity")), CVSS: form.Get("cvss"),
-		Affected: strings.Split(form.Get("affected"), "\n"), Aliases: listed(form.Get("aliases")), References: strings.Fields(form.Get("references")),
+		Affected: strings.Split(form.Get("affected"), "\n"), Aliases: view.SplitList(form.Get("aliases")), References: strings.Fields(form.Get("references")),
 		Malicious: form.Has("malicious"),
 	}
 }
 
 // advisoryForm returns the values of the form: those that were refused, or else those of some content.
-func advisoryForm(c *consoleRequest, a advisories.Content) url.Values {
+func advisoryForm(c *view.ConsoleRequest, a advisories.Content) url.Values {
 	if c.PostForm.Has("summary") {
 		return c.PostForm
 	}
@@ -97,35 +95,35 @@ func advisoryForm(c *consoleRequest, a advisories.Content) url.Values {
 	return form
 }
 
-func (s *site) manageAdvisories(c *consoleRequest) (templ.Component, error) {
-	srv, err := s.Advisories.Maintained(c.ctx, c.actor, c.target())
+func (s securityPages) manageAdvisories(c *view.ConsoleRequest) (templ.Component, error) {
+	srv, err := s.Advisories.Maintained(c.Ctx, c.Actor, c.Target())
 	if err != nil {
 		return nil, err
 	}
 
-	all, err := s.Advisories.Of(c.ctx, c.actor, srv)
-	c.titled("Advisories", "")
+	all, err := s.Advisories.Of(c.Ctx, c.Actor, srv)
+	c.Titled("Advisories", "")
 
 	return manageAdvisoriesPage(c, srv, all), err
 }
 
-func (s *site) editAdvisory(c *consoleRequest) (templ.Component, error) {
-	srv, err := s.Advisories.Maintained(c.ctx, c.actor, c.target())
+func (s securityPages) editAdvisory(c *view.ConsoleRequest) (templ.Component, error) {
+	srv, err := s.Advisories.Maintained(c.Ctx, c.Actor, c.Target())
 	if err != nil {
 		return nil, err
 	}
 
-	a, err := s.Advisories.Get(c.ctx, c.actor, c.PathValue("advisory"))
+	a, err := s.Advisories.Get(c.Ctx, c.Actor, c.PathValue("advisory"))
 	if err != nil || a.ServerID != srv.ID {
 		return nil, cmp.Or[error](err, core.Errorf(core.NotFound, "%s has no such advisory", srv.Name))
 	}
 
-	c.titled(a.ID, "")
+	c.Titled(a.ID, "")
 
 	return editAdvisoryPage(c, a), nil
 }
 
-func (s *site) advisoryIndex(w http.ResponseWriter, r *http.Request) error {
+func (s securityPages) advisoryIndex(w http.ResponseWriter, r *http.Request) error {
 	all, err := s.Advisories.Newest(r.Context(), 0)
 	if err != nil {
 		return err
@@ -138,9 +136,9 @@ func (s *site) advisoryIndex(w http.ResponseWriter, r *http.Request) error {
 		all, next = all[:advisoryPageSize], all[advisoryPageSize-1].ID
 	}
 
-	frame := s.frame(r, "Security advisories", "Known vulnerabilities and malware in the servers on this hub.", advisoriesPath)
+	frame := s.Frame(r, "Security advisories", "Known vulnerabilities and malware in the servers on this hub.", advisoriesPath)
 
-	return s.show(w, r, http.StatusOK, advisoriesPage(frame, all, next))
+	return s.Show(w, r, http.StatusOK, advisoriesPage(frame, all, next))
 }
 
 type advisoryView struct {
@@ -150,9 +148,9 @@ type advisoryView struct {
 	Editable bool
 }
 
-func (s *site) advisory(w http.ResponseWriter, r *http.Request) error {
+func (s securityPages) advisory(w http.ResponseWriter, r *http.Request) error {
 	id, asOSV := strings.CutSuffix(r.PathValue("advisory"), ".json")
-	actor, _ := signedIn(r) // others see no drafts
+	actor, _ := view.SignedIn(r) // others see no drafts
 
 	a, err := s.Advisories.Get(r.Context(), actor, id)
 	if err != nil {
@@ -161,16 +159,16 @@ func (s *site) advisory(w http.ResponseWriter, r *http.Request) error {
 
 	if asOSV {
 		text, err := json.MarshalIndent(s.Advisories.OSV(a), "", "  ")
-		return cmp.Or(err, s.write(w, "application/json", append(text, '\n')))
+		return cmp.Or(err, s.Write(w, "application/json", append(text, '\n')))
 	}
 
-	return s.show(w, r, http.StatusOK, advisoryPage(&advisoryView{
-		Frame: s.frame(r, a.ID+": "+a.Summary, a.Summary, a.Path()), Advisory: a, Editable: actor.May(core.MayMaintain, string(a.Server)),
+	return s.Show(w, r, http.StatusOK, advisoryPage(&advisoryView{
+		Frame: s.Frame(r, a.ID+": "+a.Summary, a.Summary, a.Path()), Advisory: a, Editable: actor.May(core.MayMaintain, string(a.Server)),
 		Details: markdown.Render(a.Details, markdown.Options{Prefix: "details-", Shift: 1}).HTML,
 	}))
 }
 
-func (s *site) advisoryFeed(w http.ResponseWriter, r *http.Request) error {
+func (s securityPages) advisoryFeed(w http.ResponseWriter, r *http.Request) error {
 	all, err := s.Advisories.Newest(r.Context(), 0)
 	if err != nil {
 		return err
@@ -184,14 +182,14 @@ func (s *site) advisoryFeed(w http.ResponseWriter, r *http.Request) error {
 		link := s.BaseURL + a.Path()
 		entries = append(entries, atomEntry{Title: a.Server.String() + ": " + a.Summary + " (" + advisoryWord(a) + ")", ID: link,
 			Updated: a.ModifiedAt.UTC().Format(time.RFC3339), Link: atomLink{Rel: "alternate", Type: "text/html", Href: link},
-			Summary: a.ID + " affects " + strings.Join(a.Affected, ", ") + ". " + oneLine(cmp.Or(a.Reason, core.WithoutMarkup(a.Details)), 500)})
+			Summary: a.ID + " affects " + strings.Join(a.Affected, ", ") + ". " + view.OneLine(cmp.Or(a.Reason, core.WithoutMarkup(a.Details)), 500)})
 	}
 
 	return s.sendFeed(w, r, "Security advisories on mcphub", advisoriesPath+".atom", advisoriesPath, entries)
 }
 
 // advisoryArchive sends all advisories in the layout of OSV's exports.
-func (s *site) advisoryArchive(w http.ResponseWriter, r *http.Request) error {
+func (s securityPages) advisoryArchive(w http.ResponseWriter, r *http.Request) error {
 	all, err := s.Advisories.Newest(r.Context(), 0)
 	if err != nil {
 		return err

@@ -7,46 +7,46 @@ import (
 )
 
 // apiIndex lists the operations of the API.
-func (s *site) apiIndex(w http.ResponseWriter, r *http.Request) error {
+func (s docsPages) apiIndex(w http.ResponseWriter, r *http.Request) error {
 	v, err := s.apiView()
 	if v == nil || err != nil {
 		return s.missing(w, r, err)
 	}
 
-	v.Frame = s.frame(r, "API explorer", "Every operation of the hub API and the official MCP Registry API.", "/docs/api")
+	v.Frame = s.Frame(r, "API explorer", "Every operation of the hub API and the official MCP Registry API.", "/docs/api")
 	v.Section = "docs"
 
-	return s.show(w, r, http.StatusOK, explorer.Index(v))
+	return s.Show(w, r, http.StatusOK, explorer.Index(v))
 }
 
 // apiOperation shows one operation of the API.
-func (s *site) apiOperation(w http.ResponseWriter, r *http.Request) error {
+func (s docsPages) apiOperation(w http.ResponseWriter, r *http.Request) error {
 	v, err := s.apiView()
 	if v == nil || err != nil {
 		return s.missing(w, r, err)
 	}
 
 	if v.Operation = v.Document.Operation(r.PathValue("operation")); v.Operation == nil {
-		return s.nothing(w, r)
+		return s.NotFound(w, r)
 	}
 
-	v.Frame = s.frame(r, v.Operation.Summary+" · API", v.Operation.Summary, "/docs/api/"+v.Operation.ID)
+	v.Frame = s.Frame(r, v.Operation.Summary+" · API", v.Operation.Summary, "/docs/api/"+v.Operation.ID)
 	v.Section = "docs"
 
-	return s.show(w, r, http.StatusOK, explorer.Page(v))
+	return s.Show(w, r, http.StatusOK, explorer.Page(v))
 }
 
 // missing answers an error, or that there is no page.
-func (s *site) missing(w http.ResponseWriter, r *http.Request, err error) error {
+func (s docsPages) missing(w http.ResponseWriter, r *http.Request, err error) error {
 	if err != nil {
 		return err
 	}
 
-	return s.nothing(w, r)
+	return s.NotFound(w, r)
 }
 
 // apiView reads the document of the API; nil if this hub has none.
-func (s *site) apiView() (*explorer.View, error) {
+func (s docsPages) apiView() (*explorer.View, error) {
 	if s.OpenAPI == nil {
 		return nil, nil
 	}

@@ -15,16 +15,17 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest/capability"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
 type approvalsView struct {
-	*accountView
+	*view.AccountView
 	Reviews []*registry.Review
 }
 
 // approvalView is a version in review, with its changes since the latest one.
 type approvalView struct {
-	*accountView
+	*view.AccountView
 	*registry.Review
 	Changes      *compareView
 	First        bool
@@ -34,22 +35,22 @@ type approvalView struct {
 	Confirm      string // the page on which the visitor must confirm first; "" if confirmed
 }
 
-func (s *site) approvals(w http.ResponseWriter, r *http.Request) error {
-	frame, actor, err := s.mineView(w, r, "approvals", "Approvals")
+func (s reviewPages) approvals(w http.ResponseWriter, r *http.Request) error {
+	frame, actor, err := s.NewAccountView(w, r, "approvals", "Approvals")
 	if frame == nil || err != nil {
 		return err
 	}
 
-	v := &approvalsView{accountView: frame}
+	v := &approvalsView{AccountView: frame}
 	if v.Reviews, err = s.Registry.Reviews(r.Context(), actor); err != nil {
 		return err
 	}
 
-	return s.show(w, r, http.StatusOK, approvalsPage(v))
+	return s.Show(w, r, http.StatusOK, approvalsPage(v))
 }
 
-func (s *site) approval(w http.ResponseWriter, r *http.Request) error {
-	frame, actor, err := s.mineView(w, r, "approvals", "Approvals")
+func (s reviewPages) approval(w http.ResponseWriter, r *http.Request) error {
+	frame, actor, err := s.NewAccountView(w, r, "approvals", "Approvals")
 	if frame == nil || err != nil {
 		return err
 	}
@@ -59,9 +60,9 @@ func (s *site) approval(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	v := &approvalView{accountView: frame, Review: review, OfName: review.ForAdmin(actor)}
+	v := &approvalView{AccountView: frame, Review: review, OfName: review.ForAdmin(actor)}
 	if !v.OfName && !actor.Confirmed(core.PasskeyFactor, s.Now()) {
-		v.Confirm = confirmationFor(registry.ErrConfirmPasskey, registry.ReviewPath(review.Version.ID))
+		v.Confirm = view.ConfirmationFor(registry.ErrConfirmPasskey, registry.ReviewPath(review.Version.ID))
 	}
 
 	old, err := s.Registry.Baseline(r.Context(), review)
@@ -73,11 +74,11 @@ func (s *site) approval(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	return s.show(w, r, http.StatusOK, approvalPage(v))
+	return s.Show(w, r, http.StatusOK, approvalPage(v))
 }
 
 // compareWith compares a version with an earlier one, which may be nil. Everything in a first version is new.
-func (s *site) compareWith(ctx context.Context, v *approvalView, old *core.Version) error {
+func (s reviewPages) compareWith(ctx context.Context, v *approvalView, old *core.Version) error {
 	if v.First = old == nil; v.First {
 		old = &core.Version{Manifest: []byte("{}")}
 	}
@@ -190,15 +191,15 @@ func uploadFacts(r *registry.Review) [][2]string {
 	return slices.DeleteFunc(facts, func(f [2]string) bool { return f[1] == "" })
 }
 
-func (s *site) approveVersion(w http.ResponseWriter, r *http.Request) error {
-	frame, actor, err := s.mineView(w, r, "approvals", "Approvals")
+func (s reviewPages) approveVersion(w http.ResponseWriter, r *http.Request) error {
+	frame, actor, err := s.NewAccountView(w, r, "approvals", "Approvals")
 	if frame == nil || err != nil {
 		return err
 	}
 
 	v, err := s.Registry.Approve(r.Context(), actor, r.PathValue("id"))
-	if to := confirmationFor(err, registry.ReviewPath(r.PathValue("id"))); to != "" {
-		return s.redirect(w, http.StatusSeeOther, to)
+	if to := view.ConfirmationFor(err, registry.ReviewPath(r.PathValue("id"))); to != "" {
+		return s.Redirect(w, http.StatusSeeOther, to)
 	}
 
 	if err != nil {
@@ -206,19 +207,19 @@ func (s *site) approveVersion(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	if v.State == core.InReview {
-		return s.redirect(w, http.StatusSeeOther, "/account/approvals")
+		return s.Redirect(w, http.StatusSeeOther, "/account/approvals")
 	}
 
-	return s.redirect(w, http.StatusSeeOther, ui.ServerPath(v.Name))
+	return s.Redirect(w, http.StatusSeeOther, ui.ServerPath(v.Name))
 }
 
-func (s *site) rejectVersion(w http.ResponseWriter, r *http.Request) error {
-	frame, actor, err := s.mineView(w, r, "approvals", "Approvals")
+func (s reviewPages) rejectVersion(w http.ResponseWriter, r *http.Request) error {
+	frame, actor, err := s.NewAccountView(w, r, "approvals", "Approvals")
 	if frame == nil || err != nil {
 		return err
 	}
 
-	form, err := s.form(w, r)
+	form, err := s.Form(w, r)
 	if err != nil {
 		return err
 	}
@@ -227,5 +228,12 @@ func (s *site) rejectVersion(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	return s.redirect(w, http.StatusSeeOther, "/account/approvals")
+	return s.Redirect(w, http.StatusSeeOther, "/account/approvals")
+}
+
+func (s reviewPages) approvalRoutes(mux view.Router) {
+	mux.HandleFunc("GET /account/approvals", s.Page(s.approvals))
+	mux.HandleFunc("GET /account/approvals/{id}", s.Page(s.approval))
+	mux.HandleFunc("POST /account/approvals/{id}/approve", s.Page(s.approveVersion))
+	mux.HandleFunc("POST /account/approvals/{id}/reject", s.Page(s.rejectVersion))
 }

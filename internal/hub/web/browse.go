@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
 type category = registry.Category
@@ -24,7 +25,7 @@ type order struct {
 var sorts = []order{{core.SortInstalls, "Most installed"}, {core.SortName, "Name"}, {core.SortUpdated, "Recently updated"}, {core.SortScore, "Metadata"}}
 
 // list shows one page of a list from the store. What narrows it leads to a search.
-func (s *site) list(r *http.Request, path string, q core.ServerQuery, v *resultsView) error {
+func (s catalogPages) list(r *http.Request, path string, q core.ServerQuery, v *resultsView) error {
 	params := r.URL.Query()
 	shown := shownPages(params)
 
@@ -69,7 +70,7 @@ func (s *site) list(r *http.Request, path string, q core.ServerQuery, v *results
 			continue // all alike
 		}
 
-		v.Sorts = append(v.Sorts, choice{Label: sort.label, URL: address(path, ui.With(params, "sort", string(sort.key))), Selected: sort.key == q.Sort})
+		v.Sorts = append(v.Sorts, view.Choice{Label: sort.label, URL: address(path, ui.With(params, "sort", string(sort.key))), Selected: sort.key == q.Sort})
 	}
 
 	if len(rows) == q.Limit {
@@ -116,12 +117,12 @@ func (s *site) list(r *http.Request, path string, q core.ServerQuery, v *results
 	return err
 }
 
-func (s *site) browse(w http.ResponseWriter, r *http.Request) error {
+func (s catalogPages) browse(w http.ResponseWriter, r *http.Request) error {
 	if len(filterOf(r.URL.Query())) > 0 || r.URL.Query().Get("q") != "" {
-		return s.redirect(w, http.StatusSeeOther, address("/search", ui.Kept(r.URL.Query())))
+		return s.Redirect(w, http.StatusSeeOther, address("/search", ui.Kept(r.URL.Query())))
 	}
 
-	v := &resultsView{Frame: s.frame(r, "All servers", "Browse all MCP servers on this hub.", "/servers"), Heading: "All servers"}
+	v := &resultsView{Frame: s.Frame(r, "All servers", "Browse all MCP servers on this hub.", "/servers"), Heading: "All servers"}
 
 	v.Feed = "/feed.atom"
 	if err := s.list(r, "/servers", core.ServerQuery{}, v); err != nil {
@@ -136,10 +137,10 @@ func (s *site) browse(w http.ResponseWriter, r *http.Request) error {
 	v.Total = o.Servers
 	v.list(o.Categories)
 
-	return s.show(w, r, http.StatusOK, resultsPage(v))
+	return s.Show(w, r, http.StatusOK, resultsPage(v))
 }
 
-func (s *site) publisher(w http.ResponseWriter, r *http.Request) error {
+func (s catalogPages) publisher(w http.ResponseWriter, r *http.Request) error {
 	given := r.PathValue("scope")
 
 	scope := strings.TrimPrefix(given, "@")
@@ -153,19 +154,19 @@ func (s *site) publisher(w http.ResponseWriter, r *http.Request) error {
 
 	path := "/publishers/" + url.PathEscape(spelled)
 	if given != spelled {
-		return s.redirect(w, http.StatusMovedPermanently, path)
+		return s.Redirect(w, http.StatusMovedPermanently, path)
 	}
 
-	v := &resultsView{Frame: s.frame(r, spelled, "MCP servers published by "+spelled+".", path), Heading: spelled, Lede: "Servers from this publisher"}
+	v := &resultsView{Frame: s.Frame(r, spelled, "MCP servers published by "+spelled+".", path), Heading: spelled, Lede: "Servers from this publisher"}
 	if err := s.list(r, path, core.ServerQuery{Scope: scope}, v); err != nil {
 		return err
 	}
 
 	if len(v.Hits) == 0 && r.URL.Query().Get("after") == "" {
-		return core.Errorf(core.NotFound, "No publisher named %s.", oneLine(spelled, 100)).WithHint("check the spelling")
+		return core.Errorf(core.NotFound, "No publisher named %s.", view.OneLine(spelled, 100)).WithHint("check the spelling")
 	}
 
-	return s.show(w, r, http.StatusOK, resultsPage(v))
+	return s.Show(w, r, http.StatusOK, resultsPage(v))
 }
 
 // list replaces the categories that publishers wrote with those of the hub, which are also on the first page.
@@ -186,26 +187,26 @@ type categoriesView struct {
 	Categories []category
 }
 
-func (s *site) categories(w http.ResponseWriter, r *http.Request) error {
+func (s catalogPages) categories(w http.ResponseWriter, r *http.Request) error {
 	o, err := s.directory.Overview(r.Context())
 	if err != nil {
 		return err
 	}
 
-	v := &categoriesView{Frame: s.frame(r, "Categories", "Browse MCP servers by category.", "/categories"), Categories: o.Categories}
+	v := &categoriesView{Frame: s.Frame(r, "Categories", "Browse MCP servers by category.", "/categories"), Categories: o.Categories}
 	v.Section = "browse"
 
-	return s.show(w, r, http.StatusOK, categoriesPage(v))
+	return s.Show(w, r, http.StatusOK, categoriesPage(v))
 }
 
-func (s *site) category(w http.ResponseWriter, r *http.Request) error {
+func (s catalogPages) category(w http.ResponseWriter, r *http.Request) error {
 	u, ids, err := s.directory.InCategory(r.Context(), r.PathValue("use"), core.MaxSearch)
 	if err != nil {
 		return err
 	}
 
 	path := "/categories/" + u.Slug
-	v := &resultsView{Frame: s.frame(r, u.Label, "MCP servers for "+strings.ToLower(u.Label)+".", path), Heading: u.Label, Lede: "Based on the categories and keywords that publishers set."}
+	v := &resultsView{Frame: s.Frame(r, u.Label, "MCP servers for "+strings.ToLower(u.Label)+".", path), Heading: u.Label, Lede: "Based on the categories and keywords that publishers set."}
 	v.Section = "browse"
 
 	if u.Servers > len(ids) {
@@ -217,26 +218,26 @@ func (s *site) category(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	return s.show(w, r, http.StatusOK, resultsPage(v))
+	return s.Show(w, r, http.StatusOK, resultsPage(v))
 }
 
 type capabilitiesView struct {
 	*ui.Frame
 	Prefix string
-	Types  []choice
+	Types  []view.Choice
 	Rows   []core.CapabilityCount
 	Next   string
 }
 
 const capabilityRows = 100
 
-func (s *site) capabilities(w http.ResponseWriter, r *http.Request) error {
+func (s catalogPages) capabilities(w http.ResponseWriter, r *http.Request) error {
 	params := r.URL.Query()
-	q := core.CapabilityQuery{Type: core.CapabilityType(params.Get("type")), Prefix: cleanQuery(params.Get("prefix")), Limit: capabilityRows + 1}
-	v := &capabilitiesView{Frame: s.frame(r, "Tools, resources, and prompts", "Browse the tools, resources, and prompts of MCP servers.", "/capabilities"), Prefix: q.Prefix}
+	q := core.CapabilityQuery{Type: core.CapabilityType(params.Get("type")), Prefix: view.CleanQuery(params.Get("prefix")), Limit: capabilityRows + 1}
+	v := &capabilitiesView{Frame: s.Frame(r, "Tools, resources, and prompts", "Browse the tools, resources, and prompts of MCP servers.", "/capabilities"), Prefix: q.Prefix}
 	v.Section = "browse"
 
-	for _, t := range []choice{{Label: "all"}, {Label: "tool"}, {Label: "resource"}, {Label: "prompt"}} {
+	for _, t := range []view.Choice{{Label: "all"}, {Label: "tool"}, {Label: "resource"}, {Label: "prompt"}} {
 		p := ui.With(params, "type", "")
 		if t.Label != "all" {
 			p.Set("type", t.Label)
@@ -268,7 +269,7 @@ func (s *site) capabilities(w http.ResponseWriter, r *http.Request) error {
 
 	v.Rows = rows
 
-	return s.show(w, r, http.StatusOK, capabilitiesPage(v))
+	return s.Show(w, r, http.StatusOK, capabilitiesPage(v))
 }
 
 type capabilityView struct {
@@ -286,9 +287,9 @@ type offer struct {
 }
 
 // capability shows the servers that offer one tool, resource or prompt.
-func (s *site) capability(w http.ResponseWriter, r *http.Request) error {
+func (s catalogPages) capability(w http.ResponseWriter, r *http.Request) error {
 	kind, name := core.CapabilityType(r.PathValue("type")), r.PathValue("name")
-	v := &capabilityView{Frame: s.frame(r, string(kind)+" "+name, "MCP servers with the "+string(kind)+" "+name+".", capabilityPath(kind, name)), Type: kind, Name: name}
+	v := &capabilityView{Frame: s.Frame(r, string(kind)+" "+name, "MCP servers with the "+string(kind)+" "+name+".", capabilityPath(kind, name)), Type: kind, Name: name}
 	v.Section = "browse"
 
 	counts, err := s.Registry.Capabilities(r.Context(), core.CapabilityQuery{Type: kind, Prefix: name, Limit: 500})
@@ -303,7 +304,7 @@ func (s *site) capability(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	if v.Total == 0 {
-		return core.Errorf(core.NotFound, "No server has a %s named %s.", oneLine(string(kind), 20), oneLine(name, 100)).WithHint("check the spelling, including upper and lower case")
+		return core.Errorf(core.NotFound, "No server has a %s named %s.", view.OneLine(string(kind), 20), view.OneLine(name, 100)).WithHint("check the spelling, including upper and lower case")
 	}
 
 	facet := map[core.CapabilityType]core.Facet{core.Tool: core.FacetTool, core.Resource: core.FacetResource, core.Prompt: core.FacetPrompt}[kind]
@@ -328,7 +329,7 @@ func (s *site) capability(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 
-	return s.show(w, r, http.StatusOK, capabilityPage(v))
+	return s.Show(w, r, http.StatusOK, capabilityPage(v))
 }
 
 func capabilityPath(kind core.CapabilityType, name string) string {

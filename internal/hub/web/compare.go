@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest/capability"
 	"github.com/mcphub/mcphub/internal/hub/web/describe"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
 // compareView is two versions side by side.
@@ -37,14 +38,14 @@ type lineChange struct {
 	Text string
 }
 
-func (s *site) compare(w http.ResponseWriter, r *http.Request) error {
-	srv, err := s.Registry.Server(r.Context(), nameOf(r))
+func (s serverPages) compare(w http.ResponseWriter, r *http.Request) error {
+	srv, err := s.Registry.Server(r.Context(), view.ServerName(r))
 	if err != nil {
 		return err
 	}
 
 	if r.PathValue("scope")+"/"+r.PathValue("name") != srv.Name.String() {
-		return s.redirect(w, http.StatusMovedPermanently, address(ui.ServerPath(srv.Name)+"/compare", r.URL.Query()))
+		return s.Redirect(w, http.StatusMovedPermanently, address(ui.ServerPath(srv.Name)+"/compare", r.URL.Query()))
 	}
 
 	v := &compareView{Server: srv}
@@ -77,10 +78,10 @@ func (s *site) compare(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	v.Frame = s.frame(r, ui.DisplayTitle(srv)+" "+from+" and "+to, "", "")
+	v.Frame = s.Frame(r, ui.DisplayTitle(srv)+" "+from+" and "+to, "", "")
 	v.Section = "browse"
 
-	return s.show(w, r, http.StatusOK, comparePage(v))
+	return s.Show(w, r, http.StatusOK, comparePage(v))
 }
 
 // silent is the version that declares no capabilities when the other does, else "".

@@ -13,13 +13,13 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/web/describe"
 	"github.com/mcphub/mcphub/internal/hub/web/svg"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
 const (
 	atomType = "application/atom+xml; charset=utf-8"
 	xmlType  = "application/xml; charset=utf-8"
 	svgType  = "image/svg+xml"
-	pngType  = "image/png"
 )
 
 // atomFeed is a feed as RFC 4287 writes it.
@@ -74,14 +74,14 @@ func marshalXML(v any) ([]byte, error) {
 	return b.Bytes(), err
 }
 
-func (s *site) entry(srv *core.Server, at time.Time) atomEntry {
+func (s feedPages) entry(srv *core.Server, at time.Time) atomEntry {
 	link := s.BaseURL + ui.ServerPath(srv.Name)
 
 	return atomEntry{Title: srv.Name.String() + " " + srv.Latest.Version, ID: link + "#" + srv.Latest.Version, Updated: at.UTC().Format(time.RFC3339),
 		Link: atomLink{Rel: "alternate", Type: "text/html", Href: link}, Summary: core.Plain(srv.Description)}
 }
 
-func (s *site) changesFeed(w http.ResponseWriter, r *http.Request) error {
+func (s feedPages) changesFeed(w http.ResponseWriter, r *http.Request) error {
 	servers, err := s.Registry.Servers(r.Context(), core.ServerQuery{Sort: core.SortUpdated, Limit: feedSize})
 	if err != nil {
 		return err
@@ -96,7 +96,7 @@ func (s *site) changesFeed(w http.ResponseWriter, r *http.Request) error {
 }
 
 // feed answers the feeds that are not about changes or one server.
-func (s *site) feed(w http.ResponseWriter, r *http.Request) error {
+func (s feedPages) feed(w http.ResponseWriter, r *http.Request) error {
 	var entries []atomEntry
 
 	switch r.PathValue("feed") {
@@ -133,20 +133,20 @@ func (s *site) feed(w http.ResponseWriter, r *http.Request) error {
 		return s.sendLatest(w, "Withdrawn versions on mcphub", "/feeds/security.atom", "/security", entries)
 	}
 
-	return s.nothing(w, r)
+	return s.NotFound(w, r)
 }
 
 // sendLatest sends a feed that only has the latest entries, and says so.
-func (s *site) sendLatest(w http.ResponseWriter, title, self, page string, entries []atomEntry) error {
+func (s feedPages) sendLatest(w http.ResponseWriter, title, self, page string, entries []atomEntry) error {
 	f := s.feedOf(title, self, page, entries)
-	f.Subtitle = "Only the latest entries, at most " + itoa(feedSize) + "."
+	f.Subtitle = "Only the latest entries, at most " + strconv.Itoa(feedSize) + "."
 
 	return s.sendAtom(w, f)
 }
 
 // sendFeed sends the requested page of all entries.
 func (s *site) sendFeed(w http.ResponseWriter, r *http.Request, title, self, page string, all []atomEntry) error {
-	entries, p := paged(r, all)
+	entries, p := view.Paged(r, all)
 
 	f := s.feedOf(title, self, page, entries)
 	if p.Next != "" {
@@ -162,11 +162,11 @@ func (s *site) sendAtom(w http.ResponseWriter, f atomFeed) error {
 		return err
 	}
 
-	return s.write(w, atomType, b)
+	return s.Write(w, atomType, b)
 }
 
-func (s *site) versionsFeed(w http.ResponseWriter, r *http.Request) error {
-	srv, versions, err := s.Registry.Versions(r.Context(), nameOf(r))
+func (s feedPages) versionsFeed(w http.ResponseWriter, r *http.Request) error {
+	srv, versions, err := s.Registry.Versions(r.Context(), view.ServerName(r))
 	if err != nil {
 		return err
 	}
@@ -208,7 +208,7 @@ type mapEntry struct {
 	LastMod string `xml:"lastmod,omitempty"`
 }
 
-func (s *site) sitemapIndex(w http.ResponseWriter, r *http.Request) error {
+func (s feedPages) sitemapIndex(w http.ResponseWriter, r *http.Request) error {
 	names, err := s.directory.Names(r.Context())
 	if err != nil {
 		return err
@@ -224,10 +224,10 @@ func (s *site) sitemapIndex(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	return s.write(w, xmlType, b)
+	return s.Write(w, xmlType, b)
 }
 
-func (s *site) sitemap(w http.ResponseWriter, r *http.Request) error {
+func (s feedPages) sitemap(w http.ResponseWriter, r *http.Request) error {
 	part := strings.TrimSuffix(r.PathValue("part"), ".xml")
 
 	var m siteMap
@@ -249,7 +249,7 @@ func (s *site) sitemap(w http.ResponseWriter, r *http.Request) error {
 
 		n, err := strconv.Atoi(part)
 		if err != nil || n < 1 || n > len(names)/mapSize+1 || (n-1)*mapSize >= len(names) {
-			return s.nothing(w, r)
+			return s.NotFound(w, r)
 		}
 
 		for _, x := range names[(n-1)*mapSize : min(n*mapSize, len(names))] {
@@ -262,15 +262,15 @@ func (s *site) sitemap(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	return s.write(w, xmlType, b)
+	return s.Write(w, xmlType, b)
 }
 
-func (s *site) robots(w http.ResponseWriter, _ *http.Request) error {
+func (s feedPages) robots(w http.ResponseWriter, _ *http.Request) error {
 	p := s.Prefix
-	return s.write(w, "text/plain; charset=utf-8", []byte("User-agent: *\nDisallow: "+p+"/search\nDisallow: "+p+"/suggest\nDisallow: "+p+"/account\nDisallow: "+p+"/login\nDisallow: "+p+"/api/\nSitemap: "+s.BaseURL+"/sitemap.xml\n"))
+	return s.Write(w, "text/plain; charset=utf-8", []byte("User-agent: *\nDisallow: "+p+"/search\nDisallow: "+p+"/suggest\nDisallow: "+p+"/account\nDisallow: "+p+"/login\nDisallow: "+p+"/api/\nSitemap: "+s.BaseURL+"/sitemap.xml\n"))
 }
 
-func (s *site) openSearch(w http.ResponseWriter, _ *http.Request) error {
+func (s feedPages) openSearch(w http.ResponseWriter, _ *http.Request) error {
 	type address struct {
 		Type     string `xml:"type,attr"`
 		Template string `xml:"template,attr"`
@@ -286,20 +286,20 @@ func (s *site) openSearch(w http.ResponseWriter, _ *http.Request) error {
 		return err
 	}
 
-	return s.write(w, "application/opensearchdescription+xml", b)
+	return s.Write(w, "application/opensearchdescription+xml", b)
 }
 
-func (s *site) homeCard(w http.ResponseWriter, _ *http.Request) error {
+func (s feedPages) homeCard(w http.ResponseWriter, _ *http.Request) error {
 	b, err := svg.PNG(svg.Card{Title: "Find the right MCP server.", Text: "Know what it does before it runs. Install it with one command.", Facts: []string{strings.TrimPrefix(strings.TrimPrefix(s.BaseURL, "https://"), "http://")}})
 	if err != nil {
 		return err
 	}
 
-	return s.write(w, pngType, b)
+	return s.Write(w, view.PNGType, b)
 }
 
-func (s *site) serverCard(w http.ResponseWriter, r *http.Request) error {
-	srv, err := s.Registry.Server(r.Context(), nameOf(r))
+func (s feedPages) serverCard(w http.ResponseWriter, r *http.Request) error {
+	srv, err := s.Registry.Server(r.Context(), view.ServerName(r))
 	if err != nil {
 		return err
 	}
@@ -331,12 +331,12 @@ func (s *site) serverCard(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	return s.write(w, pngType, b)
+	return s.Write(w, view.PNGType, b)
 }
 
 // badge answers a small picture for a readme.
-func (s *site) badge(w http.ResponseWriter, r *http.Request) error {
-	srv, err := s.Registry.Server(r.Context(), nameOf(r))
+func (s feedPages) badge(w http.ResponseWriter, r *http.Request) error {
+	srv, err := s.Registry.Server(r.Context(), view.ServerName(r))
 	if err != nil {
 		return err
 	}
@@ -354,7 +354,7 @@ func (s *site) badge(w http.ResponseWriter, r *http.Request) error {
 
 		b = svg.Badge("mcphub", label, kind)
 	case "tools.svg":
-		b = svg.Badge("tools", itoa(srv.Latest.Tools), "")
+		b = svg.Badge("tools", strconv.Itoa(srv.Latest.Tools), "")
 	case "installs.svg":
 		b = svg.Badge("installs", ui.Number(srv.Installs), "")
 	case "security.svg":
@@ -365,10 +365,10 @@ func (s *site) badge(w http.ResponseWriter, r *http.Request) error {
 
 		b = svg.Badge("security", strings.ToLower(score.short("/")), score.color())
 	case "score.svg":
-		b = svg.Badge("metadata", itoa(srv.Described())+"%", "")
+		b = svg.Badge("metadata", strconv.Itoa(srv.Described())+"%", "")
 	default:
-		return s.nothing(w, r)
+		return s.NotFound(w, r)
 	}
 
-	return s.write(w, svgType, b)
+	return s.Write(w, svgType, b)
 }

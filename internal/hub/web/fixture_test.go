@@ -20,6 +20,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/backend/memcache"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
 	"github.com/mcphub/mcphub/internal/hub/limiter"
+	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/hub/web"
@@ -56,7 +57,7 @@ func newSite(t testing.TB) *site {
 	s.auth, err = auth.New(t.Context(), store, time.Now)
 	must(t, err)
 
-	s.config = web.Config{Registry: s.registry, Search: s.search, Auth: s.auth, Cache: memcache.NewCache(4<<20, time.Now), Searches: memcache.NewCache(4<<20, time.Now), Limiter: memcache.NewLimiter(1000, time.Now),
+	s.config = web.Config{Registry: s.registry, Ownership: ownership.New(s.registry), Search: s.search, Auth: s.auth, Cache: memcache.NewCache(4<<20, time.Now), Searches: memcache.NewCache(4<<20, time.Now), Limiter: memcache.NewLimiter(1000, time.Now),
 		BaseURL: base, Prefix: "/tools", Version: "1.2.3", Log: log, Rendering: limiter.New(1)}
 	s.handler = web.New(s.config)
 

@@ -33,9 +33,9 @@ const (
 	maxInstalled   = 50 // of the most installed servers, those that are verified can be popular
 )
 
-func (s *site) home(w http.ResponseWriter, r *http.Request) error {
+func (s catalogPages) home(w http.ResponseWriter, r *http.Request) error {
 	ctx := r.Context()
-	v := &homeView{Frame: s.frame(r, "mcphub", "Find the right MCP server. Know what it does before it runs. Install it with one command.", "/")}
+	v := &homeView{Frame: s.Frame(r, "mcphub", "Find the right MCP server. Know what it does before it runs. Install it with one command.", "/")}
 	v.Ways = s.mcpmWays(ctx)
 	v.NoSearch, v.Feed = true, "/feed.atom"
 	v.Data = map[string]any{"@context": "https://schema.org", "@type": "WebSite", "name": "mcphub", "url": s.BaseURL + "/",
@@ -73,12 +73,12 @@ func (s *site) home(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	return s.show(w, r, http.StatusOK, homePage(v))
+	return s.Show(w, r, http.StatusOK, homePage(v))
 }
 
 // newest fills in the lists of new and of updated servers. A hub that was just filled has neither: everything is from the
 // same import.
-func (s *site) newest(ctx context.Context, v *homeView) error {
+func (s catalogPages) newest(ctx context.Context, v *homeView) error {
 	if int64(v.NewThisWeek) == v.Servers && len(v.Popular) > 0 {
 		return nil
 	}
@@ -103,7 +103,7 @@ func (s *site) newest(ctx context.Context, v *homeView) error {
 }
 
 // shortList returns the first few servers, one for each package.
-func (s *site) shortList(ctx context.Context, list []*core.Server) ([]*core.Server, error) {
+func (s catalogPages) shortList(ctx context.Context, list []*core.Server) ([]*core.Server, error) {
 	merged, err := s.Search.WithoutCopies(ctx, list)
 
 	var out []*core.Server

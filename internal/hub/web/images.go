@@ -20,6 +20,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/web/markdown"
 	"github.com/mcphub/mcphub/internal/hub/web/pictures"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
 const (
@@ -28,11 +29,11 @@ const (
 )
 
 // icon serves the icon of a server, or its letter while there is none.
-func (s *site) icon(w http.ResponseWriter, r *http.Request) {
+func (s serverPages) icon(w http.ResponseWriter, r *http.Request) {
 	ctx, stop := context.WithTimeout(r.Context(), iconWait)
 	defer stop()
 
-	srv, err := s.Registry.Server(ctx, nameOf(r))
+	srv, err := s.Registry.Server(ctx, view.ServerName(r))
 	if err != nil {
 		http.NotFound(w, r)
 		return
@@ -46,13 +47,13 @@ func (s *site) icon(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("Content-Type", svgType)
 	h.Set("X-Content-Type-Options", "nosniff")
-	h.Set("Cache-Control", cachingFor(r, "60"))
+	h.Set("Cache-Control", view.CachingFor(r, "60"))
 
 	_, _ = w.Write(ui.LetterSVG(srv)) // the browser is gone when this fails
 }
 
 // iconOf returns the icon of a server from its bundle, or from the host that it names.
-func (s *site) iconOf(ctx context.Context, srv *core.Server) (*pictures.Picture, error) {
+func (s serverPages) iconOf(ctx context.Context, srv *core.Server) (*pictures.Picture, error) {
 	none := core.Errorf(core.NotFound, "the server has no icon")
 
 	if !strings.HasPrefix(srv.Icon, "/") || s.Pictures == nil {
@@ -89,13 +90,13 @@ func sendPicture(w http.ResponseWriter, r *http.Request, p *pictures.Picture) {
 	h.Set("Content-Type", p.Type)
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Content-Security-Policy", "default-src 'none'; sandbox")
-	h.Set("Cache-Control", cachingFor(r, pictureCache))
+	h.Set("Cache-Control", view.CachingFor(r, pictureCache))
 
 	_, _ = w.Write(p.Body) // the browser is gone when this fails
 }
 
 // readme renders the readme of a version. found, if not nil, is called with each picture that this hub serves and its ID.
-func (s *site) readme(v *serverView, found func(id, src string)) markdown.Page {
+func (s serverPages) readme(v *serverView, found func(id, src string)) markdown.Page {
 	return markdown.Render(v.Version.ShownReadme(), markdown.Options{Prefix: "readme-", Shift: 1, Link: markdown.RepositoryLinks(v.repository()), Picture: func(src string) string {
 		if !s.servable(v, src) {
 			return ""
@@ -113,7 +114,7 @@ func (s *site) readme(v *serverView, found func(id, src string)) markdown.Page {
 }
 
 // servable reports whether this hub can serve a picture of a readme.
-func (s *site) servable(v *serverView, src string) bool {
+func (s serverPages) servable(v *serverView, src string) bool {
 	u, err := url.Parse(src)
 	if err != nil || s.Pictures == nil || strings.EqualFold(path.Ext(u.Path), ".svg") {
 		return false
@@ -154,7 +155,7 @@ func remotePicture(v *serverView, u *url.URL) string {
 }
 
 // picture serves a picture that the readme of a version shows.
-func (s *site) picture(w http.ResponseWriter, r *http.Request) {
+func (s serverPages) picture(w http.ResponseWriter, r *http.Request) {
 	p, err := s.pictureOf(r)
 
 	switch {
@@ -167,10 +168,10 @@ func (s *site) picture(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (s *site) pictureOf(r *http.Request) (*pictures.Picture, error) {
+func (s serverPages) pictureOf(r *http.Request) (*pictures.Picture, error) {
 	ctx := r.Context()
 
-	srv, err := s.Registry.Server(ctx, nameOf(r))
+	srv, err := s.Registry.Server(ctx, view.ServerName(r))
 	if err != nil {
 		return nil, err
 	}
@@ -209,7 +210,7 @@ func (s *site) pictureOf(r *http.Request) (*pictures.Picture, error) {
 var errFound = errors.New("found")
 
 // fileInBundle reads one file of the bundle of a version.
-func (s *site) fileInBundle(ctx context.Context, v *serverView, name string, limit int64) ([]byte, error) {
+func (s serverPages) fileInBundle(ctx context.Context, v *serverView, name string, limit int64) ([]byte, error) {
 	_, open, err := s.Registry.Bundle(ctx, string(v.Server.Name), v.Version.Version)
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/hosts"
 	"github.com/mcphub/mcphub/internal/hub/web/markdown"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
 // manual is the pages of the manual, rendered once.
@@ -224,7 +225,7 @@ func excerpt(text string, words []string) string {
 		at--
 	}
 
-	return oneLine(strings.ToValidUTF8(flat[min(at, len(flat)):], ""), 200)
+	return view.OneLine(strings.ToValidUTF8(flat[min(at, len(flat)):], ""), 200)
 }
 
 type docsView struct {
@@ -233,7 +234,7 @@ type docsView struct {
 	Page   *manualPage
 	Find   string
 	Hits   []manualHit
-	Paging paging
+	Paging view.Paging
 }
 
 // in returns the pages of a group.
@@ -241,24 +242,24 @@ func (v *docsView) in(g manualGroup) []manualPage {
 	return slices.DeleteFunc(slices.Clone(v.Pages), func(p manualPage) bool { return p.Folder != g.Folder })
 }
 
-func (s *site) docs(w http.ResponseWriter, r *http.Request) error {
+func (s docsPages) docs(w http.ResponseWriter, r *http.Request) error {
 	slug := r.PathValue("page")
 
-	v := &docsView{Pages: s.manual().pages, Find: cleanQuery(r.URL.Query().Get("q"))}
+	v := &docsView{Pages: s.manual().pages, Find: view.CleanQuery(r.URL.Query().Get("q"))}
 	if slug == "" {
-		v.Frame = s.frame(r, "Manual", "How to find, install, publish, and host MCP servers with mcphub and mcpm.", "/docs")
+		v.Frame = s.Frame(r, "Manual", "How to find, install, publish, and host MCP servers with mcphub and mcpm.", "/docs")
 		if v.Find != "" {
-			v.Hits, v.Paging = paged(r, s.manual().find(v.Find))
+			v.Hits, v.Paging = view.Paged(r, s.manual().find(v.Find))
 			v.Path = ""
 		}
 
 		v.Section = "docs"
 
-		return s.show(w, r, http.StatusOK, docsIndex(v))
+		return s.Show(w, r, http.StatusOK, docsIndex(v))
 	}
 
 	if page, ok := movedPages[slug]; ok {
-		return s.redirect(w, http.StatusMovedPermanently, "/docs/"+page)
+		return s.Redirect(w, http.StatusMovedPermanently, "/docs/"+page)
 	}
 
 	for i, p := range s.manual().pages {
@@ -268,40 +269,40 @@ func (s *site) docs(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	if v.Page == nil {
-		return core.Errorf(core.NotFound, "The documentation has no page named %s.", oneLine(slug, 60))
+		return core.Errorf(core.NotFound, "The documentation has no page named %s.", view.OneLine(slug, 60))
 	}
 
-	v.Frame = s.frame(r, v.Page.Title, v.Page.Lede, "/docs/"+slug)
+	v.Frame = s.Frame(r, v.Page.Title, v.Page.Lede, "/docs/"+slug)
 	v.Section = "docs"
 
-	return s.show(w, r, http.StatusOK, docsPage(v))
+	return s.Show(w, r, http.StatusOK, docsPage(v))
 }
 
 type startView struct {
 	*ui.Frame
 	Host    hosts.Host
-	First   []choice // the applications most people use, and the chosen one
-	More    []choice
+	First   []view.Choice // the applications most people use, and the chosen one
+	More    []view.Choice
 	Chosen  bool
 	Example string
 	Ways    []McpmWay
 }
 
 // start is getting started, in general or with one host application.
-func (s *site) start(w http.ResponseWriter, r *http.Request) error {
-	v := &startView{Frame: s.frame(r, "Get started", "Install mcpm and add the first MCP server to your AI application.", "/start")}
+func (s docsPages) start(w http.ResponseWriter, r *http.Request) error {
+	v := &startView{Frame: s.Frame(r, "Get started", "Install mcpm and add the first MCP server to your AI application.", "/start")}
 	if id := r.PathValue("host"); id != "" {
 		h, ok := hosts.ByID(id)
 		if !ok {
-			return core.Errorf(core.NotFound, "Unknown application %s.", oneLine(id, 60)).WithHint("any application that can run MCP servers from a command works with: mcpm run NAME")
+			return core.Errorf(core.NotFound, "Unknown application %s.", view.OneLine(id, 60)).WithHint("any application that can run MCP servers from a command works with: mcpm run NAME")
 		}
 
 		v.Host, v.Chosen, v.Example = h, true, string(hosts.Example(h))
-		v.Frame = s.frame(r, "Get started with "+h.Name, "Add MCP servers to "+h.Name+" with one command.", "/start/"+h.ID)
+		v.Frame = s.Frame(r, "Get started with "+h.Name, "Add MCP servers to "+h.Name+" with one command.", "/start/"+h.ID)
 	}
 
 	v.First, v.More = hostChoices(v.Host.ID, firstHosts, func(h hosts.Host) string { return "/start/" + h.ID })
 	v.Section, v.Ways = "docs", s.mcpmWays(r.Context())
 
-	return s.show(w, r, http.StatusOK, startPage(v))
+	return s.Show(w, r, http.StatusOK, startPage(v))
 }

@@ -8,27 +8,28 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/security/moderation"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
-func (s *site) moderationRoutes(mux router) {
+func (s reviewPages) moderationRoutes(mux view.Router) {
 	m := s.Security.Moderation
 
-	s.console(mux, console{path: "/account/moderation", show: s.cases})
+	s.Console(mux, view.Console{Path: "/account/moderation", Show: s.cases})
 
-	s.console(mux, console{path: "/account/moderation/{id}", show: s.oneCase, actions: map[string]consoleAction{
-		"decide": {run: func(c *consoleRequest) error {
-			_, err := m.Decide(c.ctx, c.actor, c.PathValue("id"), moderation.Action(c.field("action")), c.field("reason"))
+	s.Console(mux, view.Console{Path: "/account/moderation/{id}", Show: s.oneCase, Actions: map[string]view.ConsoleAction{
+		"decide": {Run: func(c *view.ConsoleRequest) error {
+			_, err := m.Decide(c.Ctx, c.Actor, c.PathValue("id"), moderation.Action(c.Field("action")), c.Field("reason"))
 			return err
 		}},
-		"appeal": {run: func(c *consoleRequest) error {
-			_, err := m.Appeal(c.ctx, c.actor, c.PathValue("id"), c.field("message"))
+		"appeal": {Run: func(c *view.ConsoleRequest) error {
+			_, err := m.Appeal(c.Ctx, c.Actor, c.PathValue("id"), c.Field("message"))
 			return err
 		}},
 	}})
 
-	s.console(mux, console{path: "/admin/moderators", show: s.moderators, actions: map[string]consoleAction{
-		"appoint": {confirm: true, run: func(c *consoleRequest) error {
-			return m.Appoint(c.ctx, c.actor, c.field("name"), moderation.Role(c.field("role")))
+	s.Console(mux, view.Console{Path: "/admin/moderators", Show: s.moderators, Actions: map[string]view.ConsoleAction{
+		"appoint": {Confirm: true, Run: func(c *view.ConsoleRequest) error {
+			return m.Appoint(c.Ctx, c.Actor, c.Field("name"), moderation.Role(c.Field("role")))
 		}},
 	}})
 }
@@ -41,30 +42,30 @@ type casesView struct {
 }
 
 // cases shows the queue, or with ?server= the cases of one server.
-func (s *site) cases(c *consoleRequest) (templ.Component, error) {
-	c.titled("Moderation", "moderation")
+func (s reviewPages) cases(c *view.ConsoleRequest) (templ.Component, error) {
+	c.Titled("Moderation", "moderation")
 
-	m, v := s.Security.Moderation, &casesView{Server: cleanQuery(c.URL.Query().Get("server"))}
+	m, v := s.Security.Moderation, &casesView{Server: view.CleanQuery(c.URL.Query().Get("server"))}
 
 	var err error
-	if v.Moderator, err = m.Moderates(c.ctx, c.actor); err != nil {
+	if v.Moderator, err = m.Moderates(c.Ctx, c.Actor); err != nil {
 		return nil, err
 	}
 
 	if v.Server != "" {
-		srv, err := s.Registry.Server(c.ctx, v.Server)
+		srv, err := s.Registry.Server(c.Ctx, v.Server)
 		if err != nil {
 			return nil, err
 		}
 
-		v.Cases, err = m.History(c.ctx, c.actor, srv.ID)
+		v.Cases, err = m.History(c.Ctx, c.Actor, srv.ID)
 		v.Total = len(v.Cases)
 
 		return casesPage(c, v), err
 	}
 
 	if v.Moderator {
-		v.Cases, v.Total, err = m.Queue(c.ctx, c.actor)
+		v.Cases, v.Total, err = m.Queue(c.Ctx, c.Actor)
 	}
 
 	return casesPage(c, v), err
@@ -79,36 +80,36 @@ type caseView struct {
 	Appeals bool
 }
 
-func (s *site) oneCase(c *consoleRequest) (templ.Component, error) {
-	m, ctx := s.Security.Moderation, core.SeeingAll(c.ctx) // a case decides who reads it
+func (s reviewPages) oneCase(c *view.ConsoleRequest) (templ.Component, error) {
+	m, ctx := s.Security.Moderation, core.SeeingAll(c.Ctx) // a case decides who reads it
 
-	found, err := m.Case(c.ctx, c.actor, c.PathValue("id"))
+	found, err := m.Case(c.Ctx, c.Actor, c.PathValue("id"))
 	if err != nil {
 		return nil, err
 	}
 
-	c.titled(found.Label(), "moderation")
+	c.Titled(found.Label(), "moderation")
 
 	version, err := s.Security.Store.VersionByID(ctx, found.ID)
 	if core.KindOf(err) == core.NotFound { // a rejected version makes way for the next one with its number
 		version, err = &core.Version{State: core.Rejected}, nil
 	}
 
-	moderator, other := m.Moderates(c.ctx, c.actor)
+	moderator, other := m.Moderates(c.Ctx, c.Actor)
 	if err = cmp.Or(err, other); err != nil {
 		return nil, err
 	}
 
-	v := &caseView{Case: found, State: version.State, Appeals: found.Appealable() && c.may(core.MayPublish, string(found.Name))}
+	v := &caseView{Case: found, State: version.State, Appeals: found.Appealable() && c.May(core.MayPublish, string(found.Name))}
 	if !moderator || version.ID == "" {
 		return casePage(c, v), nil
 	}
 
-	if err := moderation.MayDecide(c.actor, found); err != nil {
+	if err := moderation.MayDecide(c.Actor, found); err != nil {
 		v.Barred = err.Error()
 	}
 
-	if v.Others, err = m.History(c.ctx, c.actor, found.ServerID); err != nil {
+	if v.Others, err = m.History(c.Ctx, c.Actor, found.ServerID); err != nil {
 		return nil, err
 	}
 
@@ -117,7 +118,7 @@ func (s *site) oneCase(c *consoleRequest) (templ.Component, error) {
 		return nil, err
 	}
 
-	v.Changes = &approvalView{accountView: c.accountView, Review: &registry.Review{Version: version, Hold: registry.Hold{By: version.Publisher}}}
+	v.Changes = &approvalView{AccountView: c.AccountView, Review: &registry.Review{Version: version, Hold: registry.Hold{By: version.Publisher}}}
 	if v.Changes.Origin, _, err = s.Registry.Submission(ctx, version); err != nil {
 		return nil, err
 	}
@@ -125,10 +126,10 @@ func (s *site) oneCase(c *consoleRequest) (templ.Component, error) {
 	return casePage(c, v), s.compareWith(ctx, v.Changes, old)
 }
 
-func (s *site) moderators(c *consoleRequest) (templ.Component, error) {
-	c.titled("Administration", "")
+func (s reviewPages) moderators(c *view.ConsoleRequest) (templ.Component, error) {
+	c.Titled("Administration", "")
 
-	all, err := s.Security.Moderation.Appointments(c.ctx, c.actor)
+	all, err := s.Security.Moderation.Appointments(c.Ctx, c.Actor)
 
 	return moderatorsPage(c, all), err
 }

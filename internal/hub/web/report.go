@@ -6,6 +6,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
 type reportView struct {
@@ -17,15 +18,15 @@ type reportView struct {
 }
 
 // reportView starts the page on which users report problems, and publishers read them.
-func (s *site) reportView(r *http.Request) (*reportView, error) {
-	srv, err := s.Registry.Server(r.Context(), nameOf(r))
+func (s serverPages) reportView(r *http.Request) (*reportView, error) {
+	srv, err := s.Registry.Server(r.Context(), view.ServerName(r))
 	if err != nil {
 		return nil, err
 	}
 
-	v := &reportView{Frame: s.frame(r, "Report a problem", "", ""), Server: srv, Sent: r.URL.Query().Has("sent")}
+	v := &reportView{Frame: s.Frame(r, "Report a problem", "", ""), Server: srv, Sent: r.URL.Query().Has("sent")}
 
-	f, err := s.Registry.Feedback(r.Context(), visitorOf(r), srv)
+	f, err := s.Registry.Feedback(r.Context(), view.Visitor(r), srv)
 	if kind := core.KindOf(err); kind == core.Forbidden || kind == core.Unauthenticated {
 		return v, nil
 	}
@@ -35,27 +36,27 @@ func (s *site) reportView(r *http.Request) (*reportView, error) {
 	return v, err
 }
 
-func (s *site) reportForm(w http.ResponseWriter, r *http.Request) error {
+func (s serverPages) reportForm(w http.ResponseWriter, r *http.Request) error {
 	v, err := s.reportView(r)
 	if err != nil {
 		return err
 	}
 
-	return s.show(w, r, http.StatusOK, reportPage(v))
+	return s.Show(w, r, http.StatusOK, reportPage(v))
 }
 
-func (s *site) report(w http.ResponseWriter, r *http.Request) error {
+func (s serverPages) report(w http.ResponseWriter, r *http.Request) error {
 	v, err := s.reportView(r)
 	if err != nil {
 		return err
 	}
 
-	form, err := s.form(w, r)
+	form, err := s.Form(w, r)
 	if err != nil {
 		return err
 	}
 
-	if s.Limiter != nil && !s.Limiter.Allow(r.Context(), "report:"+s.caller(r), registry.ReportRate).OK {
+	if s.Limiter != nil && !s.Limiter.Allow(r.Context(), "report:"+s.Caller(r), registry.ReportRate).OK {
 		return core.Errorf(core.RateLimited, "too many reports from your address").WithHint("try again in a few minutes")
 	}
 
@@ -63,13 +64,13 @@ func (s *site) report(w http.ResponseWriter, r *http.Request) error {
 
 	err = s.Registry.Report(r.Context(), v.Server.ID, core.Report{Message: v.Message})
 	if core.KindOf(err) == core.Invalid {
-		v.Problem, _ = formErrors(err)
-		return s.show(w, r, http.StatusUnprocessableEntity, reportPage(v))
+		v.Problem, _ = view.FormErrors(err)
+		return s.Show(w, r, http.StatusUnprocessableEntity, reportPage(v))
 	}
 
 	if err != nil {
 		return err
 	}
 
-	return s.redirect(w, http.StatusSeeOther, ui.ServerPath(v.Server.Name)+"/report?sent")
+	return s.Redirect(w, http.StatusSeeOther, ui.ServerPath(v.Server.Name)+"/report?sent")
 }

@@ -4,10 +4,10 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
-	"unicode"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
 // resultsView is a list of servers with what narrows it: what was searched for, what was browsed, a use or a
@@ -18,11 +18,11 @@ type resultsView struct {
 	Lede      string
 	Total     int64 // -1 when it is not known
 	Notice    string
-	Corrected *choice // what was searched instead of what was typed, with the way back
+	Corrected *view.Choice // what was searched instead of what was typed, with the way back
 	Facets    []facetGroup
-	Chosen    []choice // filters that are on; each link takes it away
-	Sorts     []choice
-	Related   []choice
+	Chosen    []view.Choice // filters that are on; each link takes it away
+	Sorts     []view.Choice
+	Related   []view.Choice
 	Hits      []hit
 	First     int // number of the first hit
 	Previous  string
@@ -30,17 +30,8 @@ type resultsView struct {
 	Near      []*core.Server // when nothing was found
 }
 
-// choice is a link that may be the current one.
-type choice struct {
-	ID       string // of the application it stands for
-	Label    string
-	URL      string
-	Selected bool
-}
-
 const (
 	pageSize = 20
-	maxQuery = 400                       // bytes of what is searched for
 	maxPage  = core.MaxSearch / pageSize // as far as a search shows
 )
 
@@ -116,18 +107,4 @@ func pageNumber(p url.Values) int {
 	}
 
 	return min(max(n, 1), maxPage)
-}
-
-// cleanQuery cuts what is searched for at maxQuery bytes, and drops what is no text.
-func cleanQuery(q string) string {
-	q = strings.ToValidUTF8(strings.TrimSpace(q), "")
-	if len(q) > maxQuery {
-		q = strings.ToValidUTF8(q[:maxQuery], "")
-	}
-
-	if !strings.ContainsFunc(q, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsNumber(r) }) {
-		return "" // there is no word in it
-	}
-
-	return strings.ReplaceAll(q, "\x00", "")
 }

@@ -6,11 +6,14 @@ import (
 	"slices"
 	"strings"
 
+	"strconv"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
 	"github.com/mcphub/mcphub/internal/hub/security/scans"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
 // shownFindings is how many findings a page has. The API has all.
@@ -26,7 +29,7 @@ type scanView struct {
 	Publishes  bool // the visitor can publish the server
 }
 
-func (s *site) scanView(ctx context.Context, actor core.Actor, srv *core.Server, v *core.Version) (*scanView, error) {
+func (s serverPages) scanView(ctx context.Context, actor core.Actor, srv *core.Server, v *core.Version) (*scanView, error) {
 	if s.Security == nil {
 		return nil, nil
 	}
@@ -83,9 +86,9 @@ func (s *scanView) short(of string) string {
 	case !score.Scanned:
 		return findings.NotScanned + ", severe findings"
 	case len(score.Gaps) > 0:
-		return itoa(score.Total) + of + "100, incomplete"
+		return strconv.Itoa(score.Total) + of + "100, incomplete"
 	default:
-		return itoa(score.Total) + of + "100"
+		return strconv.Itoa(score.Total) + of + "100"
 	}
 }
 
@@ -153,7 +156,7 @@ func originFacts(p *wire.Provenance) [][2]string {
 	facts := [][2]string{{"Publisher", strings.TrimSpace(p.Publisher + " " + credentialNames[p.Credential])}, {"Builder", p.Builder}, {"Repository", p.Repository}, {"Commit", p.Commit}}
 
 	if p.Log != nil {
-		facts = append(facts, [2]string{"Log entry", itoa(int(p.Log.Index)) + map[bool]string{true: " of the restricted log"}[p.Log.Restricted]})
+		facts = append(facts, [2]string{"Log entry", strconv.Itoa(int(p.Log.Index)) + map[bool]string{true: " of the restricted log"}[p.Log.Restricted]})
 	}
 
 	for _, a := range p.Attestations {
@@ -184,5 +187,5 @@ func subscribed(target string) string {
 		return core.Name(target).String()
 	}
 
-	return shownScope(target)
+	return view.ShownScope(target)
 }

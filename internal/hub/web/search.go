@@ -10,6 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
 type facetHeading struct {
@@ -30,26 +31,26 @@ var searchSorts = []struct {
 const shownValues = 8
 
 // search shows the results, best first, and the filters.
-func (s *site) search(w http.ResponseWriter, r *http.Request) error {
+func (s catalogPages) search(w http.ResponseWriter, r *http.Request) error {
 	params := r.URL.Query()
-	query := cleanQuery(params.Get("q"))
+	query := view.CleanQuery(params.Get("q"))
 
 	filter := filterOf(params)
 	if query == "" && len(filter) == 0 {
-		return s.redirect(w, http.StatusSeeOther, "/servers")
+		return s.Redirect(w, http.StatusSeeOther, "/servers")
 	}
 
 	if query == "" && len(filter) == 1 && len(filter[core.FacetPublisher]) == 1 && params.Get("sort") == "" {
-		return s.redirect(w, http.StatusSeeOther, "/publishers/"+url.PathEscape(filter[core.FacetPublisher][0]))
+		return s.Redirect(w, http.StatusSeeOther, "/publishers/"+url.PathEscape(filter[core.FacetPublisher][0]))
 	}
 
 	if len(params) == 1 && strings.Count(query, "/") == 1 && !strings.ContainsAny(query, " :") { // as a suggestion is: who types all of a name wants that server
 		if srv, err := s.Registry.Server(r.Context(), strings.TrimPrefix(query, "@")); err == nil {
-			return s.redirect(w, http.StatusSeeOther, ui.ServerPath(srv.Name))
+			return s.Redirect(w, http.StatusSeeOther, ui.ServerPath(srv.Name))
 		}
 	}
 
-	v := &resultsView{Frame: s.frame(r, query, "MCP servers for "+query, ""), Heading: "Results for “" + query + "”"}
+	v := &resultsView{Frame: s.Frame(r, query, "MCP servers for "+query, ""), Heading: "Results for “" + query + "”"}
 	if query == "" {
 		v.Heading = "Servers"
 	}
@@ -63,7 +64,7 @@ func (s *site) search(w http.ResponseWriter, r *http.Request) error {
 
 	if found.Corrected != "" {
 		v.Heading = "Showing results for “" + found.Corrected + "”"
-		v.Corrected = &choice{Label: query, URL: address("/search", ui.With(params, "exact", "1"))}
+		v.Corrected = &view.Choice{Label: query, URL: address("/search", ui.With(params, "exact", "1"))}
 	}
 
 	if len(v.Hits) == 0 {
@@ -72,12 +73,12 @@ func (s *site) search(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 
-	return s.show(w, r, http.StatusOK, resultsPage(v))
+	return s.Show(w, r, http.StatusOK, resultsPage(v))
 }
 
 // find fills in a page of results with its filters and orders, which lead to path. It returns nil when it sent the browser to the
 // first page, because there are fewer.
-func (s *site) find(w http.ResponseWriter, r *http.Request, path string, q search.Query, v *resultsView) (*search.Page, error) {
+func (s catalogPages) find(w http.ResponseWriter, r *http.Request, path string, q search.Query, v *resultsView) (*search.Page, error) {
 	params := r.URL.Query()
 	page, shown := pageNumber(params), shownPages(params)
 
@@ -98,11 +99,11 @@ func (s *site) find(w http.ResponseWriter, r *http.Request, path string, q searc
 	}
 
 	if found.Notice != "" {
-		w.Header().Set("Cache-Control", noStore) // it is less than it will be
+		w.Header().Set("Cache-Control", view.NoStore) // it is less than it will be
 	}
 
 	if page > 1 && len(found.Results) == 0 {
-		return nil, s.redirect(w, http.StatusSeeOther, address(path, ui.Kept(params)))
+		return nil, s.Redirect(w, http.StatusSeeOther, address(path, ui.Kept(params)))
 	}
 
 	v.Total, v.Notice, v.First = found.Total, found.Notice, q.Offset+1
@@ -115,7 +116,7 @@ func (s *site) find(w http.ResponseWriter, r *http.Request, path string, q searc
 			continue // all alike
 		}
 
-		v.Sorts = append(v.Sorts, choice{Label: o.label, URL: address(path, ui.With(params, "sort", string(o.sort))), Selected: o.sort == q.Sort})
+		v.Sorts = append(v.Sorts, view.Choice{Label: o.label, URL: address(path, ui.With(params, "sort", string(o.sort))), Selected: o.sort == q.Sort})
 	}
 
 	for _, res := range found.Results {
@@ -141,7 +142,7 @@ func filterOf(params url.Values) core.Labels {
 
 	for _, f := range core.Facets {
 		for _, v := range params[string(f)] {
-			search.AddFilter(out, f, cleanQuery(v))
+			search.AddFilter(out, f, view.CleanQuery(v))
 		}
 	}
 
@@ -211,7 +212,7 @@ func (v *resultsView) narrow(path string, params url.Values, found *search.Page)
 			value := facetValue{Value: c.Value, Label: label(c.Value), Count: int64(c.Count), Selected: slices.Contains(chosen, c.Value)}
 			if value.Selected {
 				value.URL = address(path, ui.Toggled(params, f.Name, c.Value))
-				v.Chosen = append(v.Chosen, choice{Label: t.label + ": " + value.Label, URL: value.URL})
+				v.Chosen = append(v.Chosen, view.Choice{Label: t.label + ": " + value.Label, URL: value.URL})
 			} else {
 				value.URL = with(c.Value)
 			}
@@ -228,7 +229,7 @@ func (v *resultsView) narrow(path string, params url.Values, found *search.Page)
 		}
 
 		for _, on := range found.Filter[f] {
-			v.Chosen = append(v.Chosen, choice{Label: string(f) + ": " + on, URL: address(path, ui.Toggled(params, string(f), on))})
+			v.Chosen = append(v.Chosen, view.Choice{Label: string(f) + ": " + on, URL: address(path, ui.Toggled(params, string(f), on))})
 		}
 	}
 }
@@ -255,10 +256,10 @@ func labelsOf(f core.Facet, shown []core.FacetCount) func(value string) string {
 }
 
 // suggest answers with what a search field offers while one types.
-func (s *site) suggest(w http.ResponseWriter, r *http.Request) error {
-	query := cleanQuery(r.URL.Query().Get("q"))
+func (s catalogPages) suggest(w http.ResponseWriter, r *http.Request) error {
+	query := view.CleanQuery(r.URL.Query().Get("q"))
 	if len(query) < 2 {
-		return s.show(w, r, http.StatusOK, suggestions(nil))
+		return s.Show(w, r, http.StatusOK, suggestions(nil))
 	}
 
 	list, err := s.Search.Suggest(r.Context(), query)
@@ -266,5 +267,5 @@ func (s *site) suggest(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	return s.show(w, r, http.StatusOK, suggestions(list))
+	return s.Show(w, r, http.StatusOK, suggestions(list))
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"strconv"
+
 	"github.com/a-h/templ"
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/registry"
@@ -19,6 +21,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/security/scans"
 	"github.com/mcphub/mcphub/internal/hub/web/describe"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
 // SecurityConfig configures scans and moderation.
@@ -27,38 +30,38 @@ type SecurityConfig struct {
 	SecurityContact string         // URL; "" for no security.txt
 }
 
-func (s *site) centerRoutes(mux router) {
-	mux.HandleFunc("GET /security", s.kept(s.center))
-	mux.HandleFunc("GET /.well-known/security.txt", s.page(s.securityText))
+func (s securityPages) centerRoutes(mux view.Router) {
+	mux.HandleFunc("GET /security", s.Cached(s.center))
+	mux.HandleFunc("GET /.well-known/security.txt", s.Page(s.securityText))
 
 	if s.Security == nil {
 		return
 	}
 
-	mux.HandleFunc("GET /security/alerts.atom", s.kept(s.alertsFeed))
-	mux.HandleFunc("GET /servers/{scope}/{name}/abuse", s.page(s.abuse))
-	mux.HandleFunc("POST /servers/{scope}/{name}/abuse", s.page(s.abuse))
-	mux.HandleFunc("POST /servers/{scope}/{name}/scan", s.page(s.requestScan))
+	mux.HandleFunc("GET /security/alerts.atom", s.Cached(s.alertsFeed))
+	mux.HandleFunc("GET /servers/{scope}/{name}/abuse", s.Page(s.abuse))
+	mux.HandleFunc("POST /servers/{scope}/{name}/abuse", s.Page(s.abuse))
+	mux.HandleFunc("POST /servers/{scope}/{name}/scan", s.Page(s.requestScan))
 
 	a := s.Security.Alerts
 
-	s.console(mux, console{path: "/account/alerts", show: s.subscriptions, actions: map[string]consoleAction{
-		"add": {run: func(c *consoleRequest) error {
-			return a.Subscribe(c.ctx, c.actor, c.field("target"), c.field("webhook"))
+	s.Console(mux, view.Console{Path: "/account/alerts", Show: s.subscriptions, Actions: map[string]view.ConsoleAction{
+		"add": {Run: func(c *view.ConsoleRequest) error {
+			return a.Subscribe(c.Ctx, c.Actor, c.Field("target"), c.Field("webhook"))
 		}},
-		"remove": {run: func(c *consoleRequest) error { return a.Unsubscribe(c.ctx, c.actor, c.field("id")) }},
+		"remove": {Run: func(c *view.ConsoleRequest) error { return a.Unsubscribe(c.Ctx, c.Actor, c.Field("id")) }},
 	}})
 
-	s.moderationRoutes(mux)
+	reviewPages(s).moderationRoutes(mux)
 }
 
 // securityText answers as RFC 9116 says. It is as current as the setting, so it always expires in a month.
-func (s *site) securityText(w http.ResponseWriter, r *http.Request) error {
+func (s securityPages) securityText(w http.ResponseWriter, r *http.Request) error {
 	if s.SecurityContact == "" {
-		return s.nothing(w, r)
+		return s.NotFound(w, r)
 	}
 
-	return s.write(w, "text/plain; charset=utf-8", fmt.Appendf(nil, "Contact: %s\nExpires: %s\nPolicy: %s/security#report\n",
+	return s.Write(w, "text/plain; charset=utf-8", fmt.Appendf(nil, "Contact: %s\nExpires: %s\nPolicy: %s/security#report\n",
 		s.SecurityContact, s.Now().UTC().AddDate(0, 1, 0).Format(time.DateOnly)+"T00:00:00Z", s.BaseURL))
 }
 
@@ -67,7 +70,7 @@ type centerView struct {
 	Withdrawals []registry.Withdrawal
 	Scans       bool
 	Alerts      []alerts.Alert
-	Paging      paging
+	Paging      view.Paging
 	Figures     []figure
 	ScansHere   string
 }
@@ -77,8 +80,8 @@ type figure struct {
 	Count       int64
 }
 
-func (s *site) center(w http.ResponseWriter, r *http.Request) (err error) {
-	v := &centerView{Frame: s.frame(r, "Security", "Alerts, statistics, and advice: how this hub checks servers.", "/security"), Scans: s.Security != nil}
+func (s securityPages) center(w http.ResponseWriter, r *http.Request) (err error) {
+	v := &centerView{Frame: s.Frame(r, "Security", "Alerts, statistics, and advice: how this hub checks servers.", "/security"), Scans: s.Security != nil}
 	v.Section, v.Feed = "security", "/feeds/security.atom"
 
 	if v.Withdrawals, err = s.incidents(r.Context(), 30); err != nil {
@@ -99,13 +102,13 @@ func (s *site) center(w http.ResponseWriter, r *http.Request) (err error) {
 		}
 	}
 
-	v.Alerts, v.Paging = paged(r, v.Alerts)
+	v.Alerts, v.Paging = view.Paged(r, v.Alerts)
 
-	return s.show(w, r, http.StatusOK, centerPage(v))
+	return s.Show(w, r, http.StatusOK, centerPage(v))
 }
 
 // figures counts with the search, which knows what the visitor may see.
-func (s *site) figures(ctx context.Context, recent []alerts.Alert) ([]figure, error) {
+func (s securityPages) figures(ctx context.Context, recent []alerts.Alert) ([]figure, error) {
 	page, err := s.Search.Find(ctx, search.Query{Limit: 1, Facets: []core.Facet{core.FacetSecurity}, Unexplained: true, Unmerged: true})
 	if err != nil {
 		return nil, err
@@ -121,7 +124,7 @@ func (s *site) figures(ctx context.Context, recent []alerts.Alert) ([]figure, er
 		kinds[a.Kind]++
 	}
 
-	days := " in " + itoa(alerts.KeptDays) + " days"
+	days := " in " + strconv.Itoa(alerts.KeptDays) + " days"
 
 	return []figure{
 		{"Servers", "/servers", page.Total}, {"Scanned, score 50 or more", "/search?security=50", least["50"]}, {"Scanned, score 90 or more", "/search?security=90", least["90"]},
@@ -129,7 +132,7 @@ func (s *site) figures(ctx context.Context, recent []alerts.Alert) ([]figure, er
 	}, nil
 }
 
-func (s *site) alertsFeed(w http.ResponseWriter, r *http.Request) error {
+func (s securityPages) alertsFeed(w http.ResponseWriter, r *http.Request) error {
 	all, err := s.Security.Alerts.Recent(r.Context())
 	if err != nil {
 		return err
@@ -144,10 +147,10 @@ func (s *site) alertsFeed(w http.ResponseWriter, r *http.Request) error {
 	return s.sendFeed(w, r, "Security alerts on mcphub", "/security/alerts.atom", "/security", entries)
 }
 
-func (s *site) subscriptions(c *consoleRequest) (templ.Component, error) {
-	c.titled("Alerts", "alerts")
+func (s securityPages) subscriptions(c *view.ConsoleRequest) (templ.Component, error) {
+	c.Titled("Alerts", "alerts")
 
-	all, err := s.Security.Alerts.Subscriptions(c.ctx, c.actor)
+	all, err := s.Security.Alerts.Subscriptions(c.Ctx, c.Actor)
 
 	return subscriptionsPage(c, all), err
 }
@@ -161,55 +164,55 @@ type abuseView struct {
 }
 
 // abuse is the form with which anyone reports a server to the moderators.
-func (s *site) abuse(w http.ResponseWriter, r *http.Request) error {
-	srv, err := s.Registry.Server(r.Context(), nameOf(r))
+func (s securityPages) abuse(w http.ResponseWriter, r *http.Request) error {
+	srv, err := s.Registry.Server(r.Context(), view.ServerName(r))
 	if err != nil {
 		return err
 	}
 
 	query := r.URL.Query()
-	v := &abuseView{Frame: s.frame(r, "Report to the moderators", "", ""), Server: srv, Version: cmp.Or(cleanQuery(query.Get("version")), srv.Latest.Version), Sent: query.Has("sent")}
+	v := &abuseView{Frame: s.Frame(r, "Report to the moderators", "", ""), Server: srv, Version: cmp.Or(view.CleanQuery(query.Get("version")), srv.Latest.Version), Sent: query.Has("sent")}
 
 	if r.Method != http.MethodPost {
-		return s.show(w, r, http.StatusOK, abusePage(v))
+		return s.Show(w, r, http.StatusOK, abusePage(v))
 	}
 
-	form, err := s.form(w, r)
+	form, err := s.Form(w, r)
 	if err != nil {
 		return err
 	}
 
-	if s.Limiter != nil && !s.Limiter.Allow(r.Context(), "report:"+s.caller(r), registry.ReportRate).OK {
+	if s.Limiter != nil && !s.Limiter.Allow(r.Context(), "report:"+s.Caller(r), registry.ReportRate).OK {
 		return core.Errorf(core.RateLimited, "too many reports from your address").WithHint("try again in a few minutes")
 	}
 
 	v.Version, v.Report = strings.TrimSpace(form.Get("version")), moderation.Report{Category: form.Get("category"), Message: form.Get("message")}
 
-	err = s.Security.Moderation.Report(r.Context(), visitorOf(r), srv.ID, v.Version, v.Report)
+	err = s.Security.Moderation.Report(r.Context(), view.Visitor(r), srv.ID, v.Version, v.Report)
 	if k := core.KindOf(err); k == core.Invalid || k == core.NotFound {
 		v.Problem = err.Error()
-		return s.show(w, r, http.StatusUnprocessableEntity, abusePage(v))
+		return s.Show(w, r, http.StatusUnprocessableEntity, abusePage(v))
 	}
 
 	if err != nil {
 		return err
 	}
 
-	return s.redirect(w, http.StatusSeeOther, ui.ServerPath(srv.Name)+"/abuse?sent")
+	return s.Redirect(w, http.StatusSeeOther, ui.ServerPath(srv.Name)+"/abuse?sent")
 }
 
-func (s *site) requestScan(w http.ResponseWriter, r *http.Request) error {
-	srv, err := s.Registry.Server(r.Context(), nameOf(r))
+func (s securityPages) requestScan(w http.ResponseWriter, r *http.Request) error {
+	srv, err := s.Registry.Server(r.Context(), view.ServerName(r))
 	if err != nil {
 		return err
 	}
 
-	actor, err := signedIn(r)
+	actor, err := view.SignedIn(r)
 	if err != nil {
-		return s.redirect(w, http.StatusSeeOther, "/login?next="+url.QueryEscape(ui.ServerPath(srv.Name)+"/security"))
+		return s.Redirect(w, http.StatusSeeOther, "/login?next="+url.QueryEscape(ui.ServerPath(srv.Name)+"/security"))
 	}
 
-	form, err := s.form(w, r)
+	form, err := s.Form(w, r)
 	if err != nil {
 		return err
 	}
@@ -223,7 +226,7 @@ func (s *site) requestScan(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	return s.redirect(w, http.StatusSeeOther, ui.VersionPath(srv.Name, v.Version)+"/security")
+	return s.Redirect(w, http.StatusSeeOther, ui.VersionPath(srv.Name, v.Version)+"/security")
 }
 
 // incidents returns the newest versions that were quarantined, or withdrawn with a reason. Authors who unpublish a version within

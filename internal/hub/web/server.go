@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"strconv"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/hosts"
 	"github.com/mcphub/mcphub/internal/format/manifest"
@@ -15,6 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/web/markdown"
 	"github.com/mcphub/mcphub/internal/hub/web/svg"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
 // serverView is everything the pages of one server show.
@@ -39,7 +42,7 @@ type serverView struct {
 	Also      []*core.Server // entries of other catalogs for the same package
 	Find      string         // what the list of tools is filtered by
 	Quality   core.Quality
-	Installs  chart
+	Installs  view.Chart
 	Build     *core.Build // nil unless a trusted publisher uploaded the version
 	Scan      *scanView   // nil on a hub without scans
 	Score     *scanView   // of the latest version, on the overview
@@ -47,9 +50,6 @@ type serverView struct {
 	Playable  bool   // its tools can be tried here
 	Declined  string // why they cannot, "" when nobody can try tools on this hub
 }
-
-// chartDays is how far back the chart of installs goes.
-const chartDays = 90
 
 // linkView is what depends on what.
 type linkView struct {
@@ -72,15 +72,10 @@ type tab struct {
 
 var tabs = []string{"", "capabilities", "documentation", "security", "versions", "dependencies", "metrics"}
 
-// nameOf reads a server's name from an address, in any spelling.
-func nameOf(r *http.Request) string {
-	return strings.TrimPrefix(r.PathValue("scope"), "@") + "/" + r.PathValue("name")
-}
-
 // load reads the server and version of an address. It answers itself, and returns nil, when the address is spelled
 // otherwise than the name.
-func (s *site) load(w http.ResponseWriter, r *http.Request) (*serverView, error) {
-	srv, err := s.Registry.Server(r.Context(), nameOf(r))
+func (s serverPages) load(w http.ResponseWriter, r *http.Request) (*serverView, error) {
+	srv, err := s.Registry.Server(r.Context(), view.ServerName(r))
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +93,7 @@ func (s *site) load(w http.ResponseWriter, r *http.Request) (*serverView, error)
 			target += "?" + r.URL.RawQuery
 		}
 
-		return nil, s.redirect(w, http.StatusMovedPermanently, target)
+		return nil, s.Redirect(w, http.StatusMovedPermanently, target)
 	}
 
 	v := &serverView{Server: srv, Base: ui.ServerPath(srv.Name), Tab: r.PathValue("tab")}
@@ -129,9 +124,9 @@ func (s *site) load(w http.ResponseWriter, r *http.Request) (*serverView, error)
 }
 
 // server shows one of the tabs of a server.
-func (s *site) server(w http.ResponseWriter, r *http.Request) error {
+func (s serverPages) server(w http.ResponseWriter, r *http.Request) error {
 	if !slices.Contains(tabs, r.PathValue("tab")) {
-		return s.nothing(w, r)
+		return s.NotFound(w, r)
 	}
 
 	v, err := s.load(w, r)
@@ -148,7 +143,7 @@ func (s *site) server(w http.ResponseWriter, r *http.Request) error {
 		path += "/" + v.Tab
 	}
 
-	v.Frame = s.frame(r, s.titleOf(v), v.Server.Description, path)
+	v.Frame = s.Frame(r, s.titleOf(v), v.Server.Description, path)
 	v.Section, v.Image, v.Feed = "browse", ui.ServerPath(v.Server.Name)+"/card.png", ui.ServerPath(v.Server.Name)+"/versions.atom"
 	v.Asks, v.Inputs, v.Ways = describe.Asks(v.Manifest), describe.Inputs(v.Manifest), describe.Ways(v.Manifest)
 
@@ -178,14 +173,14 @@ func (s *site) server(w http.ResponseWriter, r *http.Request) error {
 			s.Log.WarnContext(r.Context(), "related servers", "error", err) // the page is of use without them
 		}
 	case "capabilities":
-		v.Find = cleanQuery(r.URL.Query().Get("q"))
+		v.Find = view.CleanQuery(r.URL.Query().Get("q"))
 
 		if s.Playground != nil {
 			v.Declined = declined(v.Manifest, v.Version)
 			v.Playable = v.Declined == ""
 		}
 	case "security":
-		if v.Scan, err = s.scanView(r.Context(), visitorOf(r), v.Server, v.Version); err != nil {
+		if v.Scan, err = s.scanView(r.Context(), view.Visitor(r), v.Server, v.Version); err != nil {
 			return err
 		}
 	case "dependencies":
@@ -197,23 +192,23 @@ func (s *site) server(w http.ResponseWriter, r *http.Request) error {
 			return err
 		}
 
-		days, err := s.Registry.InstallsByDay(r.Context(), v.Server.ID, chartDays)
+		days, err := s.Registry.InstallsByDay(r.Context(), v.Server.ID, view.ChartDays)
 		if err != nil {
 			return err
 		}
 
-		v.Installs = newChart(days, chartDays, s.Now())
+		v.Installs = view.NewChart(days, view.ChartDays, s.Now())
 
-		if v.Downloads, err = s.Registry.Downloads(r.Context(), v.Server.ID, chartDays); err != nil {
+		if v.Downloads, err = s.Registry.Downloads(r.Context(), v.Server.ID, view.ChartDays); err != nil {
 			return err
 		}
 	}
 
-	return s.show(w, r, http.StatusOK, serverPage(v))
+	return s.Show(w, r, http.StatusOK, serverPage(v))
 }
 
 // count reads the versions on pages that tell them apart; the others say only how many there are.
-func (s *site) count(r *http.Request, v *serverView) (err error) {
+func (s serverPages) count(r *http.Request, v *serverView) (err error) {
 	if !slices.Contains([]string{"capabilities", "security", "versions"}, v.Tab) {
 		n, err := s.Registry.CountVersions(r.Context(), v.Server)
 		v.Count = int(n)
@@ -229,7 +224,7 @@ func (s *site) count(r *http.Request, v *serverView) (err error) {
 
 var tabTitles = map[string]string{"capabilities": "Tools", "documentation": "Configuration", "security": "Security", "versions": "Versions", "dependencies": "Dependencies", "metrics": "Metrics"}
 
-func (s *site) titleOf(v *serverView) string {
+func (s serverPages) titleOf(v *serverView) string {
 	t := ui.DisplayTitle(v.Server)
 	if v.Exact {
 		t += " " + v.Version.Version
@@ -256,7 +251,7 @@ func (v *serverView) tabs() []tab {
 
 	tools, hint := "", ""
 	if f.Tools+f.Resources+f.Prompts > 0 {
-		tools, hint = itoa(cmp.Or(f.Tools, f.Resources, f.Prompts)), core.Plural(f.Tools, "tool")+", "+core.Plural(f.Resources, "resource")+", "+core.Plural(f.Prompts, "prompt")
+		tools, hint = strconv.Itoa(cmp.Or(f.Tools, f.Resources, f.Prompts)), core.Plural(f.Tools, "tool")+", "+core.Plural(f.Resources, "resource")+", "+core.Plural(f.Prompts, "prompt")
 	}
 
 	label := "Tools"
@@ -266,11 +261,11 @@ func (v *serverView) tabs() []tab {
 
 	deps := ""
 	if n := len(v.Manifest.Dependencies); n > 0 {
-		deps = itoa(n)
+		deps = strconv.Itoa(n)
 	}
 
 	return []tab{{label: "Overview"}, {"capabilities", label, tools, hint}, {key: "documentation", label: "Configuration"}, {key: "security", label: "Security"},
-		{"versions", "Versions", itoa(v.Count), ""}, {"dependencies", "Dependencies", deps, ""}, {key: "metrics", label: "Metrics"}}
+		{"versions", "Versions", strconv.Itoa(v.Count), ""}, {"dependencies", "Dependencies", deps, ""}, {key: "metrics", label: "Metrics"}}
 }
 
 // installable reports whether mcpm can install this version: it has something that can be locked and started, or brings others.
@@ -325,7 +320,7 @@ func (v *serverView) ofType(t core.CapabilityType) []core.Capability {
 
 // versions returns the versions of a server, newest publication first. When a copy was made says nothing of what came
 // after what: those of a mirrored server come by their numbers.
-func (s *site) versions(r *http.Request, srv *core.Server) ([]*core.Version, error) {
+func (s serverPages) versions(r *http.Request, srv *core.Server) ([]*core.Version, error) {
 	list, err := s.Registry.VersionsOf(r.Context(), srv)
 	if srv.Mirrored() {
 		slices.SortStableFunc(list, func(a, b *core.Version) int { return compareVersions(b, a) })
@@ -382,7 +377,7 @@ func hiddenIn(list []core.Capability) int {
 }
 
 // structured is what search engines read of a server.
-func (s *site) structured(v *serverView) any {
+func (s serverPages) structured(v *serverView) any {
 	d := map[string]any{"@context": "https://schema.org", "@type": "SoftwareApplication", "name": ui.DisplayTitle(v.Server), "alternateName": v.Server.Name.String(),
 		"description": core.Plain(v.Server.Description), "applicationCategory": "DeveloperApplication", "softwareVersion": v.Version.Version,
 		"url": s.BaseURL + ui.ServerPath(v.Server.Name)}
@@ -402,21 +397,21 @@ func (s *site) structured(v *serverView) any {
 }
 
 // anyServer sends an address with a UUID, an escaped name or a namespace to its page.
-func (s *site) anyServer(w http.ResponseWriter, r *http.Request) error {
+func (s serverPages) anyServer(w http.ResponseWriter, r *http.Request) error {
 	ref := r.PathValue("ref")
 
 	srv, err := s.Registry.Server(r.Context(), ref)
 	switch {
 	case err == nil:
-		return s.redirect(w, http.StatusMovedPermanently, ui.ServerPath(srv.Name))
+		return s.Redirect(w, http.StatusMovedPermanently, ui.ServerPath(srv.Name))
 	case core.KindOf(err) == core.NotFound && !strings.Contains(ref, "/"):
-		return s.redirect(w, http.StatusFound, "/publishers/"+url.PathEscape(ref))
+		return s.Redirect(w, http.StatusFound, "/publishers/"+url.PathEscape(ref))
 	}
 
 	return err
 }
 
-func (s *site) links(r *http.Request, v *serverView) (linkView, error) {
+func (s serverPages) links(r *http.Request, v *serverView) (linkView, error) {
 	var out linkView
 
 	for _, group := range []struct {
@@ -467,7 +462,7 @@ type hostView struct {
 	Link   string
 }
 
-func (s *site) hostView(r *http.Request, v *serverView) hostView {
+func (s serverPages) hostView(r *http.Request, v *serverView) hostView {
 	h, ok := hosts.ByID(r.URL.Query().Get("host"))
 	if !ok {
 		return hostView{}
@@ -486,9 +481,9 @@ const (
 )
 
 // hostChoices returns the applications to choose from: the first n, with the chosen one among them, and the others.
-func hostChoices(chosen string, n int, url func(hosts.Host) string) (first, more []choice) {
+func hostChoices(chosen string, n int, url func(hosts.Host) string) (first, more []view.Choice) {
 	for i, h := range allHosts {
-		c := choice{ID: h.ID, Label: h.Name, URL: url(h), Selected: h.ID == chosen}
+		c := view.Choice{ID: h.ID, Label: h.Name, URL: url(h), Selected: h.ID == chosen}
 		if i < n || c.Selected {
 			first = append(first, c)
 		} else {

@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/auth"
 	"github.com/mcphub/mcphub/internal/hub/backend/memcache"
 	"github.com/mcphub/mcphub/internal/hub/web"
+	"github.com/mcphub/mcphub/internal/hub/web/signin"
 	"github.com/pquerna/otp/totp"
 )
 
@@ -36,7 +37,7 @@ func newMailSite(t *testing.T, o auth.Options) *mailSite {
 	must(t, s.auth.Configure(o))
 
 	s.config.Auth, s.config.Now, s.config.Limiter = s.auth, clock, memcache.NewLimiter(1000, clock)
-	s.config.Providers = []web.Provider{{ID: "corp", Name: "Acme SSO"}}
+	s.config.Providers = []signin.Provider{{ID: "corp", Name: "Acme SSO"}}
 	s.handler = web.New(s.config)
 
 	return s

@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
 // logPageSize is how many entries the page of the log shows.
@@ -24,17 +25,17 @@ type TrustConfig struct {
 	Notary *notary.Service // nil for a hub that signs nothing
 }
 
-func (s *site) trustRoutes(mux router) {
-	mux.HandleFunc("GET /security/log", s.page(s.transparencyLog))
+func (s securityPages) trustRoutes(mux view.Router) {
+	mux.HandleFunc("GET /security/log", s.Page(s.transparencyLog))
 
-	for path, namespace := range map[string]func(*consoleRequest) string{
-		"/admin/policy":      func(*consoleRequest) string { return "" },
-		"/orgs/{org}/policy": func(c *consoleRequest) string { return c.PathValue("org") },
+	for path, namespace := range map[string]func(*view.ConsoleRequest) string{
+		"/admin/policy":      func(*view.ConsoleRequest) string { return "" },
+		"/orgs/{org}/policy": func(c *view.ConsoleRequest) string { return c.PathValue("org") },
 	} {
-		s.console(mux, console{
-			path:    path,
-			show:    func(c *consoleRequest) (templ.Component, error) { return s.policyForm(c, namespace(c)) },
-			actions: map[string]consoleAction{"save": {run: func(c *consoleRequest) error { return s.savePolicy(c, namespace(c)) }}},
+		s.Console(mux, view.Console{
+			Path:    path,
+			Show:    func(c *view.ConsoleRequest) (templ.Component, error) { return s.policyForm(c, namespace(c)) },
+			Actions: map[string]view.ConsoleAction{"save": {Run: func(c *view.ConsoleRequest) error { return s.savePolicy(c, namespace(c)) }}},
 		})
 	}
 }
@@ -78,13 +79,13 @@ func (e logEntry) Summary() string {
 }
 
 // transparencyLog shows the public log, up to the entry in the query.
-func (s *site) transparencyLog(w http.ResponseWriter, r *http.Request) (err error) {
+func (s securityPages) transparencyLog(w http.ResponseWriter, r *http.Request) (err error) {
 	if s.Notary == nil {
 		return noNotary()
 	}
 
 	ctx := r.Context()
-	v := &logView{Frame: s.frame(r, "Transparency log", "Every change that affects what people install from this hub.", "/security/log")}
+	v := &logView{Frame: s.Frame(r, "Transparency log", "Every change that affects what people install from this hub.", "/security/log")}
 	v.Section = "security"
 
 	if v.Root, _, err = s.Notary.Roots(ctx); err != nil {
@@ -125,15 +126,15 @@ func (s *site) transparencyLog(w http.ResponseWriter, r *http.Request) (err erro
 
 	slices.Reverse(v.Entries)
 
-	return s.show(w, r, http.StatusOK, logPage(v))
+	return s.Show(w, r, http.StatusOK, logPage(v))
 }
 
-func (s *site) policyForm(c *consoleRequest, namespace string) (templ.Component, error) {
+func (s securityPages) policyForm(c *view.ConsoleRequest, namespace string) (templ.Component, error) {
 	if s.Notary == nil {
 		return nil, noNotary()
 	}
 
-	p, err := s.Notary.Policy(c.ctx, c.actor, namespace)
+	p, err := s.Notary.Policy(c.Ctx, c.Actor, namespace)
 	if err != nil {
 		return nil, err
 	}
@@ -141,26 +142,26 @@ func (s *site) policyForm(c *consoleRequest, namespace string) (templ.Component,
 	var text bytes.Buffer
 
 	if c.PostForm.Has("rules") { // it was refused
-		text.WriteString(c.field("rules"))
+		text.WriteString(c.Field("rules"))
 	} else if err := json.Indent(&text, p.Rules, "", "  "); err != nil {
 		return nil, err
 	}
 
-	c.titled("Policy", "")
+	c.Titled("Policy", "")
 
 	if namespace == "" {
 		return policyPage(c, "Administration", "/admin", "It applies to all uploads and installs on this hub.", text.String()), nil
 	}
 
-	return policyPage(c, p.Source, strings.TrimSuffix(c.here, "/policy"), "It applies to uploads to its namespaces, and to what its members install while they are signed in.", text.String()), nil
+	return policyPage(c, p.Source, strings.TrimSuffix(c.Here, "/policy"), "It applies to uploads to its namespaces, and to what its members install while they are signed in.", text.String()), nil
 }
 
-func (s *site) savePolicy(c *consoleRequest, namespace string) error {
+func (s securityPages) savePolicy(c *view.ConsoleRequest, namespace string) error {
 	if s.Notary == nil {
 		return noNotary()
 	}
 
-	_, err := s.Notary.SetPolicy(c.ctx, c.actor, namespace, []byte(c.field("rules")))
+	_, err := s.Notary.SetPolicy(c.Ctx, c.Actor, namespace, []byte(c.Field("rules")))
 
 	return err
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/web/describe"
 	"github.com/mcphub/mcphub/internal/hub/web/tryout"
 	"github.com/mcphub/mcphub/internal/hub/web/ui"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
 )
 
 // tryRate bounds how many tools one visitor tries.
@@ -52,7 +53,7 @@ func declined(m *manifest.Manifest, v *core.Version) string {
 }
 
 // try shows the form for a tool, and what it answered when the form was sent.
-func (s *site) try(w http.ResponseWriter, r *http.Request) error {
+func (s serverPages) try(w http.ResponseWriter, r *http.Request) error {
 	v, err := s.load(w, r)
 	if v == nil || err != nil {
 		return err
@@ -60,20 +61,20 @@ func (s *site) try(w http.ResponseWriter, r *http.Request) error {
 
 	tool, ok := playground.Tool(v.Version, r.PathValue("tool"))
 	if s.Playground == nil || !ok {
-		return s.nothing(w, r)
+		return s.NotFound(w, r)
 	}
 
-	w.Header().Set("Cache-Control", noStore)
+	w.Header().Set("Cache-Control", view.NoStore)
 
-	p := &tryout.View{Frame: s.frame(r, "Try "+oneLine(tool.Name, 60)+" of "+ui.DisplayTitle(v.Server), "", ""), Server: v.Server, Version: v.Version.Version, Back: v.Base + "/capabilities",
-		Action: ui.VersionPath(v.Server.Name, v.Version.Version) + "/try/" + url.PathEscape(tool.Name), Tool: tool, MaySend: s.TryAnyone || !visitorOf(r).Anonymous()}
+	p := &tryout.View{Frame: s.Frame(r, "Try "+view.OneLine(tool.Name, 60)+" of "+ui.DisplayTitle(v.Server), "", ""), Server: v.Server, Version: v.Version.Version, Back: v.Base + "/capabilities",
+		Action: ui.VersionPath(v.Server.Name, v.Version.Version) + "/try/" + url.PathEscape(tool.Name), Tool: tool, MaySend: s.TryAnyone || !view.Visitor(r).Anonymous()}
 
 	p.Section = "browse"
 	if p.Prepare(v.Manifest, v.Version); r.Method != http.MethodPost || p.Declined != "" {
-		return s.show(w, r, http.StatusOK, tryout.Page(p))
+		return s.Show(w, r, http.StatusOK, tryout.Page(p))
 	}
 
-	form, err := s.form(w, r)
+	form, err := s.Form(w, r)
 	if err != nil {
 		return err
 	}
@@ -82,19 +83,19 @@ func (s *site) try(w http.ResponseWriter, r *http.Request) error {
 
 	status := http.StatusOK
 	if p.Answer, err = s.called(r, v, p); err != nil {
-		if status = problemStatus[core.KindOf(err)]; status == 0 {
+		if status = view.ProblemStatus[core.KindOf(err)]; status == 0 {
 			return err
 		}
 
 		p.Problem = describe.Sentence(err.Error())
 	}
 
-	return s.show(w, r, status, tryout.Page(p))
+	return s.Show(w, r, status, tryout.Page(p))
 }
 
 // called calls the tool as the form says, once it was looked whether the visitor may.
-func (s *site) called(r *http.Request, v *serverView, p *tryout.View) (*playground.Answer, error) {
-	who := visitorOf(r)
+func (s serverPages) called(r *http.Request, v *serverView, p *tryout.View) (*playground.Answer, error) {
+	who := view.Visitor(r)
 
 	if !p.MaySend {
 		return nil, core.Errorf(core.Unauthenticated, "sign in to try tools")
@@ -109,7 +110,7 @@ func (s *site) called(r *http.Request, v *serverView, p *tryout.View) (*playgrou
 		return nil, err
 	}
 
-	key := "t:" + s.caller(r)
+	key := "t:" + s.Caller(r)
 	if !who.Anonymous() {
 		key = "t:" + strings.ToLower(who.Name)
 	}
@@ -119,7 +120,7 @@ func (s *site) called(r *http.Request, v *serverView, p *tryout.View) (*playgrou
 	}
 
 	answer, err := s.Playground.Call(r.Context(), v.Manifest, v.Version, p.Tool.Name, arguments)
-	s.Log.InfoContext(r.Context(), "tool tried", "server", v.Server.Name, "version", v.Version.Version, "tool", oneLine(p.Tool.Name, 100), "account", who.Name, "error", err, "cause", errors.Unwrap(err))
+	s.Log.InfoContext(r.Context(), "tool tried", "server", v.Server.Name, "version", v.Version.Version, "tool", view.OneLine(p.Tool.Name, 100), "account", who.Name, "error", err, "cause", errors.Unwrap(err))
 
 	return answer, err
 }

@@ -20,6 +20,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/catalogs"
+	"github.com/mcphub/mcphub/internal/hub/mirror"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/web"
 )
@@ -156,7 +157,7 @@ func TestCopiedVersions(t *testing.T) {
 	must(t, os.WriteFile(file, []byte(`{"servers": [`+strings.Join(list, ",")+`]}`), 0o600))
 	entries, err := catalogs.ReadCatalog(file, "official")
 	must(t, err)
-	_, err = s.registry.Import(t.Context(), core.System("test"), entries)
+	_, err = mirror.New(s.registry).Import(t.Context(), core.System("test"), entries)
 	must(t, err)
 
 	page := s.page("GET", "/servers/io.github.acme/db/versions", nil, 200)

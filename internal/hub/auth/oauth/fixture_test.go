@@ -22,6 +22,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/backend/bleveindex"
 	"github.com/mcphub/mcphub/internal/hub/backend/memcache"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/hub/web"
@@ -72,12 +73,12 @@ func newFixture(t *testing.T, prefix string, documents *http.Client) *fixture {
 	find := search.New(search.Config{Store: store, Index: index, Log: log, Worker: "test"})
 	paths, forms := web.Paths()
 	pages := web.New(web.Config{
-		OAuthConfig: web.OAuthConfig{OAuth: f.Service, SSO: sso.New(sso.Config{Store: store, Auth: accounts})},
-		Registry:    servers, Search: find, Auth: accounts, Limiter: limiter, Now: now, BaseURL: base, Prefix: prefix, Log: log,
+		OAuth: f.Service, SSO: sso.New(sso.Config{Store: store, Auth: accounts}),
+		Registry: servers, Ownership: ownership.New(servers), Search: find, Auth: accounts, Limiter: limiter, Now: now, BaseURL: base, Prefix: prefix, Log: log,
 	})
 
 	server.Config.Handler, err = api.New(api.Config{
-		OAuthConfig: api.OAuthConfig{OAuth: f.Service}, Registry: servers, Search: find, Auth: accounts, Cache: memcache.NewCache(1<<20, now), Limiter: limiter,
+		OAuthConfig: api.OAuthConfig{OAuth: f.Service}, Registry: servers, Ownership: ownership.New(servers), Search: find, Auth: accounts, Cache: memcache.NewCache(1<<20, now), Limiter: limiter,
 		Log: log, Now: now, Metrics: prometheus.NewRegistry(), BaseURL: base, Prefix: prefix, Version: "test", Pages: pages, PagePaths: paths, FormPaths: forms,
 	})
 	f.must(err)

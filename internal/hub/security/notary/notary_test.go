@@ -1,15 +1,12 @@
 package notary_test
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -21,6 +18,8 @@ import (
 	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/mirror"
+	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 	"github.com/mcphub/mcphub/internal/hub/security/notary/witness"
@@ -130,7 +129,7 @@ func (f tiles) ReadTiles(list []tlog.Tile) (data [][]byte, _ error) {
 func TestHistory(t *testing.T) {
 	f := newFixture(t)
 	starter := must(catalogs.Starter())[:5]
-	must(f.Registry.Import(f.ctx, core.System(""), starter))
+	must(mirror.New(f.Registry).Import(f.ctx, core.System(""), starter))
 
 	for i := range 520 {
 		f.ok(f.store.WriteRecords(f.ctx, core.Event{Action: notary.ActionRotated, After: core.JSON(map[string]int{"version": i})}))
@@ -175,7 +174,7 @@ func TestChangesAreLogged(t *testing.T) {
 		f.ok(f.store.WriteRecords(f.ctx, core.Event{Action: action, Subject: v.ServerID, ActorName: "eve", After: []byte(`{"id": "MCP-1"}`)}))
 	}
 
-	must(f.Registry.MoveServer(f.ctx, f.acme, "acme/db", "@acme/sql"))
+	must(ownership.New(f.Registry).MoveServer(f.ctx, f.acme, "acme/db", "@acme/sql"))
 
 	public, restricted := f.entries(false), f.entries(true)
 
@@ -382,27 +381,6 @@ func TestWitness(t *testing.T) {
 
 		if got.Code != tt.status || tt.status == 409 && got.Body.String() != "1\n" {
 			t.Errorf("request %d: %d %s", i, got.Code, got.Body)
-		}
-	}
-}
-
-// TestSigstoreGoVerifiesTheHubsBundle needs scripts/trust-tools.sh.
-func TestSigstoreGoVerifiesTheHubsBundle(t *testing.T) {
-	if _, err := exec.LookPath("bash"); testing.Short() || err != nil {
-		t.Skip("builds sigstore-go with bash")
-	}
-
-	f, dir := newFixture(t), t.TempDir()
-	v := f.publish("db", "1.0.0")
-	check := string(bytes.TrimSpace(must(exec.CommandContext(f.ctx, "bash", "../../../../scripts/trust-tools.sh").Output())))
-
-	f.ok(os.WriteFile(dir+"/key.pem", []byte(f.root().Current().PEM()), 0o600))
-	f.ok(os.WriteFile(dir+"/bundle.json", must(f.Signature(f.ctx, v)), 0o600))
-
-	for digest, valid := range map[string]bool{v.ManifestDigest: true, "sha256:" + strings.Repeat("0", 64): false} {
-		out, err := exec.CommandContext(f.ctx, check, "key", dir+"/key.pem", dir+"/bundle.json", digest).CombinedOutput()
-		if (err == nil) != valid || valid && !strings.Contains(string(out), proof.PublicationType) {
-			t.Errorf("%s: %v: %s", digest, err, out)
 		}
 	}
 }

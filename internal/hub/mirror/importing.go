@@ -1,0 +1,140 @@
+package mirror
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/catalogs"
+)
+
+// ImportReport counts the results of importing a catalog. Imported, Updated, Unchanged, Refused and Blocked add up to
+// the number of entries.
+type ImportReport struct {
+	Imported  int           `json:"imported"`
+	Updated   int           `json:"updated"`
+	Unchanged int           `json:"unchanged"`
+	Refused   int           `json:"refused"`
+	Blocked   int           `json:"blocked,omitempty"` // by the blocklist or the allowlist
+	Removed   int           `json:"keptRemoved"`       // included in Unchanged: removed by an administrator, though the source still has them
+	Entries   []ImportEntry `json:"entries"`
+}
+
+// Blocked is the status of an entry that the blocklist or the allowlist excludes.
+const Blocked = "blocked"
+
+// ImportEntry is one entry of a report.
+type ImportEntry struct {
+	Source   string   `json:"source"` // file and position
+	Name     string   `json:"name"`
+	Version  string   `json:"version,omitempty"`
+	Status   string   `json:"status"` // imported, updated, unchanged, refused, blocked
+	Removed  bool     `json:"keptRemoved,omitempty"`
+	Reason   string   `json:"reason,omitempty"`
+	Warnings []string `json:"warnings"`
+}
+
+// Import stores entries of other catalogs as mirrored servers. It skips invalid and blocked entries, and only fails if
+// the store does. Importing the same entries again changes nothing.
+func (s *Service) Import(ctx context.Context, actor core.Actor, entries []catalogs.Entry) (*ImportReport, error) {
+	lists, err := s.Lists(ctx, actor) // only for administrators
+	if err != nil {
+		return nil, err
+	}
+
+	report := &ImportReport{Entries: make([]ImportEntry, 0, len(entries))}
+
+	defer s.Registry.Changed()
+
+	for i := range entries {
+		row, err := s.importOne(ctx, actor, &entries[i], lists)
+		if err != nil {
+			return report, err
+		}
+
+		report.add(row)
+	}
+
+	return report, nil
+}
+
+func (s *Service) importOne(ctx context.Context, actor core.Actor, e *catalogs.Entry, lists *Lists) (ImportEntry, error) {
+	row := ImportEntry{Source: e.Source, Name: e.Name, Status: "refused", Reason: e.Refused, Warnings: e.Warnings}
+	if row.Warnings == nil {
+		row.Warnings = []string{}
+	}
+
+	if e.Refused != "" {
+		return row, nil
+	}
+
+	srv, v := *e.Server, *e.Version
+	row.Name, row.Version = srv.Name.String(), v.Version
+
+	if why := lists.Excludes(srv.Name); why != "" {
+		row.Status, row.Reason = Blocked, why
+		return row, nil
+	}
+
+	if e.Bundle != "" && v.Bundle == nil {
+		row.Warnings = append(slices.Clip(row.Warnings), "the list does not include the bundle; mcphub sync copies it")
+	}
+
+	now := s.Now()
+	srv.ID, v.ID = core.NewID(), core.NewID()
+
+	srv.CreatedAt, v.CreatedAt = now, now
+	if v.PublishedAt.IsZero() {
+		v.PublishedAt = now
+	}
+
+	if v.StatusChangedAt.IsZero() {
+		v.StatusChangedAt = v.PublishedAt
+	}
+
+	v.ServerID, v.Name, v.Mirrored = srv.ID, srv.Name, true
+	srv.Score = core.Score(&srv, v.Facts, v.Readme != "")
+	ev := s.event(actor, core.ActionOf(v.State), v.ID, label(srv.Name, v.Version))
+	ev.Reason = importedFrom(srv.Origin)
+
+	result, err := s.Store.Import(ctx, &srv, &v, ev)
+	switch core.KindOf(err) {
+	case "":
+		if err != nil {
+			return row, fmt.Errorf("import %s: %w", e.Source, err)
+		}
+
+		row.Status = string(result)
+		if result == core.Kept {
+			row.Status, row.Removed = string(core.Unchanged), true
+		}
+	case core.Unavailable:
+		return row, err
+	default:
+		row.Reason = err.Error()
+	}
+
+	return row, nil
+}
+
+func (r *ImportReport) add(row ImportEntry) {
+	if row.Removed {
+		r.Removed++
+	}
+
+	switch row.Status {
+	case string(core.Imported):
+		r.Imported++
+	case string(core.Updated):
+		r.Updated++
+	case string(core.Unchanged):
+		r.Unchanged++
+	case Blocked:
+		r.Blocked++
+	default:
+		r.Refused++
+	}
+
+	r.Entries = append(r.Entries, row)
+}

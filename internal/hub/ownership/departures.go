@@ -1,0 +1,95 @@
+package ownership
+
+import (
+	"context"
+	"maps"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+)
+
+// removedMembers has the people whom an owner removed, so that a group of an identity provider does not add them again. The value
+// is the provider that had added them, if any.
+func (s *Service) removedMembers() core.Table[string] {
+	return core.Table[string]{Store: s.Store, Kind: "removed member"}
+}
+
+func (s *Service) forgetRemoval(ctx context.Context, orgID, accountID string) error {
+	_, err := s.removedMembers().Take(ctx, orgID+" "+accountID, core.Event{})
+	if core.KindOf(err) == core.NotFound {
+		return nil
+	}
+
+	return err
+}
+
+// afterRemoval closes the ways back into an organization: groups of providers, open invitations, and a shared registry URL.
+func (s *Service) afterRemoval(ctx context.Context, actor core.Actor, m core.Member) error {
+	if actor.AccountID != m.AccountID {
+		err := s.removedMembers().Save(ctx, &core.Row[string]{Key: m.GroupID + " " + m.AccountID, Owner: m.AccountID, Value: m.Source}, core.Event{})
+		if err != nil && core.KindOf(err) != core.Exists {
+			return err
+		}
+	}
+
+	return s.afterLeaving(ctx, actor, m)
+}
+
+func (s *Service) afterLeaving(ctx context.Context, actor core.Actor, m core.Member) error {
+	acc, err := s.Store.Account(ctx, m.AccountID)
+	if err != nil {
+		return err
+	}
+
+	offers, err := s.sentOffers().List(ctx, m.GroupID)
+	if err != nil {
+		return err
+	}
+
+	for _, row := range offers {
+		if o := &row.Value; o.Kind != OfferMembership || o.ToID != acc.ID && o.ToID != acc.Email {
+			continue
+		}
+
+		for _, table := range []core.Table[Offer]{s.sentOffers(), s.receivedOffers()} {
+			if _, err := table.Take(ctx, row.Key, core.Event{}); err != nil && core.KindOf(err) != core.NotFound {
+				return err
+			}
+		}
+	}
+
+	shared, err := s.sharedURL(ctx, m.GroupID)
+	if shared == nil {
+		return err
+	}
+
+	s.Registry.Notify(ctx, core.MayManage, m.Organization, core.Notice{Subject: "The registry URL of " + m.Organization + " has changed", Text: acc.Name +
+		" is no longer a member, and knew the URL that all members shared. Each member now has their own:\n\n" + s.BaseURL + "/orgs/" + m.Organization + "/settings"})
+
+	return s.registrySecrets().Delete(ctx, shared, s.event(actor, "registry-url.renewed", m.GroupID, m.Organization))
+}
+
+// withoutRemoved takes the organizations that removed a person out of the groups that a provider wants. A removal is forgotten
+// when the person has left the provider's group, so that joining it again counts.
+func (s *Service) withoutRemoved(ctx context.Context, acc *core.Account, source string, groups map[string]core.Member) error {
+	rows, err := s.removedMembers().List(ctx, acc.ID)
+	if err != nil {
+		return err
+	}
+
+	for _, row := range rows {
+		orgID, _, _ := strings.Cut(row.Key, " ")
+
+		if m, wanted := groups[orgID]; wanted {
+			s.Log.InfoContext(ctx, "a group of the identity provider was not applied, because an owner removed the member", "account", acc.Name,
+				"organization", m.Organization, "fix", "invite them again, or take them out of the group")
+			maps.DeleteFunc(groups, func(_ string, m core.Member) bool { return m.OrganizationID() == orgID })
+		} else if row.Value == source || row.Value == "" {
+			if err := s.forgetRemoval(ctx, orgID, acc.ID); err != nil {
+				return err
+			}
+		}
+	}
+
+	return nil
+}

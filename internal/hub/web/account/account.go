@@ -1,0 +1,31 @@
+// Package account has the pages on which people manage their account, keys, servers, and organizations.
+package account
+
+import (
+	"github.com/mcphub/mcphub/internal/hub/auth/federation"
+	"github.com/mcphub/mcphub/internal/hub/ownership"
+	"github.com/mcphub/mcphub/internal/hub/web/signin"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
+)
+
+// Pages serves the pages of this package.
+type Pages struct {
+	*view.Site
+
+	SignIn    *signin.Pages
+	Ownership *ownership.Service
+	Trusted   *federation.Service // Trusted is nil if there are no pages about trusted publishers and namespaces.
+}
+
+// Routes registers the pages.
+func (s *Pages) Routes(mux view.Router) {
+	s.profileRoutes(mux)
+	s.securityRoutes(mux)
+	s.connectionRoutes(mux)
+	s.keyRoutes(mux)
+	s.publisherRoutes(mux)
+	s.dashboardRoutes(mux)
+	s.manageRoutes(mux)
+	s.organizationRoutes(mux)
+	s.auditRoutes(mux)
+}

@@ -1,0 +1,103 @@
+package account
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/hub/auth/oauth"
+	"github.com/mcphub/mcphub/internal/hub/auth/sso"
+	"github.com/mcphub/mcphub/internal/hub/web/signin"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
+)
+
+type connectionsView struct {
+	*view.AccountView
+	Linkages     []sso.Linkage
+	Applications []*oauth.Connection
+}
+
+func (s *Pages) connections(w http.ResponseWriter, r *http.Request) error {
+	return s.showConnections(w, r, http.StatusOK, "")
+}
+
+func (s *Pages) showConnections(w http.ResponseWriter, r *http.Request, status int, problem string) error {
+	frame, actor, err := s.NewAccountView(w, r, "connections", "Connections")
+	if frame == nil || err != nil {
+		return err
+	}
+
+	v := &connectionsView{AccountView: frame}
+	v.Problem = problem
+
+	if v.Applications, err = s.SignIn.OAuth.Connections(r.Context(), actor); err != nil {
+		return err
+	}
+
+	if v.Linkages, err = s.SignIn.SSO.Linkages(r.Context(), actor.AccountID); err != nil {
+		return err
+	}
+
+	if len(v.Linkages) > 0 {
+		view.AllowFormsToLeave(w)
+	}
+
+	return s.Show(w, r, status, connectionsPage(v))
+}
+
+// changeConnections returns the handler of a form that names a provider or an application.
+func (s *Pages) changeConnections(change func(w http.ResponseWriter, r *http.Request, id string) error) view.PageFunc {
+	return func(w http.ResponseWriter, r *http.Request) error {
+		back := "?next=" + url.QueryEscape(signin.ConnectionsPath)
+		if view.Visitor(r).Anonymous() {
+			return s.Redirect(w, http.StatusSeeOther, "/login"+back)
+		}
+
+		form, err := s.Form(w, r)
+		if err != nil {
+			return err
+		}
+
+		switch err = change(w, r, form.Get("id")); {
+		case errors.Is(err, auth.ErrConfirm):
+			return s.Redirect(w, http.StatusSeeOther, "/login/confirm"+back)
+		case core.KindOf(err) == core.Conflict:
+			return s.showConnections(w, r, http.StatusConflict, err.Error())
+		}
+
+		return err
+	}
+}
+
+func (s *Pages) linkProvider(w http.ResponseWriter, r *http.Request, id string) error {
+	return s.SignIn.VisitProvider(w, r, id, sso.Link, signin.ConnectionsPath)
+}
+
+func (s *Pages) unlinkProvider(w http.ResponseWriter, r *http.Request, id string) error {
+	if err := s.SignIn.SSO.Unlink(r.Context(), view.Visitor(r), id); err != nil {
+		return err
+	}
+
+	return s.Redirect(w, http.StatusSeeOther, signin.ConnectionsPath)
+}
+
+func (s *Pages) revokeApplication(w http.ResponseWriter, r *http.Request, id string) error {
+	if err := s.SignIn.OAuth.Disconnect(r.Context(), view.Visitor(r), id); err != nil {
+		return err
+	}
+
+	return s.Redirect(w, http.StatusSeeOther, signin.ConnectionsPath)
+}
+
+func (s *Pages) connectionRoutes(mux view.Router) {
+	if s.SignIn.OAuth == nil || s.SignIn.SSO == nil {
+		return
+	}
+
+	mux.HandleFunc("GET /account/connections", s.Page(s.connections))
+	mux.HandleFunc("POST /account/connections/link", s.Page(s.changeConnections(s.linkProvider)))
+	mux.HandleFunc("POST /account/connections/unlink", s.Page(s.changeConnections(s.unlinkProvider)))
+	mux.HandleFunc("POST /account/connections/revoke", s.Page(s.changeConnections(s.revokeApplication)))
+}

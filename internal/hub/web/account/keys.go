@@ -1,0 +1,145 @@
+package account
+
+import (
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
+)
+
+func (s *Pages) keyRoutes(mux view.Router) {
+	mux.HandleFunc("GET /account/keys", s.Page(s.keys))
+	mux.HandleFunc("POST /account/keys", s.Page(s.newKey))
+	mux.HandleFunc("POST /account/keys/revoke", s.Page(s.revokeKey))
+}
+
+type keysView struct {
+	*view.AccountView
+	Keys   []*core.Token
+	Secret string        // of a new key, shown once
+	Grants []view.Choice // scopes that can be given to a key; URL is the value
+	Form   url.Values    // of the key that was not made
+}
+
+func (s *Pages) keys(w http.ResponseWriter, r *http.Request) error {
+	v, actor, err := s.NewAccountView(w, r, "keys", "API keys")
+	if v == nil || err != nil {
+		return err
+	}
+
+	return s.showKeys(w, r, http.StatusOK, &keysView{AccountView: v}, actor)
+}
+
+func (s *Pages) showKeys(w http.ResponseWriter, r *http.Request, status int, v *keysView, actor core.Actor) error {
+	var err error
+	if v.Keys, err = s.Auth.Keys(r.Context(), actor); err != nil {
+		return err
+	}
+
+	for _, c := range []view.Choice{{Label: "Read", URL: "read"}, {Label: "Read and publish", URL: "publish", Selected: true}, {Label: "Full access", URL: "admin"}} {
+		if actor.Can(core.Scope(c.URL)) {
+			v.Grants = append(v.Grants, c)
+		}
+	}
+
+	return s.Show(w, r, status, keysPage(v))
+}
+
+// keyTTLs are the lifetimes to choose from for a new key.
+var keyTTLs = []struct {
+	value, label string
+	ttl          time.Duration
+}{{"30", "30 days", 30 * 24 * time.Hour}, {"90", "90 days", 90 * 24 * time.Hour}, {"365", "1 year", 365 * 24 * time.Hour}, {"0", "No expiration", 0}}
+
+func (s *Pages) newKey(w http.ResponseWriter, r *http.Request) error {
+	frame, actor, err := s.NewAccountView(w, r, "keys", "API keys")
+	if frame == nil || err != nil {
+		return err
+	}
+
+	form, err := s.Form(w, r)
+	if err != nil {
+		return err
+	}
+
+	ttl := keyTTLs[0].ttl
+	for _, t := range keyTTLs {
+		if t.value == form.Get("ttl") {
+			ttl = t.ttl
+		}
+	}
+
+	v := &keysView{AccountView: frame, Form: form}
+
+	key := auth.KeyRequest{Name: strings.TrimSpace(form.Get("name")), Scopes: []core.Scope{core.Scope(form.Get("scope"))}, TTL: ttl,
+		Limit: core.Limit{Targets: view.SplitList(form.Get("targets")), Addresses: view.SplitList(form.Get("addresses"))}}
+	for _, action := range form["action"] {
+		key.Limit.Actions = append(key.Limit.Actions, core.Permission(action))
+	}
+
+	_, secret, err := s.Auth.CreateKey(r.Context(), actor, key)
+	switch kind := core.KindOf(err); {
+	case kind == core.Invalid || kind == core.Forbidden:
+		v.Problem = err.Error()
+		return s.showKeys(w, r, view.ProblemStatus[kind], v, actor)
+	case err != nil:
+		return err
+	}
+
+	v.Secret, v.Form = secret, nil
+
+	return s.showKeys(w, r, http.StatusCreated, v, actor)
+}
+
+// keyActions are the actions to which a key can be limited; URL is the value.
+var keyActions = []view.Choice{
+	{Label: "Stage versions", URL: "stage"}, {Label: "Publish versions", URL: "publish"}, {Label: "Deprecate, yank, and tag", URL: "maintain"},
+	{Label: "Manage access", URL: "manage"}, {Label: "Read the audit log", URL: "audit"},
+}
+
+// limitLines describes the limit of a key, which may be nil.
+func limitLines(l *core.Limit) []string {
+	if l == nil {
+		return nil
+	}
+
+	var lines, actions []string
+
+	for _, p := range l.Actions {
+		actions = append(actions, string(p))
+	}
+
+	add := func(label string, values []string) {
+		if len(values) > 0 {
+			lines = append(lines, label+strings.Join(values, ", "))
+		}
+	}
+
+	add("Only to ", actions)
+	add("Only for ", l.Targets)
+	add("Only from ", l.Addresses)
+
+	return lines
+}
+
+func (s *Pages) revokeKey(w http.ResponseWriter, r *http.Request) error {
+	v, actor, err := s.NewAccountView(w, r, "keys", "API keys")
+	if v == nil || err != nil {
+		return err
+	}
+
+	form, err := s.Form(w, r)
+	if err != nil {
+		return err
+	}
+
+	if err := s.Auth.RevokeKey(r.Context(), actor, form.Get("id")); err != nil && core.KindOf(err) != core.NotFound {
+		return err
+	}
+
+	return s.Redirect(w, http.StatusSeeOther, "/account/keys")
+}

@@ -1,0 +1,203 @@
+package account
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
+)
+
+func (s *Pages) profileRoutes(mux view.Router) {
+	mux.HandleFunc("GET /account", s.Page(s.account))
+	mux.HandleFunc("GET /account/export", s.Page(s.exportAccount))
+
+	for _, method := range []string{"GET", "POST"} {
+		mux.HandleFunc(method+" /account/password", s.Page(s.changePassword))
+		mux.HandleFunc(method+" /account/email", s.Page(s.changeEmail))
+		mux.HandleFunc(method+" /account/email/verify", s.Page(s.verifyEmail))
+	}
+}
+
+// profileView is the page of an account, or one that changes its password or email address.
+type profileView struct {
+	*view.AccountView
+	Done        string
+	Verified    bool
+	Passwords   bool // the hub has them
+	AskPassword bool // the form works without a confirmation
+	Leaked      bool
+
+	Email, Token, Next string
+}
+
+func (s *Pages) account(w http.ResponseWriter, r *http.Request) error {
+	frame, query, err := s.OwnPage(w, r, "", "Your account")
+	if frame == nil {
+		return err
+	}
+
+	v := &profileView{AccountView: frame, Passwords: !s.Auth.ProvidersOnly()}
+	if v.Verified, err = s.Auth.EmailVerified(r.Context(), v.Who); err != nil {
+		return err
+	}
+
+	_, err = s.Auth.PasswordOwner(r.Context(), view.Visitor(r))
+	v.AskPassword = err == nil
+
+	switch {
+	case query.Has("saved"):
+		v.Done = "Password changed. Other sessions are signed out."
+	case query.Has("verified"):
+		v.Done = "Email address verified."
+	}
+
+	return s.Show(w, r, http.StatusOK, accountPage(v))
+}
+
+func (s *Pages) changePassword(w http.ResponseWriter, r *http.Request) error {
+	frame, form, err := s.OwnPage(w, r, "", "Your account")
+	if frame == nil {
+		return err
+	}
+
+	actor := view.Visitor(r)
+	v := &profileView{AccountView: frame, Leaked: form.Has("leaked"), Next: form.Get("next")}
+
+	if _, err := s.Auth.PasswordOwner(r.Context(), actor); err != nil {
+		return s.ConfirmOr(w, err, r.URL.RequestURI())
+	}
+
+	if r.Method != http.MethodPost {
+		return s.Show(w, r, http.StatusOK, passwordPage(v))
+	}
+
+	next := "/account?saved"
+	if v.Next != "" && view.LocalPath(v.Next) != "/account" {
+		next = v.Next
+	}
+
+	err = s.Attempt(r, actor.Name, func() error { // who finds a browser signed in could guess
+		session, err := s.Auth.ChangePassword(r.Context(), actor, form.Get("old"), form.Get("password"))
+		if err != nil {
+			return err
+		}
+
+		return s.SignIn.Enter(w, session, next)
+	})
+	if core.KindOf(err) != core.Invalid {
+		return err
+	}
+
+	v.Problem, v.Errors = view.FormErrors(err)
+
+	return s.Show(w, r, http.StatusUnprocessableEntity, passwordPage(v))
+}
+
+func (s *Pages) changeEmail(w http.ResponseWriter, r *http.Request) error {
+	frame, form, err := s.OwnPage(w, r, "", "Your account")
+	if frame == nil {
+		return err
+	}
+
+	if _, err := s.Auth.ConfirmedAccount(r.Context(), view.Visitor(r)); err != nil {
+		return s.ConfirmOr(w, err, "/account/email")
+	}
+
+	v := &profileView{AccountView: frame, Email: strings.TrimSpace(form.Get("email"))}
+	if r.Method != http.MethodPost {
+		return s.Show(w, r, http.StatusOK, emailPage(v))
+	}
+
+	if err := s.MayMail(r, v.Email); err != nil {
+		return err
+	}
+
+	switch err := s.Auth.RequestEmail(r.Context(), view.Visitor(r), v.Email); {
+	case core.KindOf(err) == core.Invalid:
+		v.Problem, v.Errors = view.FormErrors(err)
+		return s.Show(w, r, http.StatusUnprocessableEntity, emailPage(v))
+	case err != nil:
+		return err
+	}
+
+	v.Done = "A link was sent to " + v.Email + ". Open it within 24 hours."
+
+	return s.Show(w, r, http.StatusOK, emailPage(v))
+}
+
+// verifyEmail changes nothing for a GET, since mail programs open links on their own.
+func (s *Pages) verifyEmail(w http.ResponseWriter, r *http.Request) error {
+	frame, form, err := s.OwnPage(w, r, "", "Your account")
+	if frame == nil {
+		return err
+	}
+
+	v := &profileView{AccountView: frame, Token: form.Get("token")}
+	if v.Email, err = s.Auth.CheckEmail(r.Context(), view.Visitor(r), v.Token); err != nil {
+		return err
+	}
+
+	if r.Method != http.MethodPost {
+		return s.Show(w, r, http.StatusOK, verifyEmailPage(v))
+	}
+
+	if err := s.Auth.VerifyEmail(r.Context(), view.Visitor(r), v.Token); err != nil {
+		return err
+	}
+
+	return s.Redirect(w, http.StatusSeeOther, "/account?verified")
+}
+
+// exportRate limits the exports of one account, since each searches the whole audit log.
+var exportRate = core.Rate{Limit: 3, Window: time.Minute}
+
+func (s *Pages) exportAccount(w http.ResponseWriter, r *http.Request) error {
+	v, _, err := s.OwnPage(w, r, "", "")
+	if v == nil {
+		return err
+	}
+
+	if s.Limiter != nil && !s.Limiter.Allow(r.Context(), "export:"+v.Who.ID, exportRate).OK {
+		return core.Errorf(core.RateLimited, "too many exports").WithHint("try again in a minute")
+	}
+
+	data, err := s.Auth.Export(r.Context(), view.Visitor(r))
+	if err != nil {
+		return s.ConfirmOr(w, err, "/account/export")
+	}
+
+	if data.Providers, err = s.linkedIdentities(r.Context(), v.Who.ID); err != nil {
+		return err
+	}
+
+	text, err := json.MarshalIndent(data, "", "  ")
+	if err != nil {
+		return err
+	}
+
+	w.Header().Set("Content-Disposition", `attachment; filename="mcphub-`+v.Who.Name+`.json"`)
+
+	return s.Write(w, "application/json", append(text, '\n'))
+}
+
+// linkedIdentities returns the identity of an account at each provider.
+func (s *Pages) linkedIdentities(ctx context.Context, accountID string) (map[string]string, error) {
+	if s.SignIn.SSO == nil {
+		return nil, nil
+	}
+
+	all, err := s.SignIn.SSO.Linkages(ctx, accountID)
+	linked := map[string]string{}
+
+	for _, l := range all {
+		if !l.Since.IsZero() {
+			linked[l.Name] = l.Label
+		}
+	}
+
+	return linked, err
+}

@@ -1,0 +1,135 @@
+package account
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/auth/federation"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
+)
+
+func (s *Pages) publisherRoutes(mux view.Router) {
+	if s.Trusted == nil {
+		return
+	}
+
+	mux.HandleFunc("GET /account/publishing", s.Page(s.publishing))
+	mux.HandleFunc("POST /account/publishing/publishers", s.Page(s.publishingForm(s.addPublisher)))
+	mux.HandleFunc("POST /account/publishing/publishers/remove", s.Page(s.publishingForm(s.removePublisher)))
+	mux.HandleFunc("POST /account/publishing/issuers", s.Page(s.publishingForm(s.addIssuer)))
+	mux.HandleFunc("POST /account/publishing/issuers/remove", s.Page(s.publishingForm(s.removeIssuer)))
+	mux.HandleFunc("POST /account/publishing/staging", s.Page(s.publishingForm(s.requireStaging)))
+	mux.HandleFunc("GET /account/namespaces", s.Page(s.ownNamespaces))
+	mux.HandleFunc("POST /account/namespaces", s.Page(s.verifyNamespace))
+}
+
+type publishingView struct {
+	*view.AccountView
+	Publishers []*federation.Publisher
+	Rules      []*federation.Settings
+	Issuers    []federation.Issuer // of the hub and of the namespaces
+	Form       url.Values          // that was refused
+}
+
+func (s *Pages) publishing(w http.ResponseWriter, r *http.Request) error {
+	frame, actor, err := s.NewAccountView(w, r, "publishing", "Publishing")
+	if frame == nil || err != nil {
+		return err
+	}
+
+	return s.showPublishing(w, r, http.StatusOK, &publishingView{AccountView: frame, Form: r.URL.Query()}, actor)
+}
+
+func (s *Pages) showPublishing(w http.ResponseWriter, r *http.Request, status int, v *publishingView, actor core.Actor) (err error) {
+	if v.Publishers, err = s.Trusted.Publishers(r.Context(), actor, ""); err != nil {
+		return err
+	}
+
+	if v.Rules, err = s.Trusted.AllSettings(r.Context(), actor); err != nil {
+		return err
+	}
+
+	v.Issuers = slices.Clone(s.Trusted.Issuers)
+
+	for _, rules := range v.Rules {
+		for _, i := range rules.Issuers {
+			if !slices.Contains(v.Issuers, i) {
+				v.Issuers = append(v.Issuers, i)
+			}
+		}
+	}
+
+	return s.Show(w, r, status, publishingPage(v))
+}
+
+// publishingForm handles a form of the page, which shows why a change was refused.
+func (s *Pages) publishingForm(change func(*http.Request, core.Actor, url.Values) error) view.PageFunc {
+	return func(w http.ResponseWriter, r *http.Request) error {
+		frame, actor, err := s.NewAccountView(w, r, "publishing", "Publishing")
+		if frame == nil || err != nil {
+			return err
+		}
+
+		form, err := s.Form(w, r)
+		if err != nil {
+			return err
+		}
+
+		err = change(r, actor, form)
+		if to := view.ConfirmationFor(err, "/account/publishing"); to != "" {
+			return s.Redirect(w, http.StatusSeeOther, to)
+		}
+
+		if status := frame.ShowRefusal(err); status != 0 {
+			return s.showPublishing(w, r, status, &publishingView{AccountView: frame, Form: form}, actor)
+		}
+
+		if err != nil {
+			return err
+		}
+
+		return s.Redirect(w, http.StatusSeeOther, "/account/publishing")
+	}
+}
+
+func (s *Pages) addPublisher(r *http.Request, actor core.Actor, form url.Values) error {
+	field := func(name string) string { return strings.TrimSpace(form.Get(name)) }
+
+	p := federation.Publisher{Server: core.Name(field("server")), Issuer: federation.Issuer{URL: field("issuer")}, Repository: field("repository"),
+		RepositoryID: field("repository-id"), OwnerID: field("owner-id"), Workflow: field("workflow"), Environment: field("environment"),
+		Claims: map[string]string{}, StageOnly: form.Has("stage-only")}
+	for _, pair := range view.SplitList(field("claims")) {
+		name, value, _ := strings.Cut(pair, "=")
+		p.Claims[name] = value
+	}
+
+	_, err := s.Trusted.AddPublisher(r.Context(), actor, p)
+
+	return err
+}
+
+func (s *Pages) removePublisher(r *http.Request, actor core.Actor, form url.Values) error {
+	return s.Trusted.RemovePublisher(r.Context(), actor, form.Get("id"))
+}
+
+func (s *Pages) addIssuer(r *http.Request, actor core.Actor, form url.Values) error {
+	return s.Trusted.AddIssuer(r.Context(), actor, form.Get("namespace"), federation.Issuer{Kind: federation.Kind(form.Get("kind")), URL: strings.TrimSpace(form.Get("url"))})
+}
+
+func (s *Pages) removeIssuer(r *http.Request, actor core.Actor, form url.Values) error {
+	return s.Trusted.RemoveIssuer(r.Context(), actor, form.Get("namespace"), form.Get("issuer"))
+}
+
+func (s *Pages) requireStaging(r *http.Request, actor core.Actor, form url.Values) error {
+	return s.Registry.RequireStaging(r.Context(), actor, form.Get("namespace"), form.Get("required") != "false")
+}
+
+// issuerKinds are the labels of the kinds of issuers.
+var issuerKinds = map[federation.Kind]string{federation.GitHub: "GitHub Actions", federation.GitLab: "GitLab CI", federation.Generic: "OpenID Connect"}
+
+func issuerLabel(i federation.Issuer) string {
+	return issuerKinds[i.Kind] + " (" + strings.TrimPrefix(i.URL, "https://") + ")"
+}

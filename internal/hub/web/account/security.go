@@ -1,0 +1,206 @@
+package account
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/base64"
+	"image/png"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
+)
+
+const securityPath = "/account/security"
+
+func (s *Pages) securityRoutes(mux view.Router) {
+	mux.HandleFunc("GET "+securityPath, s.Page(s.accountSecurity))
+	mux.HandleFunc("POST "+securityPath+"/recovery-codes", s.Page(s.newRecoveryCodes))
+
+	for _, method := range []string{"GET", "POST"} {
+		mux.HandleFunc(method+" "+securityPath+"/passkeys", s.Page(s.addPasskey))
+		mux.HandleFunc(method+" "+securityPath+"/totp", s.Page(s.addTOTP))
+	}
+
+	for path, change := range map[string]func(*http.Request, core.Actor, string) error{
+		"/passkeys/remove":     func(r *http.Request, a core.Actor, id string) error { return s.Auth.RemovePasskey(r.Context(), a, id) },
+		"/totp/remove":         func(r *http.Request, a core.Actor, _ string) error { return s.Auth.RemoveTOTP(r.Context(), a) },
+		"/sessions/end":        func(r *http.Request, a core.Actor, id string) error { return s.Auth.EndSession(r.Context(), a, id) },
+		"/sessions/end-others": func(r *http.Request, a core.Actor, _ string) error { return s.Auth.EndOtherSessions(r.Context(), a) },
+	} {
+		mux.HandleFunc("POST "+securityPath+path, s.Page(s.securityChange(change)))
+	}
+}
+
+type accountSecurityView struct {
+	*view.AccountView
+	auth.Factors
+	Sessions     []*core.Token
+	Current      string // ID of this session
+	PasskeysWork bool
+	Required     bool // the hub requires a second factor
+	Retry        bool // a change was interrupted by a confirmation
+}
+
+func (s *Pages) accountSecurity(w http.ResponseWriter, r *http.Request) error {
+	frame, query, err := s.OwnPage(w, r, "security", "Security")
+	if frame == nil {
+		return err
+	}
+
+	actor := view.Visitor(r)
+	v := &accountSecurityView{AccountView: frame, Current: actor.SessionID, PasskeysWork: s.Auth.PasskeysWork(), Required: s.Auth.RequiresMFA(), Retry: query.Has("retry")}
+
+	if v.Sessions, err = s.Auth.Sessions(r.Context(), actor); err != nil {
+		return err
+	}
+
+	if v.Factors, err = s.Auth.FactorsOf(r.Context(), actor.AccountID); err != nil {
+		return err
+	}
+
+	return s.Show(w, r, http.StatusOK, accountSecurityPage(v))
+}
+
+// securityChange makes a page of a change that takes the field "id" and returns to the list.
+func (s *Pages) securityChange(change func(*http.Request, core.Actor, string) error) view.PageFunc {
+	return func(w http.ResponseWriter, r *http.Request) error {
+		v, form, err := s.OwnPage(w, r, "security", "Security")
+		if v == nil {
+			return err
+		}
+
+		if err := change(r, view.Visitor(r), form.Get("id")); err != nil && core.KindOf(err) != core.NotFound {
+			return s.ConfirmOr(w, err, securityPath+"?retry")
+		}
+
+		return s.Redirect(w, http.StatusSeeOther, securityPath)
+	}
+}
+
+// factorView is a page that adds a factor or shows new recovery codes.
+type factorView struct {
+	*view.AccountView
+	Next      string
+	Name      string
+	Challenge *auth.Challenge
+	TOTP      *auth.TOTPSetup
+	QR        string // data URL
+	Codes     []string
+}
+
+func (s *Pages) addPasskey(w http.ResponseWriter, r *http.Request) error {
+	frame, form, err := s.OwnPage(w, r, "security", "Add a passkey")
+	if frame == nil {
+		return err
+	}
+
+	v := &factorView{AccountView: frame, Name: form.Get("name"), Next: view.LocalPath(cmp.Or(form.Get("next"), securityPath))}
+	status, again := http.StatusOK, r.URL.Path+"?next="+url.QueryEscape(v.Next)
+
+	if r.Method == http.MethodPost {
+		v.Codes, err = s.Auth.AddPasskey(r.Context(), view.Visitor(r), v.Name, form.Get("state"), form.Get("passkey"))
+		if kind := core.KindOf(err); kind != core.Invalid && kind != core.Gone {
+			return s.factorAdded(w, r, v, err, again)
+		}
+
+		v.Problem, status = err.Error(), http.StatusUnprocessableEntity
+	}
+
+	if v.Challenge, err = s.Auth.BeginPasskey(r.Context(), view.Visitor(r)); err != nil {
+		return s.ConfirmOr(w, err, again)
+	}
+
+	return s.Show(w, r, status, addPasskeyPage(v))
+}
+
+func (s *Pages) addTOTP(w http.ResponseWriter, r *http.Request) error {
+	frame, form, err := s.OwnPage(w, r, "security", "Add an authenticator app")
+	if frame == nil {
+		return err
+	}
+
+	v, status := &factorView{AccountView: frame, Next: securityPath}, http.StatusOK
+
+	if r.Method == http.MethodPost {
+		v.Codes, err = s.Auth.EnableTOTP(r.Context(), view.Visitor(r), form.Get("state"), form.Get("code"))
+		if kind := core.KindOf(err); kind != core.Invalid && kind != core.Gone {
+			return s.factorAdded(w, r, v, err, r.URL.Path)
+		}
+
+		v.Problem, v.Errors = view.FormErrors(err)
+		status = http.StatusUnprocessableEntity
+	}
+
+	if v.TOTP, err = s.Auth.BeginTOTP(r.Context(), view.Visitor(r), form.Get("state")); err != nil {
+		return s.ConfirmOr(w, err, r.URL.Path)
+	}
+
+	code, err := v.TOTP.Key.Image(240, 240)
+	if err != nil {
+		return err
+	}
+
+	var b bytes.Buffer
+	if err := png.Encode(&b, code); err != nil {
+		return err
+	}
+
+	v.QR = "data:image/png;base64," + base64.StdEncoding.EncodeToString(b.Bytes())
+
+	return s.Show(w, r, status, addTOTPPage(v))
+}
+
+func (s *Pages) newRecoveryCodes(w http.ResponseWriter, r *http.Request) error {
+	frame, _, err := s.OwnPage(w, r, "security", "")
+	if frame == nil {
+		return err
+	}
+
+	v := &factorView{AccountView: frame, Next: securityPath}
+	v.Codes, err = s.Auth.NewRecoveryCodes(r.Context(), view.Visitor(r))
+
+	return s.factorAdded(w, r, v, err, securityPath+"?retry")
+}
+
+// factorAdded answers an attempt to add a factor. again is where a confirmation returns to.
+func (s *Pages) factorAdded(w http.ResponseWriter, r *http.Request, v *factorView, err error, again string) error {
+	if err != nil {
+		return s.ConfirmOr(w, err, again)
+	}
+
+	s.SignIn.RenewScopes(w, view.Visitor(r))
+
+	if len(v.Codes) == 0 {
+		return s.Redirect(w, http.StatusSeeOther, v.Next)
+	}
+
+	v.Title = "Save your recovery codes"
+
+	return s.Show(w, r, http.StatusCreated, recoveryCodesPage(v))
+}
+
+// deviceOf returns a short name for a user agent, such as "Firefox on Linux".
+func deviceOf(agent string) string {
+	first := func(pairs ...string) string {
+		for i := 0; i < len(pairs); i += 2 {
+			if strings.Contains(agent, pairs[i]) {
+				return pairs[i+1]
+			}
+		}
+
+		return ""
+	}
+
+	browser := first("Edg/", "Edge", "Firefox/", "Firefox", "Chrome/", "Chrome", "Safari/", "Safari")
+	system := first("Android", "Android", "iPhone", "iOS", "iPad", "iOS", "Windows", "Windows", "Mac OS", "macOS", "Linux", "Linux")
+
+	if browser == "" || system == "" {
+		return cmp.Or(view.OneLine(core.Plain(agent), 40), "Unknown device")
+	}
+
+	return browser + " on " + system
+}

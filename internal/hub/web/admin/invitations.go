@@ -1,0 +1,65 @@
+package admin
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/hub/web/view"
+)
+
+const signUpInvitationsPath = "/admin/invitations"
+
+func (s *Pages) signUpInvitationRoutes(mux view.Router) {
+	mux.HandleFunc("GET "+signUpInvitationsPath, s.Page(s.signUpInvitations))
+	mux.HandleFunc("POST "+signUpInvitationsPath, s.Page(s.signUpInvitations))
+	mux.HandleFunc("POST "+signUpInvitationsPath+"/revoke", s.Page(s.revokeSignUpInvitation))
+}
+
+type signUpInvitationsView struct {
+	*view.AccountView
+	Open        []*core.Row[auth.Invitation]
+	Email, Link string
+}
+
+func (s *Pages) signUpInvitations(w http.ResponseWriter, r *http.Request) error {
+	frame, form, err := s.OwnPage(w, r, "invitations", "Invitations")
+	if frame == nil {
+		return err
+	}
+
+	v, actor, status := &signUpInvitationsView{AccountView: frame}, view.Visitor(r), http.StatusOK
+
+	if r.Method == http.MethodPost && actor.Admin() { // others fail below
+		v.Email, status = strings.TrimSpace(form.Get("email")), http.StatusCreated
+		v.Link, err = s.Auth.Invite(r.Context(), actor, v.Email, "")
+
+		switch kind := core.KindOf(err); {
+		case kind == core.Invalid || kind == core.Exists:
+			v.Problem, v.Errors = view.FormErrors(err)
+			status = http.StatusUnprocessableEntity
+		case err != nil:
+			return err
+		}
+	}
+
+	if v.Open, err = s.Auth.Invitations(r.Context(), actor); err != nil {
+		return err
+	}
+
+	return s.Show(w, r, status, signUpInvitationsPage(v))
+}
+
+func (s *Pages) revokeSignUpInvitation(w http.ResponseWriter, r *http.Request) error {
+	v, form, err := s.OwnPage(w, r, "invitations", "Invitations")
+	if v == nil {
+		return err
+	}
+
+	if err := s.Auth.RevokeInvitation(r.Context(), view.Visitor(r), form.Get("email")); err != nil {
+		return err
+	}
+
+	return s.Redirect(w, http.StatusSeeOther, signUpInvitationsPath)
+}

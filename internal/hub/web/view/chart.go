@@ -1,0 +1,53 @@
+package view
+
+import (
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+)
+
+// The size of the chart in units of its view box.
+const (
+	chartWidth  = 720
+	chartHeight = 120
+)
+
+// Chart is installs by day, as bars.
+type Chart struct {
+	Bars        []chartBar // of days that have installs
+	Most, Total int64
+	From, To    time.Time
+}
+
+// chartBar is one day.
+type chartBar struct {
+	X, Y, W, H int
+	core.DayCount
+}
+
+// NewChart lays out the last n days up to now. A chart without installs has no bars.
+func NewChart(days []core.DayCount, n int, now time.Time) Chart {
+	today := now.UTC().Truncate(24 * time.Hour)
+
+	c := Chart{From: today.AddDate(0, 0, 1-n), To: today}
+	for _, d := range days {
+		if !d.Day.Before(c.From) && !d.Day.After(today) {
+			c.Most, c.Total = max(c.Most, d.Count), c.Total+d.Count
+		}
+	}
+
+	for _, d := range days {
+		at := int(d.Day.Sub(c.From) / (24 * time.Hour))
+		if d.Day.Before(c.From) || at >= n || d.Count == 0 {
+			continue
+		}
+
+		h := max(2, int(d.Count*chartHeight/c.Most))
+		c.Bars = append(c.Bars, chartBar{X: at * chartWidth / n, Y: chartHeight - h, W: max(1, chartWidth/n-1), H: h, DayCount: d})
+	}
+
+	return c
+}
+
+// ChartDays is how far back the chart of installs goes.
+const ChartDays = 90

@@ -1,0 +1,183 @@
+package view
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/a-h/templ"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/web/ui"
+)
+
+// Console is a page on which signed-in people change things. Each action is a form that is sent to PATH/NAME, and leads back to
+// the page.
+type Console struct {
+	Path    string // pattern
+	Show    func(*ConsoleRequest) (templ.Component, error)
+	Actions map[string]ConsoleAction
+}
+
+// ConsoleAction is what a form does.
+type ConsoleAction struct {
+	Run     func(*ConsoleRequest) error
+	Confirm bool // it cannot be undone, or gives access, so a browser that was left open is not enough
+}
+
+// ConsoleRequest is a request for a console.
+type ConsoleRequest struct {
+	*AccountView
+	*http.Request
+	Actor core.Actor
+	Ctx   context.Context
+	Here  string // path of the page
+	Next  string // where an action leads
+	Hint  string // for the problem
+}
+
+func (c *ConsoleRequest) Field(name string) string { return strings.TrimSpace(c.PostForm.Get(name)) }
+
+// Action returns the address of a form.
+func (c *ConsoleRequest) Action(name string) templ.SafeURL { return c.To(c.Here + "/" + name) }
+
+func (c *ConsoleRequest) May(p core.Permission, target string) bool { return c.Actor.May(p, target) }
+
+// Titled sets the title and the tab of the page.
+func (c *ConsoleRequest) Titled(title, tab string) { c.Title, c.Tab = title, tab }
+
+func (s *Site) Console(mux Router, page Console) {
+	mux.HandleFunc("GET "+page.Path, s.Page(func(w http.ResponseWriter, r *http.Request) error {
+		c, err := s.consoleRequest(w, r, r.URL.EscapedPath())
+		if c == nil {
+			return err
+		}
+
+		c.Saved = r.URL.Query().Has("saved")
+
+		return s.showConsole(w, c, page, http.StatusOK)
+	}))
+
+	for name, action := range page.Actions {
+		mux.HandleFunc("POST "+page.Path+"/"+name, s.Page(func(w http.ResponseWriter, r *http.Request) error {
+			c, err := s.consoleRequest(w, r, strings.TrimSuffix(r.URL.EscapedPath(), "/"+name))
+			if c == nil {
+				return err
+			}
+
+			return s.act(w, c, page, action)
+		}))
+	}
+}
+
+// consoleRequest returns nil if it has asked the visitor to sign in.
+func (s *Site) consoleRequest(w http.ResponseWriter, r *http.Request, here string) (*ConsoleRequest, error) {
+	v, actor, err := s.NewAccountView(w, r, "", "")
+	if v == nil || err != nil {
+		return nil, err
+	}
+
+	return &ConsoleRequest{AccountView: v, Request: r, Actor: actor, Ctx: r.Context(), Here: here, Next: here + "?saved"}, nil
+}
+
+func (s *Site) showConsole(w http.ResponseWriter, c *ConsoleRequest, page Console, status int) error {
+	content, err := page.Show(c)
+	if err != nil {
+		return err
+	}
+
+	return s.Show(w, c.Request, status, content)
+}
+
+func (s *Site) act(w http.ResponseWriter, c *ConsoleRequest, page Console, action ConsoleAction) error {
+	if _, err := s.Form(w, c.Request); err != nil {
+		return err
+	}
+
+	if action.Confirm {
+		if _, err := s.Auth.ConfirmedAccount(c.Ctx, c.Actor); err != nil {
+			return s.ConfirmOr(w, err, c.Here)
+		}
+	}
+
+	err := action.Run(c)
+	if err == nil {
+		return s.Redirect(w, http.StatusSeeOther, c.Next)
+	}
+
+	if errors.Is(err, registry.ErrConfirmPasskey) {
+		return s.Redirect(w, http.StatusSeeOther, "/login/confirm?passkey=1&next="+url.QueryEscape(c.Here))
+	}
+
+	e, ok := errors.AsType[*core.Error](err)
+	if !ok || e.Kind != core.Invalid && e.Kind != core.Exists && e.Kind != core.Conflict && e.Kind != core.NotFound {
+		return err
+	}
+
+	c.Problem, c.Hint = e.Message, e.Hint
+
+	return s.showConsole(w, c, page, ProblemStatus[e.Kind])
+}
+
+// TypedAgain returns an error unless a form repeats the name of what it deletes.
+func (c *ConsoleRequest) TypedAgain(name string) error {
+	if !strings.EqualFold(strings.TrimPrefix(c.Field("again"), "@"), name) {
+		return core.Errorf(core.Invalid, "nothing was deleted").WithHint("type %s to confirm", name)
+	}
+
+	return nil
+}
+
+// visit finds out who is asking, and lets the request see the servers that they can.
+func (s *Site) visit(w http.ResponseWriter, r *http.Request) *http.Request {
+	known := s.identify(w, r)
+	if !Visitor(known).InPerson() { // keys and the tokens of applications are not cookies
+		return r
+	}
+
+	return known.WithContext(core.WithViewer(known.Context(), Visitor(known).Viewer()))
+}
+
+// ForVisitor serves what is no page, but depends on the visitor.
+func (s *Site) ForVisitor(next http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) { next(w, s.visit(w, r)) }
+}
+
+// CachingFor returns a Cache-Control header that keeps what a visitor may see from shared caches.
+func CachingFor(r *http.Request, age string) string {
+	if core.ViewerOf(r.Context()).Public() {
+		return "public, max-age=" + age
+	}
+
+	return "private, max-age=" + age
+}
+
+func Words[T ~string](values []T) []string {
+	out := make([]string, len(values))
+	for i, v := range values {
+		out[i] = string(v)
+	}
+
+	return out
+}
+
+// ManagePath returns the page on which a server is managed.
+func ManagePath(name core.Name) string {
+	return "/manage" + strings.TrimPrefix(ui.ServerPath(name), "/servers")
+}
+
+// ShownScope returns "@acme" or "com.acme".
+func ShownScope(scope string) string { return strings.TrimSuffix(core.Name(scope+"/x").String(), "/x") }
+
+// Filter returns the text by which a list is filtered.
+func (c *ConsoleRequest) Filter() string { return CleanQuery(c.URL.Query().Get("q")) }
+
+// EditAdvisoriesPath returns the page on which the advisories of a server are written.
+func EditAdvisoriesPath(name core.Name) string { return ManagePath(name) + "/advisories" }
+
+// Target returns the namespace or server in the path.
+func (c *ConsoleRequest) Target() string {
+	return strings.TrimSuffix(ServerName(c.Request), "/")
+}

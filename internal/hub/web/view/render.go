@@ -1,0 +1,303 @@
+package view
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/a-h/templ"
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/web/static"
+)
+
+// csp lets a page load only what this hub serves, and no script or style in the page itself.
+const csp = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
+
+// AllowFormsToLeave lets the response to a page's forms redirect to other sites. Browsers apply form-action to every redirect
+// that follows, including those of the other site, so no list of hosts would do.
+func AllowFormsToLeave(w http.ResponseWriter) {
+	w.Header().Set("Content-Security-Policy", strings.Replace(csp, " form-action 'self';", "", 1))
+}
+
+// NoStore is what a page says of itself that must not be kept, here or in between.
+const NoStore = "no-store"
+
+const htmlType = "text/html; charset=utf-8"
+
+// answer is what a page's function says; it is sent when it is whole.
+type answer struct {
+	header http.Header
+	status int
+	body   *bytes.Buffer
+}
+
+// bodies are buffers at rest: a page is drawn into one, and sent.
+var bodies = sync.Pool{New: func() any { return new(bytes.Buffer) }}
+
+// maxBody is the largest buffer that is used again, in bytes.
+const maxBody = 256 << 10
+
+// free gives the buffer back. The answer is of no use after it.
+func (a *answer) free() {
+	if a.body.Cap() <= maxBody {
+		a.body.Reset()
+		bodies.Put(a.body)
+	}
+}
+
+// Header returns the header of the answer.
+func (a *answer) Header() http.Header { return a.header }
+
+// WriteHeader notes the status.
+func (a *answer) WriteHeader(status int) { a.status = status }
+
+// Write keeps b.
+func (a *answer) Write(b []byte) (int, error) { return a.body.Write(b) }
+
+type PageFunc func(http.ResponseWriter, *http.Request) error
+
+// Page makes a handler of a page's function: it knows who is asking, and shows errors as pages.
+func (s *Site) Page(fn PageFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		s.respond(w, s.visit(w, r), fn)
+	}
+}
+
+// Fail shows an error as a page, for handlers that write their other answers themselves.
+func (s *Site) Fail(w http.ResponseWriter, r *http.Request, err error) {
+	s.respond(w, r, func(http.ResponseWriter, *http.Request) error { return err })
+}
+
+func (s *Site) respond(w http.ResponseWriter, r *http.Request, fn PageFunc) {
+
+	a := s.draw(w.Header(), r, fn)
+	defer a.free()
+
+	a.header.Set("Cache-Control", NoStore)
+	s.send(w, r, a.header.Get("Content-Type"), a.status, a.body.Bytes(), nil)
+}
+
+// draw runs a page's function. The answer shares the header h.
+func (s *Site) draw(h http.Header, r *http.Request, fn PageFunc) *answer {
+	a := &answer{header: h, status: http.StatusOK, body: bodies.Get().(*bytes.Buffer)}
+	if err := fn(a, r); err != nil {
+		a.body.Reset()
+
+		if err = s.problem(a, r, err); err != nil {
+			s.Log.Error("page failed", "path", r.URL.Path, "error", err)
+
+			a.status = http.StatusInternalServerError
+			a.body.Reset()
+			a.body.WriteString("The page could not be rendered.\n")
+			h.Set("Content-Type", "text/plain; charset=utf-8")
+		}
+	}
+
+	return a
+}
+
+const (
+	keptFor    = 30 * time.Second // install counts and relative times change without a generation
+	maxKept    = 256 << 10        // bytes of a compressed page that is kept
+	maxKeptURI = 512
+	worthGzip  = 1024
+)
+
+// Cached is page for what is the same for everybody who is not signed in. It is kept, compressed, under the
+// generation of the catalog.
+func (s *Site) Cached(fn PageFunc) http.HandlerFunc { return s.CachedIn(s.Cache, fn) }
+
+// CachedIn is kept in a cache of its own, nil for none.
+func (s *Site) CachedIn(cache core.Cache, fn PageFunc) http.HandlerFunc {
+	slow := s.Page(fn)
+
+	return func(w http.ResponseWriter, r *http.Request) {
+		if hasSession(r) {
+			slow(w, r)
+			return
+		}
+
+		key := ""
+
+		if uri := knownAddress(r); cache != nil && len(uri) <= maxKeptURI {
+			local, seen := s.Registry.Generation()
+			key = "drawn " + uri + " " + strconv.FormatUint(local, 36) + "." + strconv.FormatInt(seen, 36)
+		}
+
+		kept := stored(r.Context(), cache, key)
+		if kept == nil {
+			var own *answer
+
+			kept, own = s.inTurn(w, r, cache, key, fn)
+			switch {
+			case own != nil:
+				own.header.Set("Cache-Control", NoStore)
+				s.send(w, r, own.header.Get("Content-Type"), own.status, own.body.Bytes(), nil)
+				own.free()
+
+				return
+			case kept == nil:
+				w.WriteHeader(http.StatusServiceUnavailable)
+				return
+			}
+		}
+
+		s.public(w, r, kept)
+	}
+}
+
+// stored returns a page that is kept: lines with its type and its entity tag, and it compressed. nil when there is none.
+func stored(ctx context.Context, cache core.Cache, key string) []byte {
+	if key == "" {
+		return nil
+	}
+
+	b, _ := cache.Get(ctx, key)
+
+	return b
+}
+
+// inTurn draws a page when it is its turn. It returns the page as it is kept, or else the answer that is for this request
+// alone; neither when all requests have ended.
+func (s *Site) inTurn(w http.ResponseWriter, r *http.Request, cache core.Cache, key string, fn PageFunc) ([]byte, *answer) {
+	ctx, give, err := s.Rendering.Acquire(r.Context())
+	if err != nil {
+		return nil, nil
+	}
+	defer give()
+
+	if b := stored(ctx, cache, key); b != nil { // another request has stored it
+		return b, nil
+	}
+
+	r = r.WithContext(ctx)
+
+	a := s.draw(w.Header(), r, fn)
+	if a.status != http.StatusOK || a.header.Get("Location") != "" || a.header.Get("Cache-Control") == NoStore {
+		return nil, a
+	}
+	defer a.free()
+
+	page := a.body.Bytes()
+	PackInto(a.body, page) // behind it
+	small := a.body.Bytes()[len(page):]
+	sum := sha256.Sum256(small)
+
+	b := slices.Concat([]byte(a.header.Get("Content-Type")+"\n"+`W/"`+hex.EncodeToString(sum[:10])+"\"\n"), small)
+	if key != "" && len(small) <= maxKept {
+		cache.Set(r.Context(), key, b, keptFor)
+	}
+
+	return b, nil
+}
+
+// parameters are all that an address can say next to its path and facets to filter by.
+var parameters = []string{"after", "exact", "from", "page", "prefix", "q", "scope", "shown", "sort", "to", "type"}
+
+// knownAddress is the address of a request without parameters that mean nothing: they make no other page.
+func knownAddress(r *http.Request) string {
+	if r.URL.RawQuery == "" {
+		return r.URL.EscapedPath()
+	}
+
+	kept := url.Values{}
+
+	for name, values := range r.URL.Query() {
+		if slices.Contains(parameters, name) || slices.Contains(core.Facets, core.Facet(name)) {
+			kept[name] = values
+		}
+	}
+
+	return r.URL.EscapedPath() + "?" + kept.Encode()
+}
+
+// public sends a page as it is kept, which caches in between may keep for a moment, too.
+func (s *Site) public(w http.ResponseWriter, r *http.Request, kept []byte) {
+	kind, rest, _ := bytes.Cut(kept, []byte{'\n'})
+	tag, small, _ := bytes.Cut(rest, []byte{'\n'})
+	etag := string(tag)
+	h := w.Header()
+	h.Set("Cache-Control", "public, max-age=30, stale-while-revalidate=300")
+	h.Add("Vary", "Cookie")
+	h.Set("ETag", etag)
+
+	if strings.Contains(r.Header.Get("If-None-Match"), etag) {
+		w.WriteHeader(http.StatusNotModified)
+		return
+	}
+
+	s.send(w, r, string(kind), http.StatusOK, nil, small)
+}
+
+// send writes an answer. One of plain and small, its compressed form, is enough.
+func (s *Site) send(w http.ResponseWriter, r *http.Request, kind string, status int, plain, small []byte) {
+	h := w.Header()
+	h.Set("Content-Type", kind)
+	h.Set("X-Content-Type-Options", "nosniff")
+	h.Set("Referrer-Policy", "no-referrer") // links with secrets, and what people search for, stay here
+
+	if kind == htmlType {
+		h.Set("Content-Security-Policy", cmp.Or(h.Get("Content-Security-Policy"), csp))
+		h.Set("Permissions-Policy", "camera=(), microphone=(), geolocation=()")
+		h.Set("Cross-Origin-Opener-Policy", "same-origin")
+	}
+
+	h.Add("Vary", "Accept-Encoding")
+
+	body := plain
+	switch {
+	case static.AcceptsGzip(r) && (len(small) > 0 || len(plain) > worthGzip) && kind != PNGType:
+		if len(small) == 0 {
+			small = Pack(plain)
+		}
+
+		h.Set("Content-Encoding", "gzip")
+
+		body = small
+	case plain == nil && len(small) > 0:
+		var err error
+		if body, err = Unpack(small); err != nil {
+			http.Error(w, "cannot read the page", http.StatusInternalServerError)
+			return
+		}
+	}
+
+	h.Set("Content-Length", strconv.Itoa(len(body)))
+	w.WriteHeader(status)
+	_, _ = w.Write(body) // the browser is gone when this fails
+}
+
+// Show draws a component as an HTML page.
+func (s *Site) Show(w http.ResponseWriter, r *http.Request, status int, page templ.Component) error {
+	w.Header().Set("Content-Type", htmlType)
+	w.WriteHeader(status)
+
+	return page.Render(r.Context(), w)
+}
+
+// Write answers with bytes that are no page.
+func (s *Site) Write(w http.ResponseWriter, kind string, body []byte) error {
+	w.Header().Set("Content-Type", kind)
+	_, err := w.Write(body)
+
+	return err
+}
+
+// Redirect sends the browser to a path of this hub.
+func (s *Site) Redirect(w http.ResponseWriter, status int, path string) error {
+	w.Header().Set("Location", s.Prefix+path)
+	w.WriteHeader(status)
+
+	return nil
+}
+
+const PNGType = "image/png"

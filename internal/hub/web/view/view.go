@@ -1,0 +1,48 @@
+// Package view has what all pages share: sessions, caching, errors, forms, paging, and the frames of the pages for accounts.
+package view
+
+import (
+	"log/slog"
+	"net/http"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/hub/limiter"
+	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/hub/search"
+	"github.com/mcphub/mcphub/internal/hub/web/ui"
+)
+
+// Config has the services that all pages use.
+type Config struct {
+	Registry  *registry.Service
+	Search    *search.Service
+	Auth      *auth.Service
+	Cache     core.Cache                 // Cache keeps rendered pages. It may be nil.
+	Limiter   core.Limiter               // Limiter bounds guesses of passwords. It may be nil.
+	Rendering *limiter.Limiter           // Rendering bounds how many pages are rendered at once. It may be nil.
+	Client    func(*http.Request) string // Client returns the address of the caller. If it is nil, the connection decides.
+	UI        *ui.Site
+	BaseURL   string
+	Prefix    string
+	Log       *slog.Logger
+	Now       func() time.Time
+}
+
+// Site turns the functions of pages into handlers.
+type Site struct {
+	Config
+
+	sessions renewals
+}
+
+// Router is where pages are registered.
+type Router interface {
+	HandleFunc(pattern string, handler func(http.ResponseWriter, *http.Request))
+}
+
+// Frame starts the frame of a page. path is its canonical address, "" for pages that search engines leave out.
+func (s *Site) Frame(r *http.Request, title, description, path string) *ui.Frame {
+	return &ui.Frame{Site: s.UI, Title: title, Description: OneLine(core.Plain(description), 200), Path: path, Image: "/card.png", Account: Visitor(r).Name}
+}
