@@ -15,8 +15,8 @@ def refuse_network(event, _):
 
 sys.addaudithook(refuse_network)
 
-from mcpscanner.core.analyzers.static_analyzer import StaticAnalyzer
-from mcpscanner.core.analyzers.yara_analyzer import YaraAnalyzer
+from mcpscanner.core.analyzers.static_analyzer import StaticAnalyzer  # noqa: E402
+from mcpscanner.core.analyzers.yara_analyzer import YaraAnalyzer  # noqa: E402
 
 
 async def main():

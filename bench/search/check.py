@@ -18,7 +18,9 @@ def read(name):
 
 
 def problems(names, queries):
-    ids, texts, grades, splits = set(), set(), {}, {}
+    ids, texts = set(), set()
+    grades: dict = {}
+    splits: dict = {}
     for q in queries:
         at = q.get("id", "?")
         if set(q) != FIELDS:

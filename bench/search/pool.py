@@ -70,7 +70,7 @@ def judged(all_pools, path):
 
 def agree(queries, all_pools, path):
     first = {q["need"]: q["relevant"] for q in queries}
-    table = collections.Counter()
+    table: collections.Counter[tuple] = collections.Counter()
     for need, second in judged(all_pools, path):
         for name in all_pools[need]:
             table[first[need].get(name, 0), second.get(name, 0)] += 1

@@ -81,7 +81,7 @@ main() {
 
 	case :$PATH: in
 	*:"$dir":*) ;;
-	*) printf 'Add it to your PATH: export PATH="%s:$PATH"\n' "$dir" ;;
+	*) printf 'Add it to your PATH: export PATH="%s"\n' "$dir:\$PATH" ;;
 	esac
 }
 

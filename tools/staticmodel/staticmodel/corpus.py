@@ -203,7 +203,8 @@ def build(cfg):
         return [f"{words(n.split('/')[-1])}: {s}" if rng.random() < share else s for n, s in pairs]
 
     size = cfg.scale
-    pick = lambda xs, n: rng.sample(xs, min(len(xs), int(n * size)))
+    def pick(xs, n):
+        return rng.sample(xs, min(len(xs), int(n * size)))
     mix = {
         "catalogue": list(inner(cfg.catalogs)),
         "mcp packages": named(pick(mcp, 30000), 0.3),
@@ -223,7 +224,7 @@ def build(cfg):
                 seen.add(t.lower())
                 kept.append(t)
         mix[name] = kept
-    count = collections.Counter()
+    count: collections.Counter[str] = collections.Counter()
     split = re.compile(r"[a-z0-9]+")
     for _, s in packages:
         count.update(split.findall(s.lower()))

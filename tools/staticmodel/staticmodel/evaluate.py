@@ -13,7 +13,7 @@ def top(queries, docs, n=10):
 def recall(student_q, student_d, teacher_q, teacher_d, n=10):
     """The share of the teacher's first n documents that are among the student's."""
     a, b = top(student_q, student_d, n), top(teacher_q, teacher_d, n)
-    return float(np.mean([len(set(x) & set(y)) / n for x, y in zip(a, b)]))
+    return float(np.mean([len(set(x) & set(y)) / n for x, y in zip(a, b, strict=True)]))
 
 
 class Test:
@@ -33,7 +33,7 @@ class Test:
     def measure(self, v):
         vec = {n: unit(bags @ v) for n, (bags, _) in self.parts.items()}
         ref = {n: t for n, (_, t) in self.parts.items()}
-        out = {"cosine": {n: round(float((vec[n] * unit(ref[n] @ self.basis)).sum(1).mean()), 4) for n in vec}}
+        out: dict[str, object] = {"cosine": {n: round(float((vec[n] * unit(ref[n] @ self.basis)).sum(1).mean()), 4) for n in vec}}
         student = np.concatenate([vec[n] for n in self.names])
         out["cosine of all"] = round(float((student * unit(np.concatenate([ref[n] for n in self.names]) @ self.basis)).sum(1).mean()), 4)
         got = [(student[i] * student[j]).sum(1) for i, j in self.pairs]

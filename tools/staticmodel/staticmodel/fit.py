@@ -18,7 +18,8 @@ def basis(vectors, dims):
 
 def bags(tokenizer, texts, size):
     """Texts × tokens, how often each token is in each text. Unknown words (number size) are left out."""
-    indptr, indices = [0], []
+    indptr = [0]
+    indices: list[int] = []
     for at in range(0, len(texts), 20000):
         for e in tokenizer.encode_batch(texts[at : at + 20000], add_special_tokens=False):
             indices.extend(i for i in e.ids if i < size)

@@ -27,5 +27,5 @@ def write(folder, tok, model, texts):
     tokens, v = pack.read(model)
     got = fit.unit(fit.bags(tok, texts, len(tokens)) @ v)
     with open(f"{folder}/vectors.json", "w", encoding="utf-8") as f:
-        json.dump([{"text": t, "begins": np.round(x[:16].astype(float), 5).tolist()} for t, x in zip(texts, got)], f, indent=1)
+        json.dump([{"text": t, "begins": np.round(x[:16].astype(float), 5).tolist()} for t, x in zip(texts, got, strict=True)], f, indent=1)
         f.write("\n")

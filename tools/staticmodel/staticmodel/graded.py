@@ -11,15 +11,17 @@ def read(folder):
         docs = [json.loads(line) for line in f]
     with open(f"{folder}/queries.jsonl", encoding="utf-8") as f:
         queries = [json.loads(line) for line in f]
-    text = lambda d: f"{d.get('title') or d['name'].split('/')[-1].replace('-', ' ')}. {d.get('description', '')}"
+    def text(d):
+        return f"{d.get('title') or d['name'].split('/')[-1].replace('-', ' ')}. {d.get('description', '')}"
     return [text(d) for d in docs], [d["name"] for d in docs], queries
 
 
 def ndcg(names, queries, query_vectors, doc_vectors):
     """Mean nDCG@10 of each split and class, as bench/search/README.md defines it."""
-    gain = lambda grades: sum((2**g - 1) / np.log2(i + 2) for i, g in enumerate(grades))
-    out = {}
-    for q, scores in zip(queries, query_vectors @ doc_vectors.T):
+    def gain(grades):
+        return sum((2**g - 1) / np.log2(i + 2) for i, g in enumerate(grades))
+    out: dict[str, list[float]] = {}
+    for q, scores in zip(queries, query_vectors @ doc_vectors.T, strict=True):
         found = [q["relevant"].get(names[i], 0) for i in np.argsort(-scores, kind="stable")[:10]]
         share = gain(found) / gain(sorted(q["relevant"].values(), reverse=True)[:10])
         for key in (q["split"], f"{q['split']} {q['class']}"):

@@ -51,6 +51,6 @@ def read(path):
     step = np.frombuffer(data, "<f4", count, at)
     at += 4 * count
     text, starts = data[at : at + letters], np.concatenate([[0], ends[:-1]])
-    tokens = [text[s:e].decode() for s, e in zip(starts, ends)]
+    tokens = [text[s:e].decode() for s, e in zip(starts, ends, strict=True)]
     matrix = np.frombuffer(data, np.int8, count * dims, at + letters).reshape(count, dims)
     return tokens, matrix.astype(np.float32) * step[:, None]

@@ -35,7 +35,8 @@ def kinds(path):
 def servers(path, lists):
     """The same of a file of "package :: wish; wish": the description is the name and summary in the lists of packages."""
     summary = {name: text for packages in lists for name, text in corpus.summaries(packages)}
-    spoken = lambda name: " ".join(re.split(r"[-_./@]+", re.sub("^(iflow|mseep|bach|mcpcn)-", "", name)))  # those copy others' servers
+    def spoken(name):
+        return " ".join(re.split(r"[-_./@]+", re.sub("^(iflow|mseep|bach|mcpcn)-", "", name)))  # those copy others' servers
     return [(w, [f"{spoken(name)}. {summary[name]}"]) for name, wishes in read(path) if name in summary for w in wishes]
 
 

@@ -1,4 +1,9 @@
-import importlib, json, os, shutil, sys, tarfile
+import importlib
+import json
+import os
+import shutil
+import sys
+import tarfile
 
 task = json.loads(sys.argv.pop())
 sys.path.remove("")
@@ -6,7 +11,7 @@ os.chdir(task["dir"])
 
 if not os.path.isdir("source"):
     safe = {"filter": "data"} if hasattr(tarfile, "data_filter") and not task["archive"].endswith(".zip") else {}
-    shutil.unpack_archive(task["archive"], "source", **safe)
+    shutil.unpack_archive(task["archive"], "source", **safe)  # type: ignore[arg-type]
     os.mkdir("out")
 
 inside = os.listdir("source")

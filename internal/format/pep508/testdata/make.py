@@ -74,7 +74,7 @@ BADMARK = ["python_version", "python_version < 3", "foo == 'x'", "python_version
 
 def ordered():
     good = sorted((Version(v) for v in VERSIONS), key=lambda v: v)
-    lines = []
+    lines: list[str] = []
     for v in good:
         same = lines and Version(lines[-1].split()[0]) == v
         if same:
@@ -85,10 +85,12 @@ def ordered():
 
 
 def v_text(v):
-    return next(t for t in VERSIONS if Version(t) == v and t not in seen and not seen.add(t))
+    text = next(t for t in VERSIONS if Version(t) == v and t not in seen)
+    seen.add(text)
+    return text
 
 
-seen = set()
+seen: set[str] = set()
 for bad in BAD:
     try:
         Version(bad)
@@ -119,5 +121,5 @@ for bad in BADMARK:
 with open("markers.txt", "w") as f:
     print("# marker | environments of markers_test.go in which it is true with the extra \"fast\" | without an extra", file=f)
     for m in MARKERS:
-        true = lambda extra: " ".join(n for n, e in ENVS.items() if Marker(m).evaluate({**e, "extra": extra}))
-        print(m, "|", true("fast"), "|", true(""), file=f)
+        fast, plain = (" ".join(n for n, e in ENVS.items() if Marker(m).evaluate({**e, "extra": extra})) for extra in ("fast", ""))
+        print(m, "|", fast, "|", plain, file=f)
