@@ -10,6 +10,8 @@ import (
 
 // TestPasskeysInBrowser follows a user from an invitation through all uses of a passkey, and the loss of it.
 func TestPasskeysInBrowser(t *testing.T) {
+	t.Parallel()
+
 	b := startBrowser(t)
 
 	h, err := startHub(t.TempDir(), append(os.Environ(), "HOME="+t.TempDir()), "--starter=false", "--require-mfa")

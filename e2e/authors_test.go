@@ -15,6 +15,8 @@ import (
 
 // TestAuthors leads servers from an empty folder to another person's sandbox. With -v, it shows how long each takes.
 func TestAuthors(t *testing.T) {
+	t.Parallel()
+
 	picture, err := os.Create(filepath.Join(t.TempDir(), "picture.png"))
 	if err != nil {
 		t.Fatal(err)

@@ -35,6 +35,7 @@ func commands() map[string]func(*testscript.TestScript, bool, []string) {
 		"await":         cmdAwait,
 		"subst":         cmdSubst,
 		"install":       cmdGoInstall,
+		"npminstall":    cmdNpmInstall,
 		"database":      cmdDatabase,
 		"tamper":        cmdTamper,
 		"forge":         cmdForge,
@@ -314,24 +315,4 @@ func cmdSubst(ts *testscript.TestScript, _ bool, args []string) {
 		text := os.Expand(ts.ReadFile(file), ts.Getenv)
 		ts.Check(os.WriteFile(ts.MkAbs(file), []byte(text), 0o644))
 	}
-}
-
-// "install NAME PACKAGE@VERSION" builds a Go program, once for all scripts, and adds it to the PATH.
-func cmdGoInstall(ts *testscript.TestScript, _ bool, args []string) {
-	dir := filepath.Join("..", ".cache", "bin")
-	abs, err := filepath.Abs(dir)
-	ts.Check(err)
-
-	if _, err := os.Stat(filepath.Join(abs, args[0])); err != nil {
-		cmd := exec.Command("go", "install", args[1])
-
-		cmd.Env = append(os.Environ(), "GOBIN="+abs, "CGO_ENABLED=0")
-
-		cmd.Dir = os.TempDir() // outside of this module, which uses other versions
-		if out, err := cmd.CombinedOutput(); err != nil {
-			ts.Fatalf("go install %s: %v\n%s", args[1], err, out)
-		}
-	}
-
-	ts.Setenv("PATH", abs+string(os.PathListSeparator)+ts.Getenv("PATH"))
 }

@@ -15,10 +15,15 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-var (
-	scenarioRE = regexp.MustCompile(`(?m)^\S (\S+): (\d+) passed, (\d+) failed`)
-	suite      = "@modelcontextprotocol/conformance@0.1.13" // later ones need Node.js 22
-)
+// suiteVersion is the version of the official conformance suite. Later ones need Node.js 22.
+const suiteVersion = "0.1.13"
+
+var scenarioRE = regexp.MustCompile(`(?m)^\S (\S+): (\d+) passed, (\d+) failed`)
+
+// suite returns the program of the conformance suite.
+func suite(ts *testscript.TestScript) string {
+	return filepath.Join(npmPrograms(ts, "@modelcontextprotocol/conformance@"+suiteVersion), "conformance")
+}
 
 // "conform FILE" runs the official conformance suite against the gateway whose JSON output is in the file, and "conform
 // URL SCENARIO..." runs scenarios against an address. It prints a line for each scenario, and fails if one fails. The
@@ -56,7 +61,7 @@ func conforms(ts *testscript.TestScript, least int, args ...string) {
 	defer cancel()
 
 	results := filepath.Join(ts.Getenv("WORK"), "conformance")
-	cmd := exec.CommandContext(ctx, "npx", append([]string{"-y", suite, "server", "--output-dir", results}, args...)...)
+	cmd := exec.CommandContext(ctx, suite(ts), append([]string{"server", "--output-dir", results}, args...)...)
 	cmd.Env, cmd.Dir = append(os.Environ(), "HOME="+ts.Getenv("WORK")), ts.Getenv("WORK")
 
 	out, err := cmd.CombinedOutput()
@@ -101,9 +106,9 @@ func savedChecks(ts *testscript.TestScript, results, scenario string) string {
 func cmdConformClient(ts *testscript.TestScript, _ bool, args []string) {
 	for _, scenario := range args {
 		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
-		cmd := exec.CommandContext(ctx, "npx", "-y", suite, "client", "--command", "hostapp", "--scenario", scenario)
+		cmd := exec.CommandContext(ctx, suite(ts), "client", "--command", "hostapp", "--scenario", scenario)
 
-		cmd.Env, cmd.Dir = append(environ(ts), "npm_config_cache="+ts.Getenv("npm_config_cache")), ts.Getenv("WORK")
+		cmd.Env, cmd.Dir = environ(ts), ts.Getenv("WORK")
 		out, err := cmd.CombinedOutput()
 
 		cancel()

@@ -197,6 +197,8 @@ func newPublisher(t testing.TB, data string, env []string, store ...string) stri
 // TestKill kills the hub at 50 random moments while four clients publish. Afterwards it has every confirmed version
 // unchanged, and unconfirmed ones can be sent again.
 func TestKill(t *testing.T) {
+	t.Parallel()
+
 	rounds := 50
 	if testing.Short() {
 		rounds = 5

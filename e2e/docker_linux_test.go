@@ -121,6 +121,8 @@ func lastLines(s string) string { return s[max(0, len(s)-600):] }
 
 // TestDocker uses docker like a publisher and a user: sign in, push, publish, pull, run.
 func TestDocker(t *testing.T) {
+	t.Parallel()
+
 	socket := dockerd(t)
 	h, host, key := imageHub(t)
 	r := tool{t: t, env: []string{"DOCKER_HOST=" + socket, "DOCKER_CONFIG=" + t.TempDir()}}
@@ -173,11 +175,15 @@ func TestDocker(t *testing.T) {
 
 // TestDockerScripts runs the scripts in testdata/docker with Docker.
 func TestDockerScripts(t *testing.T) {
+	t.Parallel()
+
 	testscript.Run(t, scripts("testdata/docker", "DOCKER_HOST="+dockerd(t)))
 }
 
 // TestPodmanScripts runs them with Podman.
 func TestPodmanScripts(t *testing.T) {
+	t.Parallel()
+
 	testscript.Run(t, scripts("testdata/docker", "DOCKER_HOST="+podman(t)))
 }
 

@@ -45,13 +45,8 @@ func buildAndRun(m *testing.M) (int, error) {
 	defer os.RemoveAll(dir)
 
 	bin = dir
-	for name, pkg := range map[string]string{"mcphub": "../cmd/mcphub", "mcpm": "../cmd/mcpm", "weather": "./testdata/weather", "nosy": "./testdata/nosy", "hostile": "./testdata/hostile", "remote": "./testdata/remote", "hostapp": "./testdata/hostapp"} {
-		cmd := exec.Command("go", "build", "-trimpath", "-o", filepath.Join(dir, name), pkg)
-
-		cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-		if out, err := cmd.CombinedOutput(); err != nil {
-			return 1, fmt.Errorf("build %s: %w\n%s", name, err, out)
-		}
+	if err := build(); err != nil {
+		return 1, err
 	}
 
 	stop, err := startMirror(context.Background())
@@ -63,7 +58,38 @@ func buildAndRun(m *testing.M) (int, error) {
 	return m.Run(), nil
 }
 
-func TestScripts(t *testing.T) { testscript.Run(t, scripts("testdata/script")) }
+// build builds the programs and the test servers into bin. With MCPHUB_TEST_COVER, the programs record their coverage in
+// that directory.
+func build() error {
+	programs := []string{"../cmd/mcphub", "../cmd/mcpm"}
+
+	if dir := os.Getenv("MCPHUB_TEST_COVER"); dir != "" {
+		programs = append([]string{"-cover", "-coverpkg=../cmd/...,../internal/..."}, programs...)
+
+		if err := os.Setenv("GOCOVERDIR", dir); err != nil {
+			return err
+		}
+	}
+
+	servers := []string{"./testdata/weather", "./testdata/nosy", "./testdata/hostile", "./testdata/remote", "./testdata/hostapp"}
+
+	for _, args := range [][]string{programs, servers} {
+		// Debug information would double the time of the linker, and make each bundle with a test server larger.
+		cmd := exec.Command("go", append([]string{"build", "-trimpath", "-ldflags=-s -w", "-o", bin}, args...)...)
+
+		cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+		if out, err := cmd.CombinedOutput(); err != nil {
+			return fmt.Errorf("%v: %w\n%s", cmd.Args, err, out)
+		}
+	}
+
+	return nil
+}
+
+func TestScripts(t *testing.T) {
+	t.Parallel()
+	testscript.Run(t, scripts("testdata/script"))
+}
 
 // scripts returns the parameters to run the scripts in a directory, each with its own home directory and these
 // variables.
@@ -102,9 +128,9 @@ func scripts(dir string, more ...string) testscript.Params {
 	}
 }
 
-// passedOn are the variables that configure package managers.
+// passedOn are the variables that configure package managers and the tests themselves.
 var passedOn = []string{"GOPROXY", "GOFLAGS", "GOSUMDB", "GONOSUMDB", "GOTOOLCHAIN", "PIP_INDEX_URL", "PIP_CONFIG_FILE", "UV_INDEX_URL", "UV_DEFAULT_INDEX", "npm_config_registry",
-	"NPM_CONFIG_REGISTRY", "HTTPS_PROXY", "HTTP_PROXY", "https_proxy", "http_proxy", "NO_PROXY", "no_proxy", "SSL_CERT_FILE", "NODE_EXTRA_CA_CERTS", "REQUESTS_CA_BUNDLE", "UV_NATIVE_TLS", "UV_HTTP_TIMEOUT", "npm_config_update_notifier", "MCPHUB_TEST_POSTGRES"}
+	"NPM_CONFIG_REGISTRY", "HTTPS_PROXY", "HTTP_PROXY", "https_proxy", "http_proxy", "NO_PROXY", "no_proxy", "SSL_CERT_FILE", "NODE_EXTRA_CA_CERTS", "REQUESTS_CA_BUNDLE", "UV_NATIVE_TLS", "UV_HTTP_TIMEOUT", "npm_config_update_notifier", "MCPHUB_TEST_POSTGRES", "GOCOVERDIR"}
 
 // condition implements [has:PROGRAM] and [catalogs].
 func condition(cond string) (bool, error) {

@@ -19,6 +19,8 @@ import (
 // TestKillClient kills mcpm at random moments of a publish. The hub then has the complete version or nothing, and
 // publishing again succeeds.
 func TestKillClient(t *testing.T) {
+	t.Parallel()
+
 	data := t.TempDir()
 	token := newPublisher(t, data, os.Environ())
 
@@ -63,15 +65,7 @@ func TestKillClient(t *testing.T) {
 		write("mcp.json", fmt.Sprintf(`{"name": %q, "version": %q, "description": "Published while mcpm is killed.", "license": "MIT",
 			"servers": {"crash": {"command": "bin/crash"}}}`, crashServer, version))
 
-		cmd := publish()
-		if err := cmd.Start(); err != nil {
-			t.Fatal(err)
-		}
-
-		time.Sleep(time.Duration(rand.IntN(250)) * time.Millisecond)
-
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
+		killAfter(t, publish(), rand.N(250*time.Millisecond))
 
 		if out, err := publish().CombinedOutput(); err != nil {
 			t.Fatalf("%s again: %v\n%s", version, err, out)
@@ -94,6 +88,8 @@ func TestKillClient(t *testing.T) {
 // TestFullDisk publishes bundles until the disk is full. The last publish fails with a clear message, confirmed
 // versions stay, and publishing works again when there is space.
 func TestFullDisk(t *testing.T) {
+	t.Parallel()
+
 	if os.Geteuid() != 0 {
 		missing(t, "a small disk (mounting one needs root)")
 	}
@@ -189,6 +185,8 @@ func missing(t testing.TB, what string) {
 // TestLostDatabase cuts the connections to PostgreSQL while clients publish. They get errors, confirmed versions stay,
 // and publishing works again afterwards.
 func TestLostDatabase(t *testing.T) {
+	t.Parallel()
+
 	target := os.Getenv("MCPHUB_TEST_POSTGRES")
 	if target == "" {
 		missing(t, "PostgreSQL (MCPHUB_TEST_POSTGRES)")

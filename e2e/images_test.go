@@ -87,6 +87,8 @@ func publishImage(t *testing.T, h *hub, key, version, image string) {
 
 // TestImageBackup moves images to another hub with a backup.
 func TestImageBackup(t *testing.T) {
+	t.Parallel()
+
 	if _, err := exec.LookPath("skopeo"); err != nil {
 		missing(t, "skopeo")
 	}
@@ -115,6 +117,8 @@ func TestImageBackup(t *testing.T) {
 
 // TestOtherClients uses other programs that copy images.
 func TestOtherClients(t *testing.T) {
+	t.Parallel()
+
 	h, host, key := imageHub(t)
 	for program, use := range map[string]func(*testing.T, tool){
 		"skopeo": func(t *testing.T, r tool) {

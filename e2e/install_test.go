@@ -132,6 +132,8 @@ func (m *machine) sound(home, dir string, servers ...string) {
 // TestInstallsAtOnce installs two servers at the same time on a new machine, a hundred times: into one project, whose
 // files must have both, or into two projects, which share the store.
 func TestInstallsAtOnce(t *testing.T) {
+	t.Parallel()
+
 	m := newMachine(t)
 	for i := range installTimes {
 		home, a := m.home(), m.TempDir()
@@ -163,6 +165,8 @@ func TestInstallsAtOnce(t *testing.T) {
 // TestKillInstall kills mcpm at a random moment of an install, a hundred times. All files stay readable, and installing
 // again completes them.
 func TestKillInstall(t *testing.T) {
+	t.Parallel()
+
 	m := newMachine(t)
 	warm, dir := m.home(), m.TempDir()
 	begun := time.Now()
@@ -180,16 +184,13 @@ func TestKillInstall(t *testing.T) {
 			}
 		}
 
-		cmd := m.command(home, dir, "install", "--yes", everything, crashServer)
-		if err := cmd.Start(); err != nil {
-			t.Fatal(err)
-		}
-
-		time.Sleep(time.Duration(rand.Int64N(int64(whole) * 6 / 5)))
-
-		_ = cmd.Process.Kill()
-		if err := cmd.Wait(); err != nil {
+		// The estimate follows the load of the machine: it grows after each kill, until an install ends by itself.
+		took, killed := killAfter(t, m.command(home, dir, "install", "--yes", everything, crashServer), rand.N(whole*6/5))
+		if killed {
 			stopped++
+			whole += whole / 20
+		} else {
+			whole = took
 		}
 
 		m.mcpm(home, dir, "list")
@@ -206,4 +207,22 @@ func TestKillInstall(t *testing.T) {
 	if stopped < installTimes/4 {
 		t.Errorf("only %d of %d installs were stopped before they ended", stopped, installTimes)
 	}
+}
+
+// killAfter runs a command, and kills it if it takes longer than a delay.
+func killAfter(t *testing.T, cmd *exec.Cmd, delay time.Duration) (took time.Duration, killed bool) {
+	t.Helper()
+
+	begun := time.Now()
+
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+
+	timer := time.AfterFunc(delay, func() { _ = cmd.Process.Kill() })
+	defer timer.Stop()
+
+	err := cmd.Wait()
+
+	return time.Since(begun), err != nil
 }

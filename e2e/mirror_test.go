@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync"
 
 	"github.com/mcphub/mcphub/internal/engine/packages/mirror"
 	"github.com/mcphub/mcphub/internal/format/catalogs"
@@ -68,21 +69,18 @@ var needs = map[string][]struct{ kind, name, version string }{
 		{"npm", "@modelcontextprotocol/server-everything", ""},
 		{"npm", "@modelcontextprotocol/server-filesystem", ""},
 		{"npm", "@modelcontextprotocol/inspector", "1.0.2"},
-		{"npm", "@modelcontextprotocol/conformance", "0.1.13"},
+		{"npm", "@modelcontextprotocol/conformance", suiteVersion},
 	},
 	"uvx":     {{"pypi", "mcp-server-time", ""}},
 	"python3": {{"pypi", "mcp-server-time", ""}, {"pypi", "mcp-server-git", ""}, {"pypi", "docopt", "0.6.2"}, {"pypi", "setuptools", ""}},
 	"make":    {{"npm", "unix-dgram", "2.0.7"}},
 }
 
-func prepare(program string) error {
-	if source == nil || needs[program] == nil {
-		return nil
-	}
-
+// starterVersions returns the versions of the packages in the starter catalog.
+var starterVersions = sync.OnceValues(func() (map[string]string, error) {
 	starter, err := catalogs.Starter()
 	if err != nil {
-		return err
+		return nil, err
 	}
 
 	versions := map[string]string{}
@@ -90,12 +88,25 @@ func prepare(program string) error {
 	for _, e := range starter {
 		var server apiv0.ServerJSON
 		if err := json.Unmarshal(e.Version.ServerJSON, &server); err != nil {
-			return err
+			return nil, err
 		}
 
 		for _, p := range server.Packages {
 			versions[p.Identifier] = p.Version
 		}
+	}
+
+	return versions, nil
+})
+
+func prepare(program string) error {
+	if source == nil || needs[program] == nil {
+		return nil
+	}
+
+	versions, err := starterVersions()
+	if err != nil {
+		return err
 	}
 
 	for _, p := range needs[program] {

@@ -88,6 +88,8 @@ func (p *person) project(name, version string) string {
 // TestMovesWhileClientsInstall: a server is renamed, and then transferred to an organization. Its first name works all the
 // time, for new installs, lockfiles, and updates.
 func TestMovesWhileClientsInstall(t *testing.T) {
+	t.Parallel()
+
 	h, err := startHub(t.TempDir(), nil, "--starter=false")
 	if err != nil {
 		t.Fatal(err)

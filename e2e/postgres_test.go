@@ -45,6 +45,8 @@ func newDatabase(purpose string) (address string, drop func() error, err error) 
 
 // TestRecallOnPostgreSQL repeats the script that uses most of the security service: advisories, the log, reports, and alerts.
 func TestRecallOnPostgreSQL(t *testing.T) {
+	t.Parallel()
+
 	if os.Getenv("MCPHUB_TEST_POSTGRES") == "" {
 		missing(t, "PostgreSQL (MCPHUB_TEST_POSTGRES)")
 	}

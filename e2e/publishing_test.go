@@ -119,6 +119,8 @@ func (h *hub) awaitSubject(t *testing.T, subject string) {
 // TestPublishingFromCI: GitHub Actions stages the first version, a person approves it with a passkey, and GitLab CI uploads
 // the next one to a namespace that requires staging. Then a scanner reports a key.
 func TestPublishingFromCI(t *testing.T) {
+	t.Parallel()
+
 	b, github, gitlab := startBrowser(t), startCIService(t), startCIService(t)
 
 	h, err := startHub(t.TempDir(), append(os.Environ(), "HOME="+t.TempDir()), "--starter=false", "--publisher-github-issuer", github.url,
@@ -217,6 +219,8 @@ func (x *tab) leakKey(t *testing.T, h *hub, scanner *ciService) {
 // TestPublishToOlderHub: mcpm uploads nothing to a hub that would ignore --stage or --access, and sends it no identity token
 // that is meant for another hub.
 func TestPublishToOlderHub(t *testing.T) {
+	t.Parallel()
+
 	old := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodGet {
 			t.Errorf("mcpm sent %s %s", r.Method, r.URL)

@@ -250,6 +250,8 @@ func lag(hubURL string) int {
 // TestLostSearchEngine kills OpenSearch while servers are published. Publishing continues, searches find names and say
 // that they are limited, and the hub stays ready. When the engine is back, nothing is missing.
 func TestLostSearchEngine(t *testing.T) {
+	t.Parallel()
+
 	vectors := newVectors(t)
 	node := newEngine(t)
 	data := t.TempDir()
@@ -306,6 +308,8 @@ func TestLostSearchEngine(t *testing.T) {
 // TestSharedSearchEngines runs two hubs with the same database, text index, and vectors. Each finds what the other
 // publishes. When the one that updates the engines is killed, the other takes over.
 func TestSharedSearchEngines(t *testing.T) {
+	t.Parallel()
+
 	target, clusterURL := os.Getenv("MCPHUB_TEST_POSTGRES"), os.Getenv("MCPHUB_TEST_OPENSEARCH")
 	if target == "" || clusterURL == "" {
 		missing(t, "PostgreSQL or OpenSearch (MCPHUB_TEST_POSTGRES, MCPHUB_TEST_OPENSEARCH)")

@@ -17,6 +17,8 @@ import (
 // TestGracefulShutdown stops the hub in the middle of an upload. It accepts no new requests, finishes the upload, and
 // exits without an error. After a restart, it has the uploaded version.
 func TestGracefulShutdown(t *testing.T) {
+	t.Parallel()
+
 	if runtime.GOOS == "windows" {
 		t.Skip("there is no SIGTERM on Windows")
 	}

@@ -113,6 +113,8 @@ func (x *tab) enterDeviceCode(out *output) {
 
 // TestSingleSignOnAndMcpmLogin signs in to the site through an OpenID Connect provider, and to mcpm in both ways.
 func TestSingleSignOnAndMcpmLogin(t *testing.T) {
+	t.Parallel()
+
 	provider, github := ssotest.New(t, time.Now), ssotest.New(t, time.Now)
 	github.SetUser(ssotest.Claims{"/api/v3/user": ssotest.Claims{"id": 7, "login": "octocat"}, "/api/v3/user/emails": []any{}})
 	provider.SetUser(ssotest.Claims{"sub": "1", "preferred_username": "ada", "email": "ada@example.com", "email_verified": true, "groups": []string{"admins"}})

@@ -253,6 +253,8 @@ func siteHub(t testing.TB) *hub {
 // TestSite walks from the home page to a copied configuration, with and without JavaScript, in light and dark, on a
 // phone and a wide screen.
 func TestSite(t *testing.T) {
+	t.Parallel()
+
 	b, h := startBrowser(t), siteHub(t)
 	for _, c := range []struct {
 		name  string
@@ -375,6 +377,8 @@ var sitePages = []string{"/", "/search?q=database", "/search?q=zzzqqq", "/server
 // TestSiteAccessible checks all kinds of pages with axe-core, in both themes, on a phone, a tablet, and a wide screen,
 // signed out and signed in.
 func TestSiteAccessible(t *testing.T) {
+	t.Parallel()
+
 	b, h := startBrowser(t), siteHub(t)
 	for _, c := range []struct {
 		width int64
@@ -450,6 +454,8 @@ var lightPages = []string{"/", "/search?q=database", "/servers/@acme/db", "/serv
 // TestSiteLight checks that pages are fast on a slow phone: less than 150 KB in total, and no layout shifts.
 // BenchmarkSite measures the time.
 func TestSiteLight(t *testing.T) {
+	t.Parallel()
+
 	b, h := startBrowser(t), siteHub(t)
 	for _, path := range lightPages {
 		_, shift, bytes := b.tab(t, h.url, 360, "light", true).drawn(path)

@@ -42,6 +42,9 @@ func filled(t *testing.T) *hubUnderTest {
 		return h.do("GET", "/api/v1/search?exact=true&limit="+fmt.Sprint(1+time.Now().UnixNano()%90), "", nil).json(t)["total"] == 3.0
 	})
 
+	// Searches find the servers a moment before the index counts as built, and lists with filters wait for that.
+	until(t, "the index is built", func() bool { return h.do("GET", "/readyz", "", nil).json(t)["index_lag_events"] == 0.0 })
+
 	return h
 }
 
