@@ -1,51 +1,76 @@
-# mcphub: `make run` starts a hub, `make test` tests everything. Both work on a fresh machine with Go.
+# mcphub: `make run` starts a hub, and `make test` tests it. Both work on a fresh machine with Go.
 export CGO_ENABLED ?= 0
+# All targets use the same flags, so that each package is compiled once. Without the tag, Gin brings 9 MB of unused codecs.
+# The compiler spends a third of its time on garbage collection; with COMPILER_MEMORY to spare, it rarely collects.
+COMPILER_MEMORY ?= 1500MiB
+export GOFLAGS := $(filter-out -trimpath -tags=nomsgpack '-toolexec=env GOGC=off GOMEMLIMIT=%',$(GOFLAGS)) \
+	-trimpath -tags=nomsgpack '-toolexec=env GOGC=off GOMEMLIMIT=$(COMPILER_MEMORY)'
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 COMMIT  ?= $(shell git rev-parse --short HEAD 2>/dev/null)
 LDFLAGS  = -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 MCPM_LDFLAGS = -s -w -X github.com/mcphub/mcphub/internal/mcpm/cli/app.version=$(VERSION)
-# Gin would bring codecs of MessagePack that are never used: 9 MB of the hub.
-TAGS     = nomsgpack
 FUZZTIME ?= 20s
 MIRROR  ?= http://127.0.0.1:18200
 TARGETS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
+PROGRAMS ?= mcphub mcpm
 
-.PHONY: help run build test unit race e2e services stop-services lint bench bench-security generate dist catalog man fuzz cross
+.PHONY: help env run build test test-all test-ci unit race e2e cover services stop-services lint lint-go lint-scripts \
+	bench bench-security generate dist catalog man fuzz cross
 
 help: ## list the targets
-	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:[^#]*##/\t/' | expand -t 16
+	@grep -hE '^[a-z%-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:[^#]*##/\t/' | expand -t 16
+
+env: ## print the variables for go commands that share the build cache with these targets: eval "$(make -s env)"
+	@echo "export CGO_ENABLED=$$CGO_ENABLED GOFLAGS=\"$$GOFLAGS\""
 
 run: build ## build both programs into bin/ and start a hub on http://localhost:8080
 	bin/mcphub serve
 
 build: ## build bin/mcphub and bin/mcpm
 	@mkdir -p bin
-	go build -trimpath -tags '$(TAGS)' -ldflags '$(LDFLAGS)' -o bin/mcphub ./cmd/mcphub
-	go build -trimpath -ldflags '$(MCPM_LDFLAGS)' -o bin/mcpm ./cmd/mcpm
+	go build -ldflags '$(LDFLAGS)' -o bin/mcphub ./cmd/mcphub
+	go build -ldflags '$(MCPM_LDFLAGS)' -o bin/mcpm ./cmd/mcpm
 
-test: services ## everything: unit, conformance and end-to-end tests, with real services where they can be had
-	@eval "$$(scripts/services.sh env)"; go test -timeout 60m ./...
+test: ## unit, conformance, and end-to-end tests, with PostgreSQL and S3 where they can be installed
+	@scripts/test.sh test $(TESTFLAGS)
 
-unit: ## what needs nothing but Go
-	go test $$(go list ./... | grep -v /e2e)
+test-%: ## a suite with a heavy program: browser, containers, api-clients, scanners, failover, opensearch, weaviate
+	@scripts/test.sh suite $* $(TESTFLAGS)
 
-race: ## unit and conformance tests under the race detector (needs a C compiler)
-	@eval "$$(scripts/services.sh env)"; CGO_ENABLED=1 go test -race -vet=off -short -timeout 60m $$(go list ./... | grep -v -e /e2e -e /bench)
+test-all: test ## test, and then all suites
+	@scripts/test.sh suites
 
-e2e: services ## the built programs, as people use them
-	@eval "$$(scripts/services.sh env)"; go test -timeout 60m -v ./e2e/
+test-ci:
+	@scripts/test.sh ci
 
-services: ## install if absent and start what tests need, under .cache/
-	@scripts/services.sh start
+unit: ## the tests that need only Go
+	@scripts/test.sh unit $(TESTFLAGS)
+
+race: ## the packages with concurrency under the race detector (needs a C compiler)
+	@scripts/test.sh race $(TESTFLAGS)
+
+e2e: ## the built programs, as people use them
+	@scripts/test.sh e2e $(TESTFLAGS)
+
+cover: ## the tests of `make test`, with their coverage by folder and in coverage.out
+	@scripts/test.sh cover $(TESTFLAGS)
+
+services: ## install and start the services of `make test`, or those in SERVICES
+	@scripts/services.sh start $(SERVICES)
 
 stop-services: ## stop what `make services` started
 	@scripts/services.sh stop
 
-lint: ## gofmt, vet, staticcheck, paragraphs
+lint: lint-go lint-scripts ## both of the following
+
+lint-go: ## gofmt, vet, staticcheck, and blank lines between steps
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { gofmt -l $$(git ls-files '*.go'); exit 1; }
 	go vet ./...
 	go tool staticcheck ./...
-	@go tool wsl -tags '$(TAGS)' ./... || { echo "go tool wsl -fix -tags '$(TAGS)' ./... adds the missing blank lines"; exit 1; }
+	@go tool wsl -tags nomsgpack ./... || { echo "go tool wsl -fix -tags nomsgpack ./... adds the missing blank lines"; exit 1; }
+
+lint-scripts: ## ShellCheck, Ruff, mypy, ESLint, and tsc
+	@scripts/lint-scripts.sh
 
 bench: services ## load against the hub, a bare net/http handler and the official registry, in one run
 	@eval "$$(scripts/services.sh env)"; go run ./bench $(BENCH)
@@ -76,7 +101,7 @@ man: ## write the manual pages of mcpm into bin/man, for packages
 fuzz: ## run each fuzz target for FUZZTIME
 	scripts/fuzz.sh $(FUZZTIME)
 
-cross: ## build both programs for every system, or for those in TARGETS
-	@for t in $(TARGETS); do \
-		echo "$$t"; GOOS=$${t%/*} GOARCH=$${t#*/} go build -o /dev/null ./cmd/mcphub && GOOS=$${t%/*} GOARCH=$${t#*/} go build -o /dev/null ./cmd/mcpm || exit 1; \
-	done
+cross: ## build PROGRAMS for every system, or for those in TARGETS
+	@for t in $(TARGETS); do for p in $(PROGRAMS); do \
+		echo "$$p for $$t"; GOOS=$${t%/*} GOARCH=$${t#*/} go build -ldflags '-s -w' -o /dev/null ./cmd/$$p || exit 1; \
+	done; done

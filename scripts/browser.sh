@@ -1,17 +1,21 @@
 #!/usr/bin/env bash
 # Gets what the tests of the pages need: Chromium, from Debian when this user may install it, and axe-core, from
-# npm into .cache/browser. Prints where both are, one a line; what cannot be had is said on stderr.
+# npm into the user's cache. Prints where both are, one a line; what cannot be had is said on stderr.
 set -u
 
 root=$(cd "$(dirname "$0")/.." && pwd)
-dir=$root/.cache/browser
+# shellcheck source=scripts/programs.sh
+. "$root/scripts/programs.sh"
+dir=$cache/browser
 mkdir -p "$dir"
+
+# Tests start at the same time. macOS has no flock.
+exec 8>"$dir.lock"
+if command -v flock >/dev/null; then flock 8; fi
 
 find_chromium() { command -v chromium || command -v chromium-browser || command -v google-chrome; }
 
-if ! find_chromium >/dev/null && [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
-	{ apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends chromium; } >"$dir/apt.log" 2>&1
-fi
+find_chromium >/dev/null || from_debian chromium
 find_chromium || echo "browser: no Chromium; install the package chromium" >&2
 
 axe=$dir/node_modules/axe-core/axe.min.js

@@ -1,3 +1,4 @@
+# shellcheck shell=bash disable=SC2154 # scripts/services.sh sets dir, root, and programs.
 # The search engines of scripts/services.sh, which sources this file: a cluster of three OpenSearch nodes and
 # Weaviate. What cannot be had is said on stderr, and the tests that need it skip.
 #
@@ -6,7 +7,7 @@
 
 osdir=$dir/opensearch
 osport=${MCPHUB_OPENSEARCH_PORT:-19200} # and the two after it; nodes speak to each other a hundred higher
-osversion=$(sed -n 's:.*<opensearch.version>\(.*\)</opensearch.version>.*:\1:p' "$root/scripts/opensearch/pom.xml")
+osjars=$programs/opensearch-$(cat "$root"/scripts/opensearch/{pom.xml,SearchNode.java} | cksum | cut -d' ' -f1)
 wvdir=$dir/weaviate
 wvport=${MCPHUB_WEAVIATE_PORT:-18088}
 wvversion=v1.35.2
@@ -33,17 +34,17 @@ end() {
 }
 
 install_opensearch() {
-	[ -s "$osdir/$osversion/classes/SearchNode.class" ] && return
-	command -v javac >/dev/null || install default-jdk-headless || return 1
-	command -v mvn >/dev/null || install maven || return 1
-	rm -rf "$osdir/$osversion"
-	mkdir -p "$osdir/$osversion"
-	if ! nice mvn -B -q -f "$root/scripts/opensearch/pom.xml" dependency:copy-dependencies \
-		-DoutputDirectory="$osdir/$osversion/lib" >"$osdir/maven.log" 2>&1; then
+	[ -s "$osjars/classes/SearchNode.class" ] && return
+	command -v javac >/dev/null || from_debian default-jdk-headless || return 1
+	command -v mvn >/dev/null || from_debian maven || return 1
+	rm -rf "$osjars"
+	mkdir -p "$osjars"
+	if ! mvn -B -q -f "$root/scripts/opensearch/pom.xml" dependency:copy-dependencies \
+		-DoutputDirectory="$osjars/lib" >"$osdir/maven.log" 2>&1; then
 		note "OpenSearch cannot be had: Maven failed, see $osdir/maven.log"
 		return 1
 	fi
-	if ! javac -cp "$osdir/$osversion/lib/*" -d "$osdir/$osversion/classes" "$root/scripts/opensearch/SearchNode.java" >"$osdir/javac.log" 2>&1; then
+	if ! javac -cp "$osjars/lib/*" -d "$osjars/classes" "$root/scripts/opensearch/SearchNode.java" >"$osdir/javac.log" 2>&1; then
 		note "OpenSearch cannot be had: javac failed, see $osdir/javac.log"
 		return 1
 	fi
@@ -65,9 +66,9 @@ start_node() {
 		cluster.routing.allocation.disk.threshold_enabled: false
 		node.processors: 2
 	END
-	run_apart "$home/log" "$home/pid" java -Xms384m -Xmx384m -XX:+UseSerialGC -Dlog4j2.disable.jmx=true \
+	run_apart "$home/log" "$home/pid" java -Xms384m -Xmx384m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dlog4j2.disable.jmx=true \
 		"-Dlog4j2.configurationFile=$root/scripts/opensearch/log4j2.properties" \
-		-cp "$osdir/$osversion/classes:$osdir/$osversion/lib/*" SearchNode "$home"
+		-cp "$osjars/classes:$osjars/lib/*" SearchNode "$home"
 }
 
 # run_apart LOG PIDFILE COMMAND... starts a process that outlives this script and its terminal.
@@ -118,20 +119,10 @@ weaviate_answers() {
 	curl -fs -m 5 -o /dev/null "http://127.0.0.1:$wvport/v1/.well-known/ready" 2>/dev/null
 }
 
-install_weaviate() {
-	[ -x "$wvdir/$wvversion/weaviate-server" ] && return
-	mkdir -p "$wvdir/$wvversion"
-	note "building Weaviate $wvversion, which takes some minutes"
-	if ! GOFLAGS= CGO_ENABLED=0 GOBIN=$wvdir/$wvversion nice go install "github.com/weaviate/weaviate/cmd/weaviate-server@$wvversion" >"$wvdir/build.log" 2>&1; then
-		note "Weaviate cannot be had: go install failed, see $wvdir/build.log"
-		return 1
-	fi
-}
-
 start_weaviate() {
 	weaviate_answers && return
 	mkdir -p "$wvdir"
-	install_weaviate || return 1
+	from_source github.com/weaviate/weaviate/cmd/weaviate-server "$wvversion" || return 1
 	[ -s "$wvdir/key" ] || (umask 077 && head -c 16 /dev/urandom | od -An -tx1 | tr -d ' \n' >"$wvdir/key")
 	local key
 	key=$(cat "$wvdir/key")
@@ -145,13 +136,13 @@ start_weaviate() {
 		CLUSTER_BASIC_AUTH_USERNAME=tests CLUSTER_BASIC_AUTH_PASSWORD="$key" \
 		RAFT_BOOTSTRAP_EXPECT=1 RAFT_PORT=$((wvport + 3)) RAFT_INTERNAL_RPC_PORT=$((wvport + 4)) RAFT_JOIN=node1:$((wvport + 3)) \
 		GRPC_PORT=$((wvport + 5)) GO_PROFILING_DISABLE=true DISABLE_TELEMETRY=true AUTOSCHEMA_ENABLED=false LOG_LEVEL=warning \
-		"$wvdir/$wvversion/weaviate-server" --host 127.0.0.1 --port "$wvport" --scheme http
+		"$programs/bin/weaviate-server" --host 127.0.0.1 --port "$wvport" --scheme http
 	for _ in $(seq 60); do
 		if weaviate_answers; then
 			note "Weaviate runs on 127.0.0.1:$wvport"
 			return
 		fi
-		alive "$wvdir/pid" "$wvdir" >/dev/null || break
+		alive "$wvdir/pid" weaviate-server >/dev/null || break
 		sleep 0.5
 	done
 	note "Weaviate did not start, see $wvdir/log"
@@ -159,19 +150,15 @@ start_weaviate() {
 	return 1
 }
 
-stop_weaviate() { end "$wvdir/pid" "$wvdir" Weaviate; }
+stop_weaviate() { end "$wvdir/pid" weaviate-server Weaviate; }
 
 # print_search_env prints where the engines are; the tests start further nodes from what is installed.
 print_search_env() {
 	if opensearch_answers; then
 		echo "export MCPHUB_TEST_OPENSEARCH='http://127.0.0.1:$osport,http://127.0.0.1:$((osport + 1)),http://127.0.0.1:$((osport + 2))'"
-		echo "export MCPHUB_TEST_OPENSEARCH_HOME='$osdir/$osversion'"
-	else
-		note "OpenSearch does not run"
+		echo "export MCPHUB_TEST_OPENSEARCH_HOME='$osjars'"
 	fi
 	if weaviate_answers; then
 		echo "export MCPHUB_TEST_WEAVIATE='http://tests:$(cat "$wvdir/key")@127.0.0.1:$wvport'"
-	else
-		note "Weaviate does not run"
 	fi
 }

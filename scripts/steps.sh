@@ -1,0 +1,42 @@
+# shellcheck shell=bash
+# Runs the steps of `make test` and .ci/run, and prints the slowest steps and tests at the end, also after a failure.
+# Scripts source this file in the root of the repository. If one of them calls another, only the first prints the report.
+
+# report prints the steps by their time, the slowest tests, and the notes.
+report() {
+	if [ -s "$MCPHUB_TEST_RUN/tests.json" ]; then
+		printf '\n== slowest tests\n'
+		go tool gotestsum tool slowest --num 20 --jsonfile "$MCPHUB_TEST_RUN/tests.json" | sed "s|^$(go list -m)/||"
+	fi
+
+	printf '\n== slowest steps (%d s in all)\n' "$SECONDS"
+	sort -rn "$MCPHUB_TEST_RUN/steps" | awk -F '\t' '{ printf "%5d s  %s%s\n", $1, $3, ($1 > $2 ? " (over its budget of " $2 " s with warm caches)" : "") }'
+
+	if [ -s "$MCPHUB_TEST_RUN/notes" ]; then
+		echo
+		cat "$MCPHUB_TEST_RUN/notes"
+	fi
+
+	rm -rf "$MCPHUB_TEST_RUN"
+}
+
+if [ -z "${MCPHUB_TEST_RUN:-}" ]; then
+	MCPHUB_TEST_RUN=$(mktemp -d)
+	export MCPHUB_TEST_RUN
+	touch "$MCPHUB_TEST_RUN/steps"
+	trap report EXIT
+fi
+
+# step NAME BUDGET COMMAND... runs a program, and records its time. The budget is in seconds on two cores.
+step() {
+	local name=$1 budget=$2 start=$SECONDS status=0
+	shift 2
+	printf '\n== %s\n' "$name"
+	"$@" || status=$?
+	[ "$status" = 0 ] || name="$name: FAILED"
+	printf '%d\t%d\t%s\n' $((SECONDS - start)) "$budget" "$name" >>"$MCPHUB_TEST_RUN/steps"
+	return "$status"
+}
+
+# remark TEXT adds a line to the end of the report.
+remark() { echo "$*" >>"$MCPHUB_TEST_RUN/notes"; }

@@ -1,0 +1,65 @@
+# shellcheck shell=bash disable=SC2034 # The scripts that source this file read the variables.
+# The suites that need a heavy outside program. `make test` leaves them out, `make test-NAME` runs one, and .ci/run runs
+# those whose paths changed recently.
+
+suites="browser containers api-clients scanners failover opensearch weaviate"
+
+# suite NAME sets these variables:
+#
+#   tests      a regular expression for the names of its tests, in whichever package they are
+#   packages   directories whose tests all belong to it
+#   services   what scripts/services.sh starts for it
+#   covers     the paths whose changes make CI run it, besides the files with its tests
+#   budget     its seconds on two cores with warm caches
+suite() {
+	tests='' packages='' services='' budget=240
+
+	case $1 in
+	browser)
+		tests='TestSite|TestSiteAccessible|TestSiteLight|TestPasskeysInBrowser|TestPublishingFromCI|TestSingleSignOnAndMcpmLogin'
+		covers='internal/hub/web internal/hub/auth internal/mcpm/cli/login.go docs/reference/cli.md e2e/passkeys_test.go e2e/testdata/browser scripts/browser.sh'
+		budget=360
+		;;
+	containers)
+		tests='TestDocker|TestDockerScripts|TestPodmanScripts|TestOtherClients|TestContainer[A-Za-z]+|TestTryContainer|TestRootless'
+		services='engines oras'
+		covers='internal/engine/sandbox internal/engine/launcher internal/engine/packages/images internal/hub/oci internal/hub/backend/blobstore internal/mcpm/cli/publish e2e/testdata/docker'
+		budget=480
+		;;
+	api-clients)
+		tests='TestTypeScriptClient|TestPythonClient|TestGoClient|TestLinters|TestSchemathesis'
+		services=tools
+		covers='internal/hub/api internal/format/wire scripts/api-tools.sh'
+		;;
+	scanners)
+		tests='TestCorpusWithPrograms|TestSemgrepReadsWhatPackagesHide|TestOperatorsSignatures'
+		services=tools
+		covers='internal/engine/scan internal/format/findings scripts/scan-tools.sh'
+		;;
+	failover)
+		packages=bench/week
+		services='postgres nginx'
+		covers='cmd/mcphub internal/hub/app internal/hub/health internal/hub/jobs internal/hub/backend/sqlstore/engine docs/operate/deploy.md'
+		;;
+	opensearch)
+		packages=internal/hub/backend/opensearch
+		services=opensearch
+		covers='internal/hub/backend/cluster internal/hub/backend/conform internal/core/ports_search.go scripts/opensearch scripts/search.sh'
+		;;
+	weaviate)
+		tests='TestLostSearchEngine|TestSharedSearchEngines'
+		packages=internal/hub/backend/weaviate
+		services='postgres opensearch weaviate'
+		covers='internal/hub/search internal/hub/jobs internal/hub/backend/cluster internal/hub/backend/opensearch internal/hub/backend/conform scripts/search.sh'
+		;;
+	*)
+		echo "unknown suite $1; there are: $suites" >&2
+		return 2
+		;;
+	esac
+}
+
+# test_files prints the files with the tests of the current suite.
+test_files() {
+	[ -z "$tests" ] || git grep --untracked -lE "^func ($tests)\(" -- '*_test.go'
+}
