@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Quality is the quality score of a server and its parts. docs/search.md explains how it is calculated; keep both in sync.
+// Quality is the quality score of a server and its parts. docs/use/search.md explains how it is calculated; keep both in sync.
 type Quality struct {
 	Total int // average of the known parts, 0 to 100
 	Parts []QualityPart

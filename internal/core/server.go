@@ -33,7 +33,7 @@ type Server struct {
 	Restriction Visibility // "" for a public server
 	Latest      LatestFacts
 	Installs    int64  // installs reported by mcpm
-	Score       int    // metadata score, 0 to 100; see docs/search.md
+	Score       int    // metadata score, 0 to 100; see docs/use/search.md
 	Security    Rating // of the latest version
 	DistTags    map[string]string
 	CreatedAt   time.Time
@@ -173,7 +173,7 @@ type CapabilityCount struct {
 	Servers int            `json:"servers"`
 }
 
-// Score returns the metadata score, 0 to 100. It says nothing about security. docs/search.md explains how it is
+// Score returns the metadata score, 0 to 100. It says nothing about security. docs/use/search.md explains how it is
 // calculated; keep both in sync.
 func Score(s *Server, facts LatestFacts, readme bool) int {
 	score := 0

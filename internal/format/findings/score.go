@@ -9,7 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// Score is the security score with its parts. docs/security.md explains how it is calculated; keep both in sync.
+// Score is the security score with its parts. docs/security/scans.md explains how it is calculated; keep both in sync.
 type Score struct {
 	Total    int         `json:"total" doc:"0 to 100: the weighted average of the measured parts, or less after a severe finding." example:"92"`
 	Measured int         `json:"measured" doc:"Weight of the measured parts, of 100. With 0, total has no meaning." example:"90"`

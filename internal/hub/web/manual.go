@@ -89,6 +89,7 @@ var manualFiles = []struct{ name, lede string }{
 	{"reference/cli.md", "The commands of mcpm, with their flags."},
 	{"reference/cli-publishing.md", "The commands of mcpm for publishing, accounts, and settings."},
 	{"reference/settings.md", "Settings files, environment variables, exit codes, and privacy."},
+	{"reference/hub-settings.md", "Every setting of mcphub, with its default."},
 	{"reference/mcp-json.md", "Every field of mcp.json, with an example."},
 	{"reference/checks.md", "What each check of a scan looks for."},
 	{"reference/http-api.md", "Generate a client, publish, and read with the JSON API."},
