@@ -146,9 +146,9 @@ func sha256Of(digest string) sigstore.Digest {
 
 // verify verifies a bundle in JSON.
 func (s *search) verify(source, artifact string, digest sigstore.Digest, text []byte) {
-	var b sigstore.Bundle
-	if err := json.Unmarshal(text, &b); err != nil {
-		s.add(source, artifact, digest, nil, errors.New("it is not a Sigstore bundle"))
+	b, err := sigstore.ParseBundle(text)
+	if err != nil {
+		s.add(source, artifact, digest, nil, err)
 		return
 	}
 
@@ -156,7 +156,7 @@ func (s *search) verify(source, artifact string, digest sigstore.Digest, text []
 		return
 	}
 
-	id, err := s.Roots.Verify(&b, digest)
+	id, err := s.Roots.Verify(b, digest)
 	s.add(source, artifact, digest, id, err)
 }
 

@@ -11,10 +11,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -58,18 +57,18 @@ func cases(a *authority) map[string]*signature {
 		"changed proof":           changed(a, func(s *signature) { s.entry["inclusionProof"].(object)["hashes"] = [][]byte{sha(file)} }),
 		"entry of another":        changed(a, func(s *signature) { s.entry = changed(a, nothing).entry }),
 		"unknown authority":       changed(other, nothing),
-		"unknown log":             changed(&authority{a.ca, a.ct, other.rekor, a.tsa}, nothing),
-		"unknown certificate log": changed(&authority{a.ca, other.ct, a.rekor, a.tsa}, nothing),
+		"unknown log":             changed(&authority{a.ca, a.ct, other.rekor, a.tsa, workflow}, nothing),
+		"unknown certificate log": changed(&authority{a.ca, other.ct, a.rekor, a.tsa, workflow}, nothing),
 	}
 }
 
 func verify(roots sigstore.Roots, text []byte) (*sigstore.Identity, error) {
-	var b sigstore.Bundle
-	if err := json.Unmarshal(text, &b); err != nil {
+	b, err := sigstore.ParseBundle(text)
+	if err != nil {
 		return nil, err
 	}
 
-	return roots.Verify(&b, sigstore.Digest{Algorithm: "sha256", Sum: sha(file)})
+	return roots.Verify(b, sigstore.Digest{Algorithm: "sha256", Sum: sha(file)})
 }
 
 func TestBundles(t *testing.T) {
@@ -84,23 +83,35 @@ func TestBundles(t *testing.T) {
 	}
 }
 
-// TestSigstoreGoAgrees shows that the bundles of these tests have Sigstore's formats, and that the verdicts are its own.
-func TestSigstoreGoAgrees(t *testing.T) {
-	if _, err := exec.LookPath("bash"); testing.Short() || err != nil {
-		t.Skip("builds sigstore-go with bash")
-	}
+// GitHub's root lists one issuer several times, with periods that overlap, and signs with certificates that outlast them.
+func TestEveryAuthorityIsTriedAtTheTimeOfSigning(t *testing.T) {
+	a := newAuthority()
 
-	a, dir := newAuthority(), t.TempDir()
-	check := string(bytes.TrimSpace(must(exec.CommandContext(t.Context(), "bash", "../../../../../scripts/trust-tools.sh").Output())))
-	must(0, os.WriteFile(dir+"/root.json", a.root(), 0o600))
+	var root object
 
-	for name, s := range cases(a) {
-		must(0, os.WriteFile(dir+"/bundle.json", core.JSON(s.bundle()), 0o600))
+	must(0, json.Unmarshal(a.root(), &root))
 
-		out, err := exec.CommandContext(t.Context(), check, "root", dir+"/root.json", dir+"/bundle.json", digest.SHA256(file)).CombinedOutput()
-		if (err == nil) != strings.HasPrefix(name, "valid") {
-			t.Errorf("%s: %v: %s", name, err, out)
+	current := root["certificateAuthorities"].([]any)[0].(object)
+	ended := maps.Clone(current)
+	ended["validFor"] = object{"start": signedAt.AddDate(-1, 0, 0), "end": signedAt.Add(-time.Second)}
+
+	for valid, authorities := range map[bool][]object{true: {ended, current}, false: {ended}} {
+		root["certificateAuthorities"] = authorities
+
+		_, err := verify(must(sigstore.ParseRoots(core.JSON(root))), core.JSON(a.attest("sha256", sha(file), signedAt).bundle()))
+		if (err == nil) != valid {
+			t.Errorf("%d authorities: %v", len(authorities), err)
 		}
+	}
+}
+
+func TestGitHubReleasesNameNoBuilder(t *testing.T) {
+	a := newAuthority()
+	a.subject = "https://dotcom.releases.github.com"
+
+	_, err := verify(must(sigstore.ParseRoots(a.root())), core.JSON(a.attest("sha256", sha(file), signedAt).bundle()))
+	if !errors.Is(err, sigstore.ErrUntrusted) || !strings.Contains(err.Error(), "GitHub release") {
+		t.Error(err)
 	}
 }
 

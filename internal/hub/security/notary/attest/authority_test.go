@@ -75,10 +75,13 @@ func (h *holder) issue(to *holder, c x509.Certificate) *holder {
 }
 
 // authority is a whole Sigstore: Fulcio, its certificate log, Rekor, and a timestamp authority.
-type authority struct{ ca, ct, rekor, tsa *holder }
+type authority struct {
+	ca, ct, rekor, tsa *holder
+	subject            string
+}
 
 func newAuthority() *authority {
-	a := &authority{ca: newHolder(), ct: newHolder(), rekor: newHolder()}
+	a := &authority{ca: newHolder(), ct: newHolder(), rekor: newHolder(), subject: workflow}
 	a.ca.issue(a.ca, x509.Certificate{Subject: pkix.Name{CommonName: "test"}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign})
 	a.tsa = a.ca.issue(newHolder(), x509.Certificate{Subject: pkix.Name{CommonName: "time"},
 		ExtraExtensions: []pkix.Extension{{Id: asn1.ObjectIdentifier{2, 5, 29, 37}, Critical: true, Value: der([]asn1.ObjectIdentifier{{1, 3, 6, 1, 5, 5, 7, 3, 8}})}}})
@@ -111,7 +114,7 @@ func prefixed(data []byte) []byte {
 
 // signer returns a key with the certificate of a workflow.
 func (a *authority) signer() *holder {
-	c := x509.Certificate{URIs: []*url.URL{must(url.Parse(workflow))}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageCodeSigning}}
+	c := x509.Certificate{URIs: []*url.URL{must(url.Parse(a.subject))}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageCodeSigning}}
 
 	for number, text := range map[int]string{8: "https://issuer.example", 12: "https://github.com/acme/db", 13: strings.Repeat("c", 40)} {
 		c.ExtraExtensions = append(c.ExtraExtensions, pkix.Extension{Id: asn1.ObjectIdentifier{1, 3, 6, 1, 4, 1, 57264, 1, number}, Value: must(asn1.MarshalWithParams(text, "utf8"))})

@@ -3,10 +3,7 @@ package attest
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
-	"encoding/base64"
 	"encoding/json"
-	"encoding/pem"
 	"errors"
 	"net/http"
 	"strings"
@@ -158,18 +155,5 @@ func (i *signedImage) verifyPayload(annotations map[string]string, payload []byt
 		return nil, errors.New("the signature is for another image")
 	}
 
-	signature, _ := base64.StdEncoding.DecodeString(annotations["dev.cosignproject.cosign/signature"]) // an invalid one does not verify
-	b := &sigstore.Bundle{Message: &sigstore.Message{Signature: signature}}
-
-	if block, _ := pem.Decode([]byte(annotations["dev.sigstore.cosign/certificate"])); block != nil {
-		b.SetCertificate(block.Bytes)
-	}
-
-	if entry, err := sigstore.CosignEntry(annotations["dev.sigstore.cosign/bundle"]); err == nil {
-		b.Material.TlogEntries = []sigstore.Entry{entry}
-	}
-
-	sum := sha256.Sum256(payload)
-
-	return i.Roots.Verify(b, sigstore.Digest{Algorithm: "sha256", Sum: sum[:]})
+	return i.Roots.Verify(sigstore.CosignBundle(annotations, payload))
 }

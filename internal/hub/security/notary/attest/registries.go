@@ -11,7 +11,6 @@ import (
 	"github.com/klauspost/compress/snappy"
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest"
-	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/hub/security/notary/sigstore"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -155,24 +154,14 @@ func (s *search) pypi(ctx context.Context, r manifest.Runner) error {
 // provenance is the format of PEP 740.
 type provenance struct {
 	Bundles []struct {
-		Attestations []struct {
-			Envelope struct{ Statement, Signature []byte }
-			Material struct {
-				Certificate []byte
-				Entries     []sigstore.Entry `json:"transparency_entries"`
-			} `json:"verification_material"`
-		}
+		Attestations []sigstore.PyPIAttestation
 	} `json:"attestation_bundles"`
 }
 
-func (p *provenance) bundles() (all []*sigstore.Bundle) {
+func (p *provenance) bundles() (all []sigstore.Bundle) {
 	for _, group := range first(p.Bundles) {
 		for _, a := range first(group.Attestations) {
-			b := &sigstore.Bundle{Envelope: &proof.Envelope{Payload: a.Envelope.Statement, PayloadType: proof.InTotoType, Signatures: []proof.Signature{{Sig: a.Envelope.Signature}}}}
-			b.SetCertificate(a.Material.Certificate)
-			b.Material.TlogEntries = a.Material.Entries
-
-			all = append(all, b)
+			all = append(all, a.Bundle())
 		}
 	}
 

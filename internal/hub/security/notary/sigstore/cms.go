@@ -3,11 +3,13 @@ package sigstore
 import (
 	"bytes"
 	"crypto"
+	"crypto/ecdsa"
+	"crypto/rsa"
+	"crypto/sha256"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/asn1"
 	"errors"
-	"math/big"
 	"slices"
 	"time"
 )
@@ -15,10 +17,11 @@ import (
 var (
 	oidSignedData    = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 7, 2}
 	oidMessageDigest = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 9, 4}
-	oidTimestampInfo = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 9, 16, 1, 4}
+	oidSHA256        = asn1.ObjectIdentifier{2, 16, 840, 1, 101, 3, 4, 2, 1}
 )
 
-var hashes = map[string]crypto.Hash{"2.16.840.1.101.3.4.2.1": crypto.SHA256, "2.16.840.1.101.3.4.2.2": crypto.SHA384, "2.16.840.1.101.3.4.2.3": crypto.SHA512}
+// maxCertificates limits the certificates in a signature.
+const maxCertificates = 8
 
 // signedData is a signature in CMS or PKCS #7, see RFC 5652.
 type signedData struct {
@@ -40,7 +43,7 @@ type tagged struct{ Raw asn1.RawContent }
 func (t tagged) inside() []byte {
 	var value asn1.RawValue
 
-	_, _ = asn1.Unmarshal(t.Raw, &value) // it was parsed before, or is missing
+	_, _ = asn1.Unmarshal(t.Raw, &value) // The element was parsed before, or is missing.
 
 	return value.Bytes
 }
@@ -68,11 +71,9 @@ func parseSignedData(der []byte) (*signedData, error) {
 }
 
 func (d *signedData) certificates() []*x509.Certificate {
-	all, _ := x509.ParseCertificates(d.Certificates.inside()) // without them, no signer is found
-	return all[:min(len(all), maxEvidence)]                   // Evidence that is not read never counts as valid.
+	all, _ := x509.ParseCertificates(d.Certificates.inside()) // Without certificates, no signer is found.
+	return all[:min(len(all), maxCertificates)]               // A certificate that is not read never counts as valid.
 }
-
-func (d *signedData) hash() crypto.Hash { return hashes[d.Signers[0].Digest.Algorithm.String()] }
 
 // signer returns which of the certificates signed the content with a digest, or nil.
 func (d *signedData) signer(candidates []*x509.Certificate, digest []byte) *x509.Certificate {
@@ -83,13 +84,14 @@ func (d *signedData) signer(candidates []*x509.Certificate, digest []byte) *x509
 			return nil
 		}
 
-		const set = 0x31 // they are signed with their own tag
+		const set = 0x31 // Attributes are signed with their own tag.
 
-		digest = sum(d.hash(), append([]byte{set}, info.Attributes.Raw[1:]...))
+		sum := sha256.Sum256(append([]byte{set}, info.Attributes.Raw[1:]...))
+		digest = sum[:]
 	}
 
 	for _, c := range candidates {
-		if signedDigest(c.PublicKey, d.hash(), digest, info.Signature) {
+		if signedDigest(c.PublicKey, digest, info.Signature) {
 			return c
 		}
 	}
@@ -112,51 +114,11 @@ func messageDigest(attributes []byte) (digest []byte) {
 		}
 
 		if attribute.Type.Equal(oidMessageDigest) {
-			_, _ = asn1.Unmarshal(attribute.Values.Bytes, &digest) // nil matches nothing
+			_, _ = asn1.Unmarshal(attribute.Values.Bytes, &digest) // A nil digest matches nothing.
 		}
 	}
 
 	return digest
-}
-
-// timestamp returns when a known authority saw a signature, see RFC 3161.
-func (r *root) timestamp(response, signature []byte) (time.Time, bool) {
-	var (
-		outer struct{ Status, Token asn1.RawValue }
-		info  struct {
-			Version int
-			Policy  asn1.ObjectIdentifier
-			Imprint struct {
-				Algorithm pkix.AlgorithmIdentifier
-				Digest    []byte
-			}
-			Serial *big.Int
-			Time   time.Time `asn1:"generalized"`
-		}
-	)
-
-	if _, err := asn1.Unmarshal(response, &outer); err != nil {
-		return time.Time{}, false
-	}
-
-	d, err := parseSignedData(outer.Token.FullBytes)
-	if err != nil || !d.Content.Type.Equal(oidTimestampInfo) || d.hash() == 0 {
-		return time.Time{}, false
-	}
-
-	_, err = asn1.Unmarshal(d.Content.Bytes, &info)
-	if h := hashes[info.Imprint.Algorithm.Algorithm.String()]; err != nil || h == 0 || !bytes.Equal(info.Imprint.Digest, sum(h, signature)) {
-		return time.Time{}, false
-	}
-
-	for _, a := range r.TimestampAuthorities {
-		c := d.signer(append(d.certificates(), a.chain[0]), sum(d.hash(), d.Content.Bytes))
-		if c != nil && slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageTimeStamping) && a.issued(c, info.Time, x509.ExtKeyUsageTimeStamping) != nil {
-			return info.Time, true
-		}
-	}
-
-	return time.Time{}, false
 }
 
 // VerifyDetached checks a detached PKCS #7 signature of a file with a SHA-256 digest, as "mcpb sign" makes it. Its certificate
@@ -167,7 +129,7 @@ func VerifyDetached(der, digest []byte, roots *x509.CertPool, now time.Time) (*I
 		return nil, err
 	}
 
-	if d.hash() != crypto.SHA256 {
+	if !d.Signers[0].Digest.Algorithm.Equal(oidSHA256) {
 		return nil, untrusted("it does not use SHA-256")
 	}
 
@@ -188,4 +150,16 @@ func VerifyDetached(der, digest []byte, roots *x509.CertPool, now time.Time) (*I
 	}
 
 	return &Identity{Signer: c.Subject.String(), Issuer: c.Issuer.String()}, nil
+}
+
+func signedDigest(key crypto.PublicKey, digest, signature []byte) bool {
+	switch key := key.(type) {
+	case *ecdsa.PublicKey:
+		return ecdsa.VerifyASN1(key, digest, signature)
+	case *rsa.PublicKey:
+		bits := key.N.BitLen()
+		return bits >= 2048 && bits <= 8192 && (rsa.VerifyPKCS1v15(key, crypto.SHA256, digest, signature) == nil || rsa.VerifyPSS(key, crypto.SHA256, digest, signature, nil) == nil)
+	}
+
+	return false
 }
