@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/token"
 	"go/types"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -201,4 +202,23 @@ func TestHintsAreQuoted(t *testing.T) {
 			}
 		}
 	}
+}
+
+// A client that is made elsewhere ignores the hub's proxies and the setting offline.
+func TestClientsOfTheHubComeFromOneFile(t *testing.T) {
+	onlyIn(t, filesBelow(filesWith(t, `safehttp\.NewClient\(|http\.Transport\{|http\.Default(Client|Transport)|http\.(Get|Head|Post)\(|net\.DefaultResolver`),
+		"internal/hub", "cmd/mcphub"), map[string]string{
+		"internal/hub/app/outgoing.go":           "makes the clients",
+		"internal/hub/app/accounts.go":           "checks email domains, unless the hub is offline",
+		"internal/hub/backend/cluster/client.go": "only reaches the search engines that the operator named",
+	}, "get a client from internal/hub/app/outgoing.go")
+}
+
+func filesBelow(files map[string]string, dirs ...string) map[string]string {
+	maps.DeleteFunc(files, func(path, _ string) bool {
+		_, ok := below(path, dirs...)
+		return !ok
+	})
+
+	return files
 }

@@ -200,7 +200,7 @@ func startHub(data string, env []string, args ...string) (*hub, error) {
 	addr := l.Addr().String()
 	l.Close()
 
-	h := &hub{url: "http://" + addr, data: data, args: append([]string{"serve", "--addr", addr, "--data", data, "--rate-limit", "0", "--scan", "quick"}, args...)}
+	h := &hub{url: "http://" + addr, data: data, args: append([]string{"serve", "--addr", addr, "--data", data, "--rate-limit", "0", "--scan", "quick", "--offline"}, args...)}
 
 	return h, h.start(env)
 }

@@ -27,7 +27,7 @@ func ssoHub(t *testing.T, provider, github *ssotest.Provider) *hub {
 	l.Close()
 
 	h := &hub{url: "http://" + addr + "/hub", data: t.TempDir()}
-	h.args = []string{"serve", "--addr", addr, "--base-url", h.url, "--data", h.data, "--starter=false", "--scan=quick", "--sso-only"}
+	h.args = []string{"serve", "--addr", addr, "--base-url", h.url, "--data", h.data, "--starter=false", "--scan=quick", "--sso-only", "--offline"}
 
 	providers := "MCPHUB_SSO_PROVIDERS=id=acme name=Acme%20SSO company admin-group=admins issuer=" + provider.URL + " " + ssotest.Client +
 		",id=github issuer=" + github.URL + " " + ssotest.Client

@@ -187,7 +187,7 @@ const foreignServers = `{"servers": [
 func siteHub(t testing.TB) *hub {
 	t.Helper()
 	data := t.TempDir()
-	env := append(os.Environ(), "HOME="+t.TempDir(), "MCPHUB_REMOTE_IMAGES=false")
+	env := append(os.Environ(), "HOME="+t.TempDir())
 
 	h, err := startHub(data, env) // the first start adds the starter catalog
 	if err != nil {

@@ -163,7 +163,6 @@ start_s3() {
 stop_s3() { end "$s3dir/pid" "$s3dir" "the S3 server"; }
 
 print_env() {
-	echo "export MCPHUB_REMOTE_IMAGES=false" # hubs that are started for tests ask no other host
 	if pgpid >/dev/null; then
 		echo "export MCPHUB_TEST_POSTGRES='postgres://mcphub@127.0.0.1:$pgport/postgres?sslmode=disable'"
 	fi

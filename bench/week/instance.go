@@ -25,7 +25,7 @@ func (s *site) newHub(name, data string, flags ...string) (*instance, error) {
 	addr, err := freeAddr()
 	h := &instance{
 		name: name, program: s.program, addr: addr, log: filepath.Join(s.dir, name+".log"), env: []string{"SSL_CERT_FILE=" + s.proxy.authorityFile()},
-		flags: append(flags, "--addr", addr, "--data", data, "--remote-images=false", "--rate-limit=0", "--key-rate-limit=0"),
+		flags: append(flags, "--addr", addr, "--data", data, "--offline", "--rate-limit=0", "--key-rate-limit=0"),
 	}
 	s.undo = append(s.undo, func() { _ = h.end(syscall.SIGKILL) })
 

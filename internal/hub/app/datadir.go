@@ -2,12 +2,14 @@ package app
 
 import (
 	"errors"
+	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
+	"github.com/gofrs/flock"
 	"github.com/google/uuid"
 	"github.com/mcphub/mcphub/internal/core"
 )
@@ -53,4 +55,20 @@ func markRunning(data string, log *slog.Logger) (stopped func()) {
 	_ = os.WriteFile(path, nil, 0o600) // A full disk must not keep a hub from answering reads.
 
 	return func() { _ = os.Remove(path) }
+}
+
+// LockDataDir makes sure that only one process has a data directory. The lock ends with the process.
+func LockDataDir(dir string) (io.Closer, error) {
+	lock := flock.New(filepath.Join(dir, "lock"), flock.SetFlag(os.O_CREATE|os.O_RDWR))
+
+	locked, err := lock.TryLock()
+	if err != nil {
+		return nil, core.Errorf(core.Unavailable, "cannot write in the data directory %s: %v", dir, err).WithHint("choose another with --data DIR")
+	}
+
+	if !locked {
+		return nil, core.Errorf(core.Conflict, "another hub uses the data directory %s", dir).WithHint("stop it, or choose another directory with --data DIR")
+	}
+
+	return lock, nil
 }

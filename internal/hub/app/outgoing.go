@@ -11,18 +11,19 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/safehttp"
 	"github.com/mcphub/mcphub/internal/hub/config"
+	"golang.org/x/net/http/httpproxy"
 )
 
 // This file makes all clients for outgoing requests of a hub, so that its proxies and the setting offline apply everywhere.
 
 // OperatorClient returns a client for an address that the operator named. It may be private, and HTTPS_PROXY applies.
 func OperatorClient(c *config.Config, timeout time.Duration) *http.Client {
-	return safehttp.NewClient(safehttp.Options{AllowPrivate: true, Proxy: http.ProxyFromEnvironment, Timeout: timeout, UserAgent: userAgent(c)})
+	return safehttp.NewClient(safehttp.Options{AllowPrivate: true, Proxy: environmentProxy(), Timeout: timeout, UserAgent: userAgent(c)})
 }
 
 // MirrorClient is OperatorClient for another registry, whose answers can lead anywhere. Private addresses need a setting.
 func MirrorClient(c *config.Config, timeout time.Duration) *http.Client {
-	return safehttp.NewClient(safehttp.Options{AllowPrivate: c.AllowPrivate, Proxy: http.ProxyFromEnvironment, Timeout: timeout, UserAgent: userAgent(c)})
+	return safehttp.NewClient(safehttp.Options{AllowPrivate: c.AllowPrivate, Proxy: environmentProxy(), Timeout: timeout, UserAgent: userAgent(c)})
 }
 
 // defaultsClient is OperatorClient for services whose addresses have defaults, such as GitHub. An offline hub only reaches
@@ -69,6 +70,12 @@ func userClient(c *config.Config, timeout time.Duration) *http.Client {
 	}
 
 	return client
+}
+
+// environmentProxy reads HTTPS_PROXY, HTTP_PROXY, and NO_PROXY.
+func environmentProxy() func(*http.Request) (*url.URL, error) {
+	proxyFor := httpproxy.FromEnvironment().ProxyFunc()
+	return func(r *http.Request) (*url.URL, error) { return proxyFor(r.URL) }
 }
 
 func userAgent(c *config.Config) string { return "mcphub/" + c.Version }

@@ -8,10 +8,15 @@ import (
 	"strings"
 	"testing"
 
+	"regexp"
+
 	"github.com/spf13/pflag"
 )
 
 var update = flag.Bool("update", false, "rewrite the reference of the settings")
+
+// address matches URLs, which the site would otherwise turn into links.
+var address = regexp.MustCompile(`\w+://[^\s,;]*`)
 
 const referenceIntro = `# Settings of the hub
 
@@ -42,7 +47,9 @@ func TestReferenceIsFresh(t *testing.T) {
 		g.add(flags)
 
 		fmt.Fprintf(&page, "\n## %s\n\n| setting | default | meaning |\n|---|---|---|\n", g.title)
-		flags.VisitAll(func(f *pflag.Flag) { fmt.Fprintf(&page, "| `%s` | %s | %s |\n", f.Name, defaultOf(f), f.Usage) })
+		flags.VisitAll(func(f *pflag.Flag) {
+			fmt.Fprintf(&page, "| `%s` | %s | %s |\n", f.Name, defaultOf(f), address.ReplaceAllString(f.Usage, "`$0`"))
+		})
 	}
 
 	if *update {
