@@ -2,6 +2,7 @@ package web
 
 import (
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -107,4 +108,54 @@ func pageNumber(p url.Values) int {
 	}
 
 	return min(max(n, 1), maxPage)
+}
+
+// hit is one server in a list.
+type hit struct {
+	*core.Server
+	Why  []core.Reason  // where it matches, none in lists that were not searched for
+	Also []*core.Server // entries of other catalogs for the same package
+}
+
+// facetGroup is one way to narrow a list.
+type facetGroup struct {
+	Name, Label string
+	Values      []facetValue
+}
+
+// facetValue is what a list can be narrowed to.
+type facetValue struct {
+	Value, Label, URL string
+	Count             int64 // -1 when it is not known
+	Selected          bool
+}
+
+// openFacets is how many filters show their values at first, so that a keyboard reaches the results soon.
+const openFacets = 2
+
+// matches names the places where a server matches a search.
+func matches(why []core.Reason) (places []string) {
+	for _, r := range why {
+		switch r.Field {
+		case "tool", "resource", "prompt", "input", "keyword", "category":
+			places = append(places, r.Field+" “"+core.Plain(r.Value)+"”")
+		case "meaning":
+			places = append(places, "similar meaning")
+		default:
+			places = append(places, r.Field)
+		}
+	}
+
+	return slices.Compact(places)
+}
+
+// describedWithMatches returns the description of a result, with its matches marked if it has any.
+func describedWithMatches(h hit) []core.Fragment {
+	for _, r := range h.Why {
+		if r.Field == "description" {
+			return r.Text
+		}
+	}
+
+	return []core.Fragment{{Text: core.Plain(h.Description)}}
 }

@@ -106,7 +106,7 @@ func TestFresh(t *testing.T) {
 			return filepath.SkipDir
 		}
 
-		if !strings.HasSuffix(path, ".templ") && !strings.HasSuffix(path, "_markup.go") {
+		if !strings.HasSuffix(path, ".templ") {
 			return nil
 		}
 

@@ -1,4 +1,4 @@
-// Makes what the pages need from packages: app.css from app.css, the templates and *_markup.go, htmx as it was published,
+// Makes what the pages need from packages: app.css from app.css and the templates, htmx as it was published,
 // icons from Lucide as a Go table, and the licences of all three. `make generate` runs it. The sum of what went in is
 // kept in ../static/inputs.sum: a Go test compares it, so that stale files are found without node.
 import { execFileSync } from 'node:child_process'
@@ -37,7 +37,7 @@ writeFileSync(assets + 'LICENSES.txt', [
 
 const classes = new Set()
 for (const path of readdirSync('..', { recursive: true })) {
-  if (!/(\.templ|_markup\.go)$/.test(path) || path.includes('node_modules')) continue
+  if (!path.endsWith('.templ') || path.includes('node_modules')) continue
   for (const [, words] of readFileSync('../' + path, 'utf8').matchAll(/class="([^"]*)"/g)) words.split(/\s+/).forEach((w) => w && classes.add(w))
 }
 const sum = createHash('sha256')
