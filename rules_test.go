@@ -222,3 +222,78 @@ func filesBelow(files map[string]string, dirs ...string) map[string]string {
 
 	return files
 }
+
+// ownLoops are the files of the hub that wait in a loop or read the event log without hub/jobs, with the reason.
+var ownLoops = map[string]string{
+	"cmd/mcphub/sync.go":                               "the command itself repeats",
+	"cmd/mcphub/restore.go":                            "it reads one event",
+	"internal/hub/app/app.go":                          "it looks once for an earlier server",
+	"internal/hub/app/memory.go":                       "it starts before the store is open",
+	"internal/hub/backend/sqlstore/engine/failover.go": "a query waits for the database",
+	"internal/hub/oci/uploads.go":                      "a request waits for another request",
+	"internal/hub/registry/publish.go":                 "a request waits for its job",
+	"internal/hub/search/follow.go":                    "a rebuild of an engine moves its cursor",
+	"internal/hub/search/record_cache.go":              "a task leaves time for requests",
+	"internal/hub/security/notary/rebuild/confine.go":  "a job watches its child process",
+}
+
+// A home-made loop, lease, or cursor recovers from no panic, and operators cannot see it.
+func TestBackgroundWorkUsesJobs(t *testing.T) {
+	for _, f := range functions(t, "cmd/mcphub", "internal/hub") {
+		if _, exempt := below(f.dir, "internal/hub/jobs", "internal/hub/backend/conform"); exempt || ownLoops[f.path] != "" {
+			continue
+		}
+
+		for _, c := range f.calls {
+			switch name := types.ExprString(c.Fun); {
+			case name == "time.NewTicker", name == "time.Tick":
+				f.report(t, c, "use jobs.Runner.Every or AddTask")
+			case slices.Contains([]string{"time.Sleep", "time.After", "time.NewTimer", "core.Sleep"}, name) && f.inLoop(c):
+				f.report(t, c, "use jobs.Runner.Every or AddTask, or a jobs.Queue for retries")
+			case strings.HasSuffix(name, ".EventsAfter"), strings.HasSuffix(name, ".SetCursor"):
+				f.report(t, c, "use jobs.Runner.Follow, or jobs.Tail for a cache")
+			case strings.HasSuffix(name, ".ClaimJob"):
+				f.report(t, c, "use jobs.Runner.AddQueue or Lock")
+			}
+		}
+	}
+}
+
+func (f function) inLoop(call ast.Node) bool {
+	for node := range ast.Preorder(f.decl) {
+		switch node.(type) {
+		case *ast.ForStmt, *ast.RangeStmt:
+			if node.Pos() <= call.Pos() && call.End() <= node.End() {
+				return true
+			}
+		}
+	}
+
+	return false
+}
+
+// The shared table of records has no index for a whole kind, and the store refuses such a query.
+func TestListedKindsHaveATable(t *testing.T) {
+	all, shared := functions(t, "internal/hub"), map[string]bool{}
+
+	for _, f := range all {
+		results := f.decl.Type.Results
+		if results != nil && strings.HasPrefix(types.ExprString(results.List[0].Type), "core.Table[") && !f.mentions("Name") {
+			shared[f.dir+" "+f.decl.Name.Name] = true
+		}
+	}
+
+	listing := regexp.MustCompile(`(\w+)\(\)\.(All|Page|Count)$`)
+
+	for _, f := range all {
+		for _, c := range f.calls {
+			name := types.ExprString(c.Fun)
+			match := listing.FindStringSubmatch(name)
+			withoutOwner := strings.HasSuffix(name, ".List") && len(c.Args) == 2 && types.ExprString(c.Args[1]) == `""`
+
+			if withoutOwner || (match != nil && shared[f.dir+" "+match[1]]) {
+				f.report(t, c, `read shared records by key or with List(ctx, owner); for more, see "Add a table" in CONTRIBUTING.md`)
+			}
+		}
+	}
+}

@@ -27,6 +27,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/backend/bleveindex"
 	"github.com/mcphub/mcphub/internal/hub/backend/localvec"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/limiter"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/hub/search/embed"
@@ -82,18 +83,15 @@ func latency(ctx context.Context, dir, keep, profile string, n int, d time.Durat
 
 	s := search.New(search.Config{Store: store, Index: index, Vectors: vectors, Embedder: model, IsWord: model.Knows, HasMeaning: model.Knows, Log: silent, Worker: "bench", Limiter: limiter.New(runtime.GOMAXPROCS(0))})
 
-	filled, err := fill(ctx, s, index, vectors, n)
+	runner := jobs.New(jobs.Config{Store: store, Log: silent, Now: time.Now, Worker: "bench"})
+	s.AddJobs(runner)
+
+	filled, err := fill(ctx, s, runner, index, vectors, n)
 	if err != nil {
 		return err
 	}
 
-	running, stop := context.WithCancel(ctx)
-
-	var wg sync.WaitGroup
-	defer wg.Wait()
-	defer stop()
-
-	wg.Go(func() { s.Run(running) })
+	defer runner.Start(ctx)()
 
 	if err := settle(ctx, s); err != nil {
 		return err
@@ -206,7 +204,7 @@ func sentence(queries []query, i int) string {
 }
 
 // fill fills the engines, unless a previous run did.
-func fill(ctx context.Context, s *search.Service, index core.Index, vectors core.Vectors, n int) (string, error) {
+func fill(ctx context.Context, s *search.Service, runner *jobs.Runner, index core.Index, vectors core.Vectors, n int) (string, error) {
 	texts, err := index.Count(ctx)
 	if err != nil {
 		return "", err
@@ -221,7 +219,7 @@ func fill(ctx context.Context, s *search.Service, index core.Index, vectors core
 		short, stop := context.WithTimeout(ctx, 2*time.Second)
 		defer stop()
 
-		s.Run(short) // it notices that nothing is missing
+		runner.Run(short) // it notices that nothing is missing
 
 		return "were filled before", nil
 	}

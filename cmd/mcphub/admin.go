@@ -9,14 +9,15 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/auth"
 	"github.com/mcphub/mcphub/internal/hub/config"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/lib/input"
-	"github.com/spf13/cobra"
-	"golang.org/x/term"
 )
 
 func newAdmin() *cobra.Command {
@@ -166,7 +167,7 @@ func newUserList() *cobra.Command {
 	return &cobra.Command{Use: "list", Short: "List accounts", Args: cobra.NoArgs, Example: "  mcphub admin user list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return withHub(cmd, func(ctx context.Context, h *app.Hub) error {
-				all, err := h.Store.Accounts(ctx)
+				all, err := core.Collect(core.AllAccounts(ctx, h.Store, core.AccountQuery{}))
 				if err != nil {
 					return err
 				}

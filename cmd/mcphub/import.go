@@ -10,6 +10,8 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"github.com/spf13/cobra"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/catalogs"
 	"github.com/mcphub/mcphub/internal/hub/app"
@@ -17,7 +19,6 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/mirror"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/lib/progress"
-	"github.com/spf13/cobra"
 )
 
 func newImport() *cobra.Command {
@@ -126,7 +127,7 @@ func openCatalog(cmd *cobra.Command, c *config.Config, log *slog.Logger, blobs c
 		return nil, nil, err
 	}
 
-	s := mirror.New(registry.New(registry.Config{Store: store, Blobs: blobs, MaxBytes: c.MaxBundle, Log: log, Now: app.Now, Worker: "command"}))
+	s := mirror.New(registry.New(registry.Config{Store: store, Blobs: blobs, MaxBytes: c.MaxBundle, Log: log, Now: app.Now}))
 
 	return s, func() {
 		if err := store.Close(); err != nil {

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"log/slog"
 	"regexp"
 	"strings"
@@ -10,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/app"
 	"github.com/mcphub/mcphub/internal/hub/config"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
@@ -29,11 +32,21 @@ func TestJobCommands(t *testing.T) {
 		Manifest: []byte(`{"name": "@acme/db", "version": "1.0.0", "description": "Queries a database.", "servers": {"db": {"command": "bin/db"}}}`)})
 	must(t, err)
 
-	job, err := h.Store.ClaimJob(ctx, "test", []string{core.JobPublish}, app.Now(), app.Now().Add(time.Minute))
+	job, err := h.Store.ClaimJob(ctx, "test", core.JobPublish, app.Now(), app.Now().Add(time.Minute))
 	must(t, err)
 	must(t, h.Store.ParkJob(ctx, job.ID, "test", "blobs cannot be read"))
 
-	for _, step := range [][2]string{{"list", `@acme/db +1.0.0 +failed .* 1 +blobs cannot be read`}, {"retry", "Queued 1 failed job"}, {"list", "waiting"}} {
+	must(t, h.Store.WriteRecords(ctx, core.Event{}, jobs.Enqueue("scan", job.Subject, job.Subject, nil, app.Now())))
+
+	if _, err := h.Jobs.Lock("cleanup").Try(ctx, func(context.Context) error { return errors.New("disk full") }); err == nil {
+		t.Fatal("the task did not fail")
+	}
+
+	for _, step := range [][2]string{
+		{"list", `scan:@acme/db +1.0.0 +waiting .*\n@acme/db +1.0.0 +failed .* 1 +blobs cannot be read`},
+		{"status", `(?s)publish +0 +0 +1\nscan +1 +0 +0\n.*cleanup +failed +now +disk full`},
+		{"retry", "Queued 1 failed job"}, {"list", `\n@acme/db +1.0.0 +waiting`},
+	} {
 		if got := said(t, "admin", "jobs", step[0], "--data", data); !regexp.MustCompile(step[1]).MatchString(got) {
 			t.Errorf("%s: %s", step[0], got)
 		}

@@ -5,20 +5,20 @@ import (
 	"time"
 )
 
-// Event is a change of state. The event table is the audit log, and the outbox that indexes follow.
+// Event is a change of state. The event table is the audit log, and followers such as the search index read it.
 type Event struct {
-	Seq       int64 // position in the log, assigned by the store in commit order
+	Seq       int64 // Seq is the position in the log. The store assigns it in commit order.
 	At        time.Time
-	Actor     string // account ID, "system" or ""
+	Actor     string // Actor is an account ID, "system", or empty.
 	ActorName string
-	Action    string // one of the Action constants
-	Subject   string // ID of what changed: a server, an account, a namespace ...
-	Name      string // readable name of the subject: "@acme/db 1.2.0"
+	Action    string
+	Subject   string // Subject is the ID of the server, account, or namespace that changed.
+	Name      string // Name is the readable name of the subject, such as "@acme/db 1.2.0".
 	Before    json.RawMessage
 	After     json.RawMessage
 	Reason    string
 	RequestID string
-	Address   string // of the client; the store takes it from the context
+	Address   string // Address is the IP address of the client. The store takes it from the context.
 }
 
 // Actions in the event log. The action "version.<state>" is derived from a State.
@@ -37,21 +37,3 @@ const (
 
 // ActionOf returns the action for a version that enters a state.
 func ActionOf(s State) string { return "version." + string(s) }
-
-// Job is a persistent background job.
-type Job struct {
-	ID        string
-	Kind      string // "publish", ...
-	Subject   string // a version ID, ...
-	Payload   json.RawMessage
-	Attempts  int       // number of tries
-	RunAt     time.Time // earliest start
-	LeaseBy   string    // worker with the lease
-	LeaseTill time.Time
-	Parked    bool   // failed too often; kept for manual review
-	LastError string // of the last try
-	CreatedAt time.Time
-}
-
-// JobPublish runs the publish stages of a submitted version. Its subject is the version ID.
-const JobPublish = "publish"

@@ -14,28 +14,53 @@ const serverPage = 100
 
 // AllServers yields every server that matches q, by name, and keeps only one page in memory. It ends after an error.
 func AllServers(ctx context.Context, store Servers, q ServerQuery) iter.Seq2[*Server, error] {
-	return func(yield func(*Server, error) bool) {
-		q := q
-		q.Sort, q.Limit = SortName, serverPage
+	q.Sort, q.Limit = SortName, serverPage
+
+	return allPages(q.Limit, func(last *Server) ([]*Server, error) {
+		next := q
+		if last != nil {
+			next.After = &ServerAfter{Name: last.Name}
+		}
+
+		return store.List(ctx, next)
+	})
+}
+
+// AllAccounts yields every account that matches q, by name, and keeps only one page in memory. It ends after an error.
+func AllAccounts(ctx context.Context, store Accounts, q AccountQuery) iter.Seq2[*Account, error] {
+	q.Limit = pageSize
+
+	return allPages(q.Limit, func(last *Account) ([]*Account, error) {
+		next := q
+		if last != nil {
+			next.After, next.Offset = last.Name, 0
+		}
+
+		return store.Accounts(ctx, next)
+	})
+}
+
+// allPages yields the values of all pages. The function read returns the page after a value, or the first page for nil.
+func allPages[T any](size int, read func(last *T) ([]*T, error)) iter.Seq2[*T, error] {
+	return func(yield func(*T, error) bool) {
+		var last *T
 
 		for {
-			page, err := store.List(ctx, q)
+			page, err := read(last)
 			if err != nil {
 				yield(nil, err)
 				return
 			}
 
-			for _, srv := range page {
-				if !yield(srv, nil) {
+			for _, last = range page {
+				if !yield(last, nil) {
 					return
 				}
 			}
 
-			if len(page) < q.Limit {
+			if len(page) < size {
 				return
 			}
-
-			q.After = &ServerAfter{Name: page[len(page)-1].Name}
 		}
 	}
 }
@@ -55,7 +80,7 @@ func Collect[T any](all iter.Seq2[T, error]) ([]T, error) {
 	return out, nil
 }
 
-// First returns the first values of a list, and how many it leaves out. Who shows the first must say that there are more.
+// First returns the first values of a list, and how many it leaves out. A caller that shows them must say that there are more.
 func First[T any](list []T, most int) (first []T, more int) {
 	n := min(len(list), most)
 	return list[:n:n], len(list) - n

@@ -7,8 +7,11 @@ type Accounts interface {
 	// Account returns an account by ID, name, or email, ignoring case. It fails with NotFound if there is none.
 	Account(ctx context.Context, ref string) (*Account, error)
 
-	// Accounts returns all accounts by name.
-	Accounts(ctx context.Context) ([]*Account, error)
+	// Accounts returns one page of accounts, by name. It fails with Invalid if q has no limit.
+	Accounts(ctx context.Context, q AccountQuery) ([]*Account, error)
+
+	// CountAccounts returns the number of accounts on all pages of a query.
+	CountAccounts(ctx context.Context, q AccountQuery) (int, error)
 
 	// CreateAccount stores a new account with its own namespace, and appends ev. It fails with Exists if the name,
 	// email, or namespace is taken.
@@ -21,6 +24,17 @@ type Accounts interface {
 
 	// AccountEvents returns at most limit events by or about an account, the newest first.
 	AccountEvents(ctx context.Context, id string, limit int) ([]Event, error)
+}
+
+// AccountQuery selects accounts. An empty field selects all of them.
+type AccountQuery struct {
+	Role    Role
+	Enabled bool   // Enabled leaves out disabled accounts.
+	Text    string // Text is a part of "NAME EMAIL ROLE", where the role of a disabled account is "disabled".
+
+	After  string // After is the name of the last account on the previous page.
+	Offset int
+	Limit  int
 }
 
 // Settings stores small secrets and state of the hub itself, such as its signing key.

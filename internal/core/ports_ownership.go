@@ -132,19 +132,6 @@ type Oversight interface {
 
 	// MovedFrom returns the IDs of the servers that once were in a namespace.
 	MovedFrom(ctx context.Context, scope string) ([]string, error)
-
-	// Queue returns at most limit unfinished jobs, oldest first, and parked ones after the others.
-	Queue(ctx context.Context, limit int) ([]QueuedJob, error)
-
-	// RetryParked lets all parked jobs run again at runAt, and returns their number.
-	RetryParked(ctx context.Context, runAt time.Time) (int64, error)
-}
-
-// QueuedJob is a job with the version that it publishes.
-type QueuedJob struct {
-	Job
-	Name    Name
-	Version string
 }
 
 // Reserved reports whether a namespace has no owner, but is kept from others.

@@ -4,78 +4,43 @@ import (
 	"context"
 	"encoding/json"
 	"iter"
-	"slices"
 	"time"
 )
 
-// Record is a small document that is only ever read by its key or by its owner, such as a passkey or an invitation.
-type Record struct {
-	Kind      string
-	Key       string // unique within the kind
-	Owner     string // ID of the account or server with which it is deleted; "" for none
-	Data      []byte // JSON
-	Revision  int64  // 1 when it is created; 0 for one that is not stored yet
-	CreatedAt time.Time
-	ExpiresAt time.Time // zero for never
-}
+// pageSize is how many rows Table.All reads at once.
+const pageSize = 500
 
-// RecordChange creates, replaces, or deletes a record.
-type RecordChange struct {
-	Record
-	Delete bool
-}
-
-// MaxRecords limits the kinds of records that requests read as a whole, such as advisories. Who creates one checks it.
-const MaxRecords = 10_000
-
-// RecordQuery asks for one page of records.
-type RecordQuery struct {
-	Kind  string
-	Owner string // "" for all owners
-	After string // key of the last record on the previous page; "" for the first page
-	Limit int
-}
-
-// recordPage is how many records a table reads at once.
-const recordPage = 1000
-
-// Records stores records. Expired ones count as missing.
-type Records interface {
-	// Record returns a record. It fails with NotFound if there is none.
-	Record(ctx context.Context, kind, key string) (*Record, error)
-
-	// Records returns one page, in the order of the keys. A page with fewer than q.Limit records is the last one. Records
-	// that exist during all calls are neither repeated nor omitted.
-	Records(ctx context.Context, q RecordQuery) ([]*Record, error)
-
-	// WriteRecords makes all changes or none, and appends ev if it has an action. A new record fails with Exists if its key is
-	// taken. Others fail with Conflict unless their revision is the stored one, so only one of two callers can use up a record.
-	// Without changes, it only appends ev.
-	WriteRecords(ctx context.Context, ev Event, changes ...RecordChange) error
-
-	// PurgeExpired deletes expired records and tokens, and releases namespaces that are no longer reserved.
-	PurgeExpired(ctx context.Context) error
-}
-
-// Table is the records of a kind, whose data are a T.
+// Table stores values of the type T by key.
 type Table[T any] struct {
 	Store Records
-	Kind  string
+	Kind  string // Kind names one row in errors, such as "invitation".
+
+	// Name is a table that a migration created. Without a name, the rows are in the shared table "records" under their Kind,
+	// where they can only be read by key, or in small numbers by owner. Data that is listed, sorted, or counted needs a name.
+	Name string
+
+	// Columns returns the values of the additional columns of a named table, for queries. It may be nil.
+	Columns func(T) Columns
 }
 
-// Row is a record of a table.
+// Row is a value in a Table.
 type Row[T any] struct {
-	Key       string
-	Owner     string
+	Key string
+
+	// Owner is usually the ID of an account or a server. In the shared table, a row is deleted with its account, and when its
+	// server is transferred. In a named table, its foreign keys decide.
+	Owner string
+
 	Value     T
-	Revision  int64
+	Revision  int64 // Revision is 0 until the row is stored.
 	CreatedAt time.Time
-	ExpiresAt time.Time
+	ExpiresAt time.Time // ExpiresAt is when the row is deleted, or zero.
+	Cursor    Cursor    // Cursor continues the query that returned the row; see Query.After.
 }
 
 // Get returns a row. It fails with NotFound if there is none.
 func (t Table[T]) Get(ctx context.Context, key string) (*Row[T], error) {
-	r, err := t.Store.Record(ctx, t.Kind, key)
+	r, err := t.Store.Record(ctx, t.Name, t.Kind, key)
 	if err != nil {
 		return nil, err
 	}
@@ -83,38 +48,59 @@ func (t Table[T]) Get(ctx context.Context, key string) (*Row[T], error) {
 	return rowOf[T](r)
 }
 
-// All yields every row of an owner, or of all owners if owner is "", and keeps only one page in memory. It ends after an
-// error.
-func (t Table[T]) All(ctx context.Context, owner string) iter.Seq2[*Row[T], error] {
-	return func(yield func(*Row[T], error) bool) {
-		for q := (RecordQuery{Kind: t.Kind, Owner: owner, Limit: recordPage}); ; {
-			page, err := t.Store.Records(ctx, q)
-			if err != nil {
-				yield(nil, err)
-				return
-			}
-
-			for _, r := range page {
-				if row, err := rowOf[T](r); !yield(row, err) || err != nil {
-					return
-				}
-			}
-
-			if len(page) < q.Limit {
-				return
-			}
-
-			q.After = page[len(page)-1].Key
-		}
+// GetOrNew returns a row, or an empty one with that key that is not stored yet.
+func (t Table[T]) GetOrNew(ctx context.Context, key string) (*Row[T], error) {
+	row, err := t.Get(ctx, key)
+	if KindOf(err) == NotFound {
+		return &Row[T]{Key: key}, nil
 	}
+
+	return row, err
 }
 
-// List returns every row of an owner, or of all owners if owner is "", the oldest first.
-func (t Table[T]) List(ctx context.Context, owner string) ([]*Row[T], error) {
-	rows, err := Collect(t.All(ctx, owner))
-	slices.SortStableFunc(rows, func(a, b *Row[T]) int { return a.CreatedAt.Compare(b.CreatedAt) })
+// Page returns at most q.Limit rows.
+func (t Table[T]) Page(ctx context.Context, q Query) ([]*Row[T], error) {
+	records, err := t.Store.Records(ctx, t.Name, t.Kind, q)
+	if err != nil {
+		return nil, err
+	}
 
-	return rows, err
+	rows := make([]*Row[T], len(records))
+	for i, r := range records {
+		if rows[i], err = rowOf[T](r); err != nil {
+			return nil, err
+		}
+	}
+
+	return rows, nil
+}
+
+// Count returns the number of rows on all pages of a query.
+func (t Table[T]) Count(ctx context.Context, q Query) (int, error) {
+	return t.Store.CountRecords(ctx, t.Name, t.Kind, q)
+}
+
+// All yields the rows on all pages of a query, and keeps only one page in memory. It ends after an error.
+func (t Table[T]) All(ctx context.Context, q Query) iter.Seq2[*Row[T], error] {
+	q.Limit = pageSize
+
+	return allPages(q.Limit, func(last *Row[T]) ([]*Row[T], error) {
+		next := q
+		if last != nil {
+			next.After, next.Offset = &last.Cursor, 0
+		}
+
+		return t.Page(ctx, next)
+	})
+}
+
+// List returns every row of an owner, the oldest first. An empty owner has no rows.
+func (t Table[T]) List(ctx context.Context, owner string) ([]*Row[T], error) {
+	if owner == "" {
+		return nil, nil
+	}
+
+	return Collect(t.All(ctx, Query{Owner: owner}))
 }
 
 // Save creates a row, or replaces one that was read before. See Records.WriteRecords.
@@ -150,16 +136,21 @@ func (t Table[T]) Take(ctx context.Context, key string, ev Event) (*Row[T], erro
 
 // Saving returns the change that Save makes, to write it together with others.
 func (t Table[T]) Saving(r *Row[T]) RecordChange {
-	return RecordChange{Record: Record{t.Kind, r.Key, r.Owner, JSON(r.Value), r.Revision, r.CreatedAt, r.ExpiresAt}}
+	record := Record{Table: t.Name, Kind: t.Kind, Key: r.Key, Owner: r.Owner, Data: JSON(r.Value), Revision: r.Revision, ExpiresAt: r.ExpiresAt}
+	if t.Columns != nil {
+		record.Columns = t.Columns(r.Value)
+	}
+
+	return RecordChange{Record: record}
 }
 
 // Deleting returns the change that Delete makes, to write it together with others.
 func (t Table[T]) Deleting(r *Row[T]) RecordChange {
-	return RecordChange{Record: Record{Kind: t.Kind, Key: r.Key, Revision: r.Revision}, Delete: true}
+	return RecordChange{Record: Record{Table: t.Name, Kind: t.Kind, Key: r.Key, Revision: r.Revision}, Delete: true}
 }
 
 func rowOf[T any](r *Record) (*Row[T], error) {
-	row := &Row[T]{Key: r.Key, Owner: r.Owner, Revision: r.Revision, CreatedAt: r.CreatedAt, ExpiresAt: r.ExpiresAt}
+	row := &Row[T]{Key: r.Key, Owner: r.Owner, Revision: r.Revision, CreatedAt: r.CreatedAt, ExpiresAt: r.ExpiresAt, Cursor: r.Cursor}
 	if err := json.Unmarshal(r.Data, &row.Value); err != nil {
 		return nil, Errorf(Integrity, "a stored %s is damaged", r.Kind).WithHint("restore the database from a backup").WithCause(err)
 	}
@@ -167,7 +158,12 @@ func rowOf[T any](r *Record) (*Row[T], error) {
 	return row, nil
 }
 
-// JSON encodes a value of a type that always can be, for records and events.
+// LostRace reports whether a row could not be written because another writer changed or created it first.
+func LostRace(err error) bool {
+	return KindOf(err) == Conflict || KindOf(err) == Exists
+}
+
+// JSON encodes a value for a record or an event. It panics if the type cannot be encoded.
 func JSON(value any) json.RawMessage {
 	b, err := json.Marshal(value)
 	if err != nil {

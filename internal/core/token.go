@@ -44,8 +44,11 @@ type TokenDetails struct {
 // GuestPrefix starts the AccountID of actors that have no account.
 const GuestPrefix = "external:"
 
-// KindPublisher is the kind of the records of trusted publishers.
-const KindPublisher = "trusted publisher"
+// These constants are the Table.Kind and the Table.Name of trusted publishers.
+const (
+	KindPublisher   = "trusted publisher"
+	PublishersTable = "trusted_publishers"
+)
 
 // Guest is the holder of a token who has no account.
 type Guest struct {

@@ -4,13 +4,13 @@ import (
 	"context"
 	"io"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humagin"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
@@ -146,17 +146,14 @@ type listAdvisoriesIn struct {
 }
 
 func (s *server) listAdvisories(ctx context.Context, in *listAdvisoriesIn) (*jsonOut[wire.AdvisoryList], error) {
-	all, err := s.Advisories.Newest(ctx, 0)
-	if err != nil {
-		return nil, err
-	}
-
-	i := slices.IndexFunc(all, func(a *advisories.Advisory) bool { return a.ID == in.Cursor })
-	if i < 0 && in.Cursor != "" {
+	all, err := s.Advisories.Newest(ctx, in.Cursor, in.Limit+1)
+	if core.KindOf(err) == core.NotFound {
 		return nil, core.Errorf(core.Malformed, "invalid cursor %q", in.Cursor).WithHint("start again without a cursor")
 	}
 
-	all = all[i+1:]
+	if err != nil {
+		return nil, err
+	}
 
 	out := s.advisoryList(all[:min(len(all), in.Limit)])
 	if len(all) > in.Limit {

@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/api"
@@ -22,10 +24,10 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/hub/backend/memcache"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
-	"github.com/prometheus/client_golang/prometheus"
 )
 
 // hubUnderTest is a complete hub in this process with the embedded backends.
@@ -53,7 +55,7 @@ func newHub(t testing.TB, change func(*api.Config)) *hubUnderTest {
 	must(t, err)
 
 	h.store = store
-	h.registry = registry.New(registry.Config{Store: store, Blobs: blobs, Log: log, Now: clock, Worker: "test"})
+	h.registry = registry.New(registry.Config{Store: store, Blobs: blobs, Log: log, Now: clock})
 	find := search.New(search.Config{Store: store, Index: index, Log: log, Worker: "test", OnChange: h.registry.Changed})
 	h.auth, err = auth.New(t.Context(), store, clock)
 	must(t, err)
@@ -81,13 +83,13 @@ func newHub(t testing.TB, change func(*api.Config)) *hubUnderTest {
 	h.server.Config.Handler = handler
 	h.server.Start()
 
-	done, found := make(chan struct{}), make(chan struct{})
+	runner := jobs.New(jobs.Config{Store: store, Log: log, Now: clock, Worker: "test"})
+	find.AddJobs(runner)
+	h.registry.AddJobs(runner)
 
-	ctx, stop := contextWithCancel(t)
-	go func() { find.Run(ctx); close(found) }()
-	go func() { h.registry.Run(ctx, true); close(done) }()
+	stop := runner.Start(context.WithoutCancel(t.Context()))
 
-	t.Cleanup(func() { h.server.Close(); stop(); <-done; index.Close(); store.Close() })
+	t.Cleanup(func() { h.server.Close(); stop(); index.Close(); store.Close() })
 
 	return h
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/backend/bleveindex"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
 	"github.com/mcphub/mcphub/internal/hub/health"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/search"
 )
 
@@ -62,12 +63,10 @@ func TestReadyWhileDegraded(t *testing.T) {
 		c.Search = find
 		c.Degraded = func() map[string]health.Problem { return map[string]health.Problem{"blobs": {Error: "1 missing"}} }
 	})
-	ctx, stop := context.WithCancel(t.Context())
-	done := make(chan struct{})
+	runner := jobs.New(jobs.Config{Store: h.store, Log: slog.New(slog.DiscardHandler), Now: time.Now, Worker: "stuck"})
+	find.AddJobs(runner)
 
-	go func() { find.Run(ctx); close(done) }()
-
-	defer func() { stop(); <-done }()
+	defer runner.Start(t.Context())()
 
 	importServer(t, h.store, "s1", "io.github.acme/notes")
 

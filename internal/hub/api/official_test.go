@@ -1,17 +1,12 @@
 package api_test
 
 import (
-	"context"
 	"fmt"
 	"net/url"
 	"strings"
 	"testing"
 	"time"
 )
-
-func contextWithCancel(t testing.TB) (context.Context, context.CancelFunc) {
-	return context.WithCancel(context.WithoutCancel(t.Context()))
-}
 
 // items returns the names and versions in a list, and its cursor.
 func items(t testing.TB, m map[string]any) (out []string, next string) {

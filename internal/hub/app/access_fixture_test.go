@@ -2,7 +2,6 @@ package app
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -11,13 +10,13 @@ import (
 	"os"
 	"regexp"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/digest"
 	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
@@ -88,12 +87,10 @@ func newCompany(t testing.TB, args ...string) *company {
 	c := &company{people: map[string]*core.Account{}, watched: newWatched(t, append([]string{"--rate-limit=0", "--key-rate-limit=0", "--signup=open",
 		"--publisher-github-api=" + outside.URL, "--secret-scanning-keys=" + outside.URL, "--publisher-dns-resolver=127.0.0.1:1"}, args...)...)}
 
-	ctx, stop := context.WithCancel(t.Context())
-
-	var work sync.WaitGroup
-
-	work.Go(func() { c.Search.Run(ctx) })
-	t.Cleanup(func() { stop(); work.Wait() })
+	// Only the search runs in the background. Tests run other work when they need it.
+	ctx, indexer := t.Context(), jobs.New(c.Jobs.Config)
+	c.Search.AddJobs(indexer)
+	t.Cleanup(indexer.Start(ctx))
 
 	for _, name := range []string{"outsider", "reader", "auditor", "publisher", "maintainer", "owner", "admin"} {
 		c.people[name] = &core.Account{ID: core.NewID(), Name: name, Email: name + "@example.com", Role: core.RoleUser}

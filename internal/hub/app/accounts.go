@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/auth/sso"
 	"github.com/mcphub/mcphub/internal/hub/config"
 	"github.com/mcphub/mcphub/internal/hub/email"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
@@ -32,12 +33,16 @@ func (h *Hub) openAuth(ctx context.Context) (err error) {
 		host = cmp.Or(u.Hostname(), host)
 	}
 
-	outbox, err := email.Open(email.Config{URL: s.SMTP, Dir: filepath.Join(c.Data, "mail"), From: cmp.Or(s.MailFrom, "mcphub <noreply@"+host+">"), Log: h.Log})
+	outbox, err := email.Open(email.Config{
+		URL: s.SMTP, Dir: filepath.Join(c.Data, "mail"), From: cmp.Or(s.MailFrom, "mcphub <noreply@"+host+">"),
+		Store: h.Store, Log: h.Log, Now: Now,
+	})
 	if err != nil {
 		return err
 	}
 
 	h.closers = append(h.closers, outbox)
+	outbox.AddJobs(h.Jobs)
 
 	if h.Auth, err = auth.New(ctx, h.Store, Now); err != nil {
 		return err
@@ -77,26 +82,18 @@ func (h *Hub) openSignIn(context.Context) (err error) {
 	h.Ownership.People, h.Ownership.Notifier = h.Auth, h.Auth
 	h.Auth.SetRights(rights{h.Registry, h.Ownership})
 
-	if c.Accounts.SMTP != "" && c.Accounts.CheckDomains && c.Worker() && !c.Offline {
-		h.tasks = append(h.tasks, h.checkEmailDomains)
+	if c.Accounts.SMTP != "" && c.Accounts.CheckDomains && !c.Offline {
+		h.Jobs.AddTask(jobs.Task{Name: "email-domains", Every: 24 * time.Hour, Delay: time.Hour, Run: func(ctx context.Context) error {
+			// Users choose the domains, so one that does not answer is no failure of the hub.
+			if err := h.Auth.CheckEmailDomains(ctx, net.DefaultResolver); err != nil && ctx.Err() == nil {
+				h.Log.Warn("cannot check all email domains; will retry tomorrow", "error", err)
+			}
+
+			return ctx.Err()
+		}})
 	}
 
 	return nil
-}
-
-// checkEmailDomains asks every hour; auth decides whether a day has passed.
-func (h *Hub) checkEmailDomains(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(time.Hour):
-		}
-
-		if err := h.Auth.CheckEmailDomains(ctx, net.DefaultResolver); err != nil && ctx.Err() == nil {
-			h.Log.Warn("cannot check all email domains; will retry tomorrow", "error", err)
-		}
-	}
 }
 
 // rights implements auth.Rights with the two services that decide about names and invitations.

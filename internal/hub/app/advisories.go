@@ -25,10 +25,13 @@ func (h *Hub) NewAdvisories(signer core.Signer) (*advisories.Service, error) {
 }
 
 func (h *Hub) openAdvisories(context.Context) (err error) {
-	h.Advisories, err = h.NewAdvisories(h.Notary)
-	h.tasks = append(h.tasks, func(ctx context.Context) { h.Advisories.Run(ctx, h.Config.Worker()) })
+	if h.Advisories, err = h.NewAdvisories(h.Notary); err != nil {
+		return err
+	}
 
-	return err
+	h.Advisories.AddJobs(h.Jobs)
+
+	return nil
 }
 
 func checkAdvisorySettings(c config.Advisories) error {

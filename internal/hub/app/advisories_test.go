@@ -36,8 +36,8 @@ func TestAdvisoryReachesPagesDependentsAndMirrors(t *testing.T) {
 	c.addZebra(core.Public)
 	c.Registry.SetNotifier(mail)
 
-	s, path := c.Advisories, "/api/v1/servers/acme%2Fopen/advisories"
-	must(t, s.Announce(t.Context()))
+	path := "/api/v1/servers/acme%2Fopen/advisories"
+	must(t, c.Jobs.Drain(t.Context(), "advisories.notices"))
 
 	var a struct{ ID string }
 
@@ -53,7 +53,7 @@ func TestAdvisoryReachesPagesDependentsAndMirrors(t *testing.T) {
 		c.send(c.key, "POST", path+"/"+a.ID+"/publish", "")
 	}
 
-	must(t, s.Announce(t.Context()))
+	must(t, c.Jobs.Drain(t.Context(), "advisories.notices"))
 
 	if !slices.Contains(*mail, "Security advisory for @acme/open") || !slices.Contains(*mail, "Dependency of @acme/zebra: Security advisory for @acme/open") {
 		t.Error(*mail)

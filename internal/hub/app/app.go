@@ -8,7 +8,9 @@ import (
 	"log/slog"
 	"net/http"
 	"slices"
-	"sync"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/catalogs"
@@ -22,6 +24,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
 	"github.com/mcphub/mcphub/internal/hub/config"
 	"github.com/mcphub/mcphub/internal/hub/health"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/limiter"
 	"github.com/mcphub/mcphub/internal/hub/mirror"
 	"github.com/mcphub/mcphub/internal/hub/oci"
@@ -32,8 +35,6 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 	"github.com/mcphub/mcphub/internal/hub/security/scans"
 	"github.com/mcphub/mcphub/internal/hub/web"
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
 )
 
 // Hub has the backends and services of a hub.
@@ -49,6 +50,7 @@ type Hub struct {
 	Ownership *ownership.Service
 	Mirror    *mirror.Service
 	Releases  *release.Shelf
+	Jobs      *jobs.Runner // Jobs has the background work. Its method Run does it.
 
 	// New also sets these fields.
 	Instance   string // Instance identifies this hub among those that share a database.
@@ -68,22 +70,21 @@ type Hub struct {
 	rendering       *limiter.Limiter
 	clientOf        func(*http.Request) string // clientOf returns the address of a caller, also behind a proxy.
 	required        map[string]core.Pinger     // required has the parts without which the hub cannot answer reads.
-	tasks           []func(context.Context)    // tasks run in the background until the hub stops.
 	closers         []io.Closer
 }
 
 // Open opens the data of a hub for a command. The hub itself can be running or stopped.
 func Open(ctx context.Context, c *config.Config, log *slog.Logger) (*Hub, error) {
-	h := &Hub{Config: c, Log: log, Instance: "command"}
+	h := &Hub{Config: c, Log: log, Instance: "command-" + core.NewID()}
 	return h.assemble(ctx, h.openStorage, h.openAuth)
 }
 
-// New assembles a whole hub, which has the data directory to itself until it is closed. Run starts its background work.
+// New assembles a whole hub, which has the data directory to itself until it is closed. Jobs.Run starts its background work.
 func New(ctx context.Context, c *config.Config, log *slog.Logger) (*Hub, error) {
 	h := &Hub{Config: c, Log: log}
 
 	// Each step uses the services of earlier ones. The order is also that of the checks of a new version.
-	return h.assemble(ctx, h.claimDataDir, h.openStorage, h.openAuth, h.openLimits, h.openSearch, h.reclaimJobs, h.seed,
+	return h.assemble(ctx, h.claimDataDir, h.openStorage, h.openAuth, h.openLimits, h.openSearch, h.seed,
 		h.openImages, h.openSignIn, h.openFederation, h.openNotary, h.openAdvisories, h.openScans, h.openHandler)
 }
 
@@ -105,22 +106,6 @@ func (h *Hub) Close() {
 			h.Log.Error("closing", "error", err)
 		}
 	}
-}
-
-// Run does the background work until ctx ends.
-func (h *Hub) Run(ctx context.Context) {
-	var wg sync.WaitGroup
-
-	wg.Go(func() { h.Registry.Run(ctx, h.Config.Worker()) })
-	wg.Go(func() { h.Search.Run(ctx) })
-	wg.Go(func() { h.Health.Run(ctx) })
-	wg.Go(func() { h.logWarnings(ctx) })
-
-	for _, task := range h.tasks {
-		wg.Go(func() { task(ctx) })
-	}
-
-	wg.Wait()
 }
 
 func (h *Hub) claimDataDir(context.Context) error {
@@ -154,10 +139,12 @@ func (h *Hub) openStorage(ctx context.Context) (err error) {
 	h.required = map[string]core.Pinger{"database": h.Store, "blobs": h.Blobs}
 	h.Releases = &release.Shelf{Settings: h.Store, Blobs: h.Blobs, BaseURL: c.BaseURL}
 	h.Registry = registry.New(registry.Config{
-		Store: h.Store, Blobs: h.Blobs, Log: h.Log, Now: Now, Worker: h.Instance,
+		Store: h.Store, Blobs: h.Blobs, Log: h.Log, Now: Now,
 		MaxBytes: c.MaxBundle, BaseURL: c.BaseURL, Visibility: core.Visibility(c.Visibility),
 	})
 	h.Ownership, h.Mirror = ownership.New(h.Registry), mirror.New(h.Registry)
+	h.Jobs = jobs.New(jobs.Config{Store: h.Store, Log: h.Log, Now: Now, Worker: h.Instance, WebOnly: !c.Worker()})
+	h.Registry.AddJobs(h.Jobs)
 
 	return nil
 }
@@ -171,9 +158,6 @@ func (h *Hub) openLimits(context.Context) (err error) {
 
 	return err
 }
-
-// reclaimJobs frees the jobs of an earlier run. The data directory is locked, so no other process has this instance's name.
-func (h *Hub) reclaimJobs(ctx context.Context) error { return h.Registry.Reclaim(ctx) }
 
 // seed imports the starter catalog into a hub that has never had a server. It may already have accounts and keys.
 func (h *Hub) seed(ctx context.Context) error {
@@ -216,8 +200,9 @@ func (h *Hub) openHandler(ctx context.Context) error {
 
 	h.Health = health.New(health.Config{
 		Settings: c, Instance: h.Instance, Store: h.Store, Blobs: h.Blobs, Registry: h.Registry, Search: h.Search,
-		Required: h.required, Metrics: metrics, Log: h.Log,
+		Jobs: h.Jobs, Required: h.required, Metrics: metrics, Log: h.Log,
 	})
+	h.Jobs.AddTask(jobs.Task{Name: "warnings", Run: h.logWarnings, OnWeb: true})
 
 	var document func() ([]byte, error) // The API sets this, and needs the site first.
 

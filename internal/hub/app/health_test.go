@@ -2,6 +2,7 @@ package app
 
 import (
 	"bytes"
+	"context"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/config"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
@@ -69,7 +71,7 @@ func TestHealthOfJobs(t *testing.T) {
 	worker.reports()
 	w.reports("mcphub_workers 1", `mcphub_degraded{part="jobs"} 0`, "msg=recovered part=jobs")
 
-	job, err := w.Store.ClaimJob(ctx, "test", []string{core.JobPublish}, Now(), Now().Add(time.Minute))
+	job, err := w.Store.ClaimJob(ctx, "test", core.JobPublish, Now(), Now().Add(time.Minute))
 	must(t, err)
 	must(t, w.Store.ParkJob(ctx, job.ID, "test", "blobs cannot be read"))
 	w.reports(`"error":"1 job failed too often"`, `mcphub_jobs{state="failed"} 1`)
@@ -118,4 +120,25 @@ func must(t testing.TB, err error) {
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+func TestHealthOfEmailAndTasks(t *testing.T) {
+	closed := httptest.NewServer(nil)
+	closed.Close()
+
+	ctx, w := t.Context(), newWatched(t, "--smtp-url", "smtp://"+closed.Listener.Addr().String())
+	w.reports(`mcphub_degraded{part="email"} 0`, `mcphub_queue_jobs{kind="scan",state="waiting"} 0`, `mcphub_follower_lag_events{task="security"}`)
+
+	w.Auth.Mail(ctx, "dev@example.com", core.Notice{Subject: "Hello"})
+	w.Jobs.Follow(jobs.Follower{Name: "broken", Handle: func(context.Context, []core.Event) error { panic("a bug") }})
+	must(t, w.Store.WriteRecords(ctx, core.Event{Action: "test"}))
+
+	for _, name := range []string{core.JobEmail, "broken"} {
+		if w.Jobs.Drain(ctx, name) == nil {
+			t.Fatal(name, "did not fail")
+		}
+	}
+
+	w.reports(`"error":"1 email could not be sent"`, `mcphub_degraded{part="email"} 1`, `mcphub_queue_jobs{kind="email",state="waiting"} 1`,
+		`"error":"background work failed: broken"`, `mcphub_task_failing{task="broken"} 1`, `mcphub_jobs{state="waiting"} 0`)
 }

@@ -12,7 +12,7 @@ import (
 // NewImages returns the registry for container images, which are stored next to the bundles.
 func (h *Hub) NewImages(ctx context.Context) (*oci.Service, error) {
 	return oci.New(context.WithoutCancel(ctx), oci.Config{
-		Catalog: h.Registry, Auth: h.Auth, Settings: h.Store, Storage: h.Blobs.Images(), Limiter: h.limiter, Client: h.clientOf,
+		Catalog: h.Registry, Auth: h.Auth, Storage: h.Blobs.Images(), Limiter: h.limiter, Client: h.clientOf,
 		BaseURL: h.Config.BaseURL, Quota: h.Config.Quota, Log: h.Log, Now: Now,
 	})
 }
@@ -24,9 +24,7 @@ func (h *Hub) openImages(ctx context.Context) (err error) {
 
 	h.Registry.AddStage(registry.Stage{Name: "images", State: core.Scanning, Check: h.Images.CheckVersion})
 
-	if h.Config.Worker() {
-		h.tasks = append(h.tasks, h.Images.Run)
-	}
+	h.Images.AddJobs(h.Jobs)
 
 	return nil
 }

@@ -92,7 +92,7 @@ func TestUnscannedHasNoScore(t *testing.T) {
 	v := g.upload("1.0.0")
 	must(t, g.Store.SetSecurity(t.Context(), v.ServerID, v.ID, core.Rating{Known: true, Points: 100}, core.Event{}))
 
-	_, err := g.Scans.CorrectScores(t.Context())
+	err := g.Scans.CorrectScores(t.Context())
 	must(t, err)
 	g.indexed()
 

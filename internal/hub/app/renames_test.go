@@ -272,7 +272,7 @@ func TestAlertsFollowARenameAndEndWithAccess(t *testing.T) {
 	must(t, err)
 	must(t, c.Scans.Alerts.Note(t.Context(), core.Event{Seq: 1, Action: "advisory.published", Subject: srv.ID}))
 	endings["removed"](c)
-	must(t, c.Scans.Alerts.Deliver(t.Context()))
+	must(t, c.Jobs.Drain(t.Context(), "alert", "alert-delivery"))
 
 	mu.Lock()
 	defer mu.Unlock()

@@ -63,6 +63,7 @@ func (h *Hub) openSearch(context.Context) error {
 	h.rendering = limiter.New(atOnce(h.Config))
 	c.Limiter = h.rendering
 	h.Search = search.New(c)
+	h.Search.AddJobs(h.Jobs)
 
 	return nil
 }

@@ -84,7 +84,8 @@ func (h *Hub) openScans(context.Context) error {
 	}
 
 	h.Scans = scans.New(c)
-	h.tasks = append(h.tasks, func(ctx context.Context) { h.Scans.Run(ctx, h.Config.Worker()) })
+	h.Scans.AddJobs(h.Jobs)
+	h.Scans.Alerts.AddJobs(h.Jobs)
 
 	return nil
 }

@@ -65,6 +65,7 @@ func newGuarded(t *testing.T, args ...string) *guarded {
 
 	g.Registry.SetNotifier(g.mail)
 	g.Ownership.Notifier = g.mail
+	g.Jobs.Now = clock
 	g.Scans.Now, g.Scans.Alerts.Now, g.Scans.Moderation.Notifier, g.Scans.Alerts.Notifier = clock, clock, g.mail, g.mail
 	g.finds()
 	g.settle()
@@ -118,18 +119,7 @@ func (g *guarded) reports(change func(*findings.Result), found ...findings.Findi
 func (g *guarded) settle() {
 	g.t.Helper()
 
-	for more := true; more; {
-		followed, err := g.Scans.Follow(g.t.Context())
-		must(g.t, err)
-
-		scanned, err := g.Scans.ScanRequested(g.t.Context())
-		must(g.t, err)
-
-		more = followed || scanned
-	}
-
-	must(g.t, g.Scans.Notary.CatchUp(g.t.Context()))
-	must(g.t, g.Scans.Alerts.Deliver(g.t.Context()))
+	must(g.t, g.Jobs.Drain(g.t.Context(), "publish", "security", "scan", "nightly-scan", "transparency-log", "alert", "alert-delivery"))
 }
 
 // night does a round of nightly scans a day later, and returns the number of servers.
@@ -137,21 +127,26 @@ func (g *guarded) night() (scans int) {
 	g.ahead += 24 * time.Hour
 	g.Scans.Nightly = g.Scans.Now().Local().Add(-time.Minute).Format("15:04")
 
-	for more := true; more; scans++ {
-		var err error
+	queueRound := func() int {
+		must(g.t, g.Jobs.RunTask(g.t.Context(), "nightly-scans"))
 
-		more, err = g.Scans.ScanNightly(g.t.Context())
+		counts, err := g.Store.JobCounts(g.t.Context(), g.Jobs.Now())
 		must(g.t, err)
-		g.settle()
+
+		return int(counts["nightly-scan"].Waiting)
 	}
 
-	if again, err := g.Scans.ScanNightly(g.t.Context()); again || err != nil {
-		g.t.Errorf("a second round begins in the same night: %v", err)
+	scans = queueRound()
+
+	g.settle()
+
+	if queueRound() > 0 {
+		g.t.Error("a second round begins in the same night")
 	}
 
 	g.indexed()
 
-	return scans - 1
+	return scans
 }
 
 // upload publishes a version of @acme/tool with a bundle, and returns it after its checks.
@@ -161,18 +156,7 @@ func (g *guarded) upload(version string, more ...string) *core.Version {
 	text := fmt.Sprintf(`{"name": "@acme/tool", "version": %q, "description": "Runs queries.", "servers": {"default": {"command": "node", "args": ["${bundle}/index.js"]}}}`, version)
 
 	v := g.publish(registry.Publish{Manifest: []byte(text), Bundle: g.pack(append([]string{"index.js", "// " + version + "\n", "mcp.json", text}, more...)...)})
-	ctx, stop := context.WithCancel(g.t.Context())
 
-	var work sync.WaitGroup
-
-	work.Go(func() { g.Registry.Run(ctx, true) })
-
-	for end := time.Now().Add(2 * time.Minute); g.stateOf(v).Checking() && time.Now().Before(end); {
-		time.Sleep(10 * time.Millisecond)
-	}
-
-	stop()
-	work.Wait()
 	g.settle()
 
 	return v

@@ -40,7 +40,7 @@ func Serve(ctx context.Context, c *config.Config, log *slog.Logger, out io.Write
 	work, stopWork := context.WithCancel(context.WithoutCancel(ctx))
 
 	var wg sync.WaitGroup
-	wg.Go(func() { h.Run(work) })
+	wg.Go(func() { h.Jobs.Run(work) })
 
 	defer wg.Wait()
 	defer stopWork()

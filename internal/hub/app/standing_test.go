@@ -204,7 +204,7 @@ func TestEveryRecordEndsWithItsRight(t *testing.T) {
 				return true
 			}
 
-			kind := types.ExprString(table.Elts[len(table.Elts)-1].(*ast.KeyValueExpr).Value)
+			kind := types.ExprString(table.Elts[1].(*ast.KeyValueExpr).Value)
 			if kind = strings.Trim(strings.Replace(kind, "core.KindPublisher", core.KindPublisher, 1), `"`); legacies[kind] == nil && readers[kind] == nil && otherKinds[kind] == "" {
 				t.Errorf("%s stores %q: if it can give access later, ask registry.Entitled then and add it to legacies; otherwise add it to otherKinds", where, kind)
 			}
@@ -218,7 +218,7 @@ func TestBanEndsOffersAndUploads(t *testing.T) {
 	c := newLeaver(t)
 	started := map[string]func() bool{"offer": legacies["offer"](c), "review": legacies["review"](c), "publisher": legacies[core.KindPublisher](c)}
 
-	must(t, c.Store.WriteRecords(t.Context(), core.Event{}, core.RecordChange{Record: core.Record{Kind: "ban", Key: "case", Owner: "bans of " + c.people["leaver"].ID, Data: []byte("{}")}}))
+	must(t, c.Store.WriteRecords(t.Context(), core.Event{}, core.RecordChange{Record: core.Record{Table: "bans", Key: "case", Owner: c.people["leaver"].ID, Data: []byte("{}")}}))
 
 	for kind, works := range started {
 		if works() {

@@ -41,7 +41,7 @@ func (h *Hub) openNotary(ctx context.Context) error {
 
 	h.Registry.AddCondition(service.CheckUpload)
 	h.Notary = service
-	h.tasks = append(h.tasks, service.Run)
+	service.AddJobs(h.Jobs)
 
 	return nil
 }

@@ -2,22 +2,23 @@ package app
 
 import (
 	"context"
+	"errors"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/mirror"
 )
 
 // logWarnings logs damage from earlier releases and access that has outlived its reason, each with its repair.
-func (h *Hub) logWarnings(ctx context.Context) {
+func (h *Hub) logWarnings(ctx context.Context) (err error) {
 	publishers := func(ctx context.Context) error { return h.Federation.WarnOfPublishers(ctx, h.Log) }
 
 	for _, warn := range []func(context.Context) error{
 		h.warnOfReimported, h.SSO.WarnOfAccounts, publishers, h.Ownership.WarnOfAccess, h.Registry.WarnOfSquatters, h.Registry.WarnOfUnseen,
 	} {
-		if err := warn(ctx); err != nil && ctx.Err() == nil {
-			h.Log.Error("could not review accounts, their access, and removed servers", "error", err)
-		}
+		err = errors.Join(err, warn(ctx))
 	}
+
+	return err
 }
 
 func (h *Hub) warnOfReimported(ctx context.Context) error {

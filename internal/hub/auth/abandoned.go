@@ -16,8 +16,7 @@ type Resolver interface {
 }
 
 const (
-	domainCheckEvery = 24 * time.Hour
-	domainTimeout    = 10 * time.Second
+	domainTimeout = 10 * time.Second
 
 	// abandonedAfter is how long a domain must be missing. It outlasts a short outage, and is much shorter than the weeks
 	// between the expiry of a domain and its release.
@@ -25,27 +24,15 @@ const (
 )
 
 // CheckEmailDomains marks addresses at abandoned domains as unverified, so that a new owner of the domain cannot reset
-// passwords. Call it often: it does the work once a day, on one of the hubs that share a database.
+// passwords. It is meant to run once a day.
 func (s *Service) CheckEmailDomains(ctx context.Context, dns Resolver) error {
-	runs := core.Table[bool]{Store: s.store, Kind: "email domain check"}
-
-	err := runs.Save(ctx, &core.Row[bool]{Key: "last", ExpiresAt: s.now().Add(domainCheckEvery)}, core.Event{})
-	if core.KindOf(err) == core.Exists {
-		return nil
-	}
-
-	if err != nil {
-		return err
-	}
-
-	accounts, err := s.store.Accounts(ctx)
-	if err != nil {
-		return err
-	}
-
 	byDomain := map[string][]*core.Account{}
 
-	for _, a := range accounts {
+	for a, err := range core.AllAccounts(ctx, s.store, core.AccountQuery{}) {
+		if err != nil {
+			return err
+		}
+
 		if domain := domainOf(a.Email); domain != "" {
 			byDomain[domain] = append(byDomain[domain], a)
 		}

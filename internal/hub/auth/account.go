@@ -290,16 +290,6 @@ func (s *Service) Setup(ctx context.Context, secret string, n NewAccount, reques
 }
 
 func (s *Service) needsAdmin(ctx context.Context) (bool, error) {
-	all, err := s.store.Accounts(ctx)
-	if err != nil {
-		return false, err
-	}
-
-	for _, a := range all {
-		if a.Role == core.RoleAdmin && !a.Disabled {
-			return false, nil
-		}
-	}
-
-	return true, nil
+	n, err := s.store.CountAccounts(ctx, core.AccountQuery{Role: core.RoleAdmin, Enabled: true})
+	return err == nil && n == 0, err
 }

@@ -32,7 +32,7 @@ type Invitation struct {
 }
 
 func (s *Service) invitations() core.Table[Invitation] {
-	return core.Table[Invitation]{Store: s.store, Kind: "sign-up invitation"}
+	return core.Table[Invitation]{Store: s.store, Kind: "sign-up invitation", Name: "invitations"}
 }
 
 // Invite emails an invitation to sign up, after which the user lands on the local path next. The caller checks that the actor
@@ -123,7 +123,7 @@ func (s *Service) Invitations(ctx context.Context, actor core.Actor) ([]*core.Ro
 		return nil, adminsOnly()
 	}
 
-	rows, err := s.invitations().List(ctx, "")
+	rows, err := core.Collect(s.invitations().All(ctx, core.Query{}))
 
 	rows = slices.DeleteFunc(rows, func(row *core.Row[Invitation]) bool {
 		open, failed := s.inForce(ctx, row)

@@ -21,7 +21,7 @@ const (
 	SignUpOpen    SignUp = "open"
 )
 
-// Mailer sends email without making the caller wait.
+// Mailer queues email. For an empty address, it takes the same time but sends nothing.
 type Mailer interface {
 	Mail(ctx context.Context, address string, n core.Notice)
 }

@@ -37,8 +37,14 @@ func (s *Service) RequestReset(ctx context.Context, email string) error {
 	}
 
 	verified, err := s.EmailVerified(ctx, a)
+
+	address := ""
 	if verified && !a.Disabled && a.Role != core.RoleOrganization {
-		s.Mail(ctx, a.Email, core.Notice{Subject: "Reset your password", Text: text + "\nIf you did not request this, ignore this email.\n"})
+		address = a.Email
+	}
+
+	if s.options.Mailer != nil {
+		s.options.Mailer.Mail(ctx, address, core.Notice{Subject: "Reset your password", Text: text + "\nIf you did not request this, ignore this email.\n"})
 	}
 
 	return err

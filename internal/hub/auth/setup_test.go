@@ -40,7 +40,7 @@ func TestBadAccounts(t *testing.T) {
 		refused(t, c.rule, err, core.Invalid, c.message)
 	}
 
-	if all, err := f.store.Accounts(t.Context()); err != nil || len(all) != 0 {
+	if all, err := f.store.Accounts(t.Context(), core.AccountQuery{Limit: 100}); err != nil || len(all) != 0 {
 		t.Errorf("a refused account is there: %v %v", all, err)
 	}
 
@@ -144,7 +144,7 @@ func TestSetupAtOnce(t *testing.T) {
 		refused(t, fmt.Sprintf("loser %d", i), err, core.Gone, goneLink)
 	}
 
-	all, err := f.store.Accounts(t.Context())
+	all, err := f.store.Accounts(t.Context(), core.AccountQuery{Limit: 100})
 	must(t, err)
 
 	if won != 1 || len(all) != 1 {

@@ -191,7 +191,6 @@ func TestAbandonedDomain(t *testing.T) {
 
 		dns.err = c.answer
 		err := m.auth.CheckEmailDomains(ctx, dns)
-		must(t, m.auth.CheckEmailDomains(ctx, dns))
 
 		verified, _ := m.auth.EmailVerified(ctx, a)
 		resets := errorOf(m.auth.CheckReset(ctx, m.token(a.Email))) == nil

@@ -1,165 +1,217 @@
-// Package email sends the hub's email in the background, through an SMTP server or into a directory.
+// Package email sends the hub's email through an SMTP server, or writes it into a directory.
 package email
 
 import (
 	"context"
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"log/slog"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/core"
 	"github.com/wneessen/go-mail"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 )
 
 const (
-	maxWaiting  = 1000 // messages
-	maxSending  = 4    // connections
-	sendTimeout = 30 * time.Second
-	closeGrace  = 10 * time.Second
+	maxConnections = 4
+	sendTimeout    = 30 * time.Second
+	closeTimeout   = 10 * time.Second
+
+	// keySetting is the setting with the key that encrypts queued messages.
+	keySetting = "email.key"
 )
+
+// retries are the pauses between the attempts to send a message, about an hour in total.
+var retries = []time.Duration{5 * time.Second, time.Minute, 5 * time.Minute, 15 * time.Minute, 40 * time.Minute}
+
+// Store is the part of the store that an Outbox uses.
+type Store interface {
+	core.Records
+	core.Settings
+}
 
 // Config configures an Outbox.
 type Config struct {
-	URL     string // of the SMTP server; "" writes files to Dir
-	Dir     string
-	From    string
-	Log     *slog.Logger
-	Retries []time.Duration // pauses between tries; nil for about an hour in total
+	URL   string // URL is the address of the SMTP server. Without it, messages are written to Dir at once.
+	Dir   string
+	From  string
+	Store Store
+	Log   *slog.Logger
+	Now   func() time.Time
 }
 
-// Outbox holds messages until they are delivered. They contain links that are secrets, so it keeps them only in memory.
+// Outbox queues messages as jobs, so that a crash loses none. Messages contain secret links, so they are encrypted: the
+// database logs statements, and keeps deleted rows on its disk for a while. Backups leave them out.
 type Outbox struct {
-	config  Config
-	deliver func(context.Context, *mail.Msg) error
-	waiting chan struct{}
-	sending chan struct{}
+	config Config
+	server *server // server is nil if messages are written to files.
+	runner *jobs.Runner
+	queued atomic.Bool
+}
 
-	mu      sync.Mutex // orders Mail and Close
-	closing chan struct{}
-	work    sync.WaitGroup
-	ctx     context.Context
-	abort   context.CancelFunc
+// message is the content of a job.
+type message struct {
+	To   string    `json:"to"`
+	ID   string    `json:"id"` // ID stays the same in all attempts, so that receivers can recognize a duplicate.
+	Date time.Time `json:"date"`
+	core.Notice
 }
 
 // Open checks the settings and returns an outbox. It does not connect yet.
-func Open(c Config) (*Outbox, error) {
+func Open(c Config) (o *Outbox, err error) {
 	if err := mail.NewMsg().From(c.From); err != nil {
 		return nil, core.Errorf(core.Invalid, "mail-from %q is not an email address", c.From).WithHint("example: mcphub <hub@example.com>")
 	}
 
-	if c.Retries == nil {
-		c.Retries = []time.Duration{5 * time.Second, time.Minute, 5 * time.Minute, 15 * time.Minute, 40 * time.Minute}
-	}
-
-	o := &Outbox{config: c, deliver: (&directory{path: c.Dir, log: c.Log}).deliver,
-		waiting: make(chan struct{}, maxWaiting), sending: make(chan struct{}, maxSending), closing: make(chan struct{})}
-
+	o = &Outbox{config: c}
 	if c.URL != "" {
-		s, err := parseServer(c.URL)
-		if err != nil {
-			return nil, err
-		}
-
-		o.deliver = s.deliver
+		o.server, err = parseServer(c.URL)
 	}
 
-	o.ctx, o.abort = context.WithCancel(context.Background())
-
-	return o, nil
+	return o, err
 }
 
-// Mail queues a message and returns at once. Messages that cannot be sent are logged.
-func (o *Outbox) Mail(_ context.Context, address string, n core.Notice) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
+// AddJobs registers the queue. Every hub that has an SMTP server sends email, whatever its role.
+func (o *Outbox) AddJobs(r *jobs.Runner) {
+	if o.server != nil {
+		o.runner = r
+		r.AddQueue(jobs.Queue{Kind: core.JobEmail, Handle: o.send, Retries: retries, Workers: maxConnections, MaxAge: 10 * time.Minute, OnWeb: true})
+	}
+}
 
-	if o.closed() || len(o.waiting) == maxWaiting {
-		o.config.Log.Error("email dropped: the outbox is full or closed", "to", address, "subject", n.Subject)
-		return
+// Mail stores a message and returns without waiting for the SMTP server. It logs messages that it cannot store. A message
+// without an address is stored but never sent, for callers whose timing must not show whether an account exists.
+func (o *Outbox) Mail(ctx context.Context, address string, n core.Notice) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), sendTimeout)
+	defer cancel()
+
+	if err := o.store(ctx, message{To: address, ID: core.NewID(), Date: o.config.Now(), Notice: n}); err != nil {
+		o.config.Log.ErrorContext(ctx, "cannot send email", "to", address, "subject", n.Subject, "error", err)
+	}
+}
+
+func (o *Outbox) store(ctx context.Context, m message) error {
+	if o.server == nil {
+		return o.writeFile(m)
 	}
 
-	o.waiting <- struct{}{}
-
-	o.work.Go(func() {
-		defer func() { <-o.waiting }()
-
-		if err := o.send(address, n); err != nil {
-			o.config.Log.Error("cannot send email", "to", address, "subject", n.Subject, "error", err)
-		}
-	})
-}
-
-func (o *Outbox) send(address string, n core.Notice) error {
-	m := mail.NewMsg(mail.WithNoDefaultUserAgent())
-	if err := errors.Join(m.From(o.config.From), m.To(address)); err != nil {
+	aead, err := o.cipher(ctx)
+	if err != nil {
 		return err
 	}
 
-	m.Subject(strings.Join(strings.Fields(n.Subject), " "))
-	m.SetGenHeader("Auto-Submitted", "auto-generated")
-	m.SetDate()
-	m.SetMessageID()
-	m.SetBodyString(mail.TypeTextPlain, n.Text)
-
-	for try := 0; ; try++ {
-		last := o.closed() || try == len(o.config.Retries)
-
-		err := o.try(m)
-		if err == nil || last || permanent(err) {
-			return err
-		}
-
-		o.config.Log.Warn("cannot send email; will retry", "to", address, "error", err)
-
-		select {
-		case <-time.After(o.config.Retries[try]):
-		case <-o.closing:
-		}
+	job := jobs.Enqueue(core.JobEmail, m.ID, "", aead.Seal(nil, nil, core.JSON(m), nil), m.Date)
+	if err := o.config.Store.WriteRecords(ctx, core.Event{}, job); err != nil {
+		return err
 	}
+
+	o.queued.Store(true)
+	o.runner.Wake(core.JobEmail)
+
+	return nil
 }
 
-func (o *Outbox) try(m *mail.Msg) error {
-	o.sending <- struct{}{}
-	defer func() { <-o.sending }()
+// Close tries for a few seconds to send the due messages if this outbox has queued any, because a command has no workers. What
+// it cannot send stays queued for the hubs.
+func (o *Outbox) Close() error {
+	if !o.queued.Load() {
+		return nil
+	}
 
-	ctx, cancel := context.WithTimeout(o.ctx, sendTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
 
-	return o.deliver(ctx, m)
+	if err := o.runner.Drain(ctx, core.JobEmail); err != nil {
+		return core.Errorf(core.Unavailable, "an email is not sent yet; a hub with smtp-url will retry").WithCause(err)
+	}
+
+	return nil
 }
 
-func (o *Outbox) closed() bool {
-	select {
-	case <-o.closing:
-		return true
-	default:
-		return false
+func (o *Outbox) cipher(ctx context.Context) (cipher.AEAD, error) {
+	key, err := o.config.Store.Setting(ctx, keySetting)
+	if core.KindOf(err) == core.NotFound {
+		key = make([]byte, 32)
+		rand.Read(key)
+		key, err = o.config.Store.SetSettingOnce(ctx, keySetting, key)
 	}
+
+	if err != nil {
+		return nil, err
+	}
+
+	block, err := aes.NewCipher(key)
+	if err != nil {
+		return nil, err
+	}
+
+	return cipher.NewGCMWithRandomNonce(block)
 }
 
-// Close tries all waiting messages once more, for a few seconds at most.
-func (o *Outbox) Close() error {
-	defer o.abort()
-
-	o.mu.Lock()
-	if !o.closed() {
-		close(o.closing)
+func (o *Outbox) decrypt(ctx context.Context, job *core.Job) (m message, err error) {
+	aead, err := o.cipher(ctx)
+	if err != nil {
+		return m, err
 	}
-	o.mu.Unlock()
 
-	done := make(chan struct{})
-
-	go func() {
-		o.work.Wait()
-		close(done)
-	}()
-
-	select {
-	case <-done:
-		return nil
-	case <-time.After(closeGrace):
-		return core.Errorf(core.Unavailable, "the SMTP server does not respond; %s not sent", core.Plural(len(o.waiting), "email"))
+	var sealed []byte
+	if err := json.Unmarshal(job.Payload, &sealed); err != nil {
+		return m, err
 	}
+
+	plain, err := aead.Open(nil, nil, sealed, nil)
+	if err != nil {
+		return m, err
+	}
+
+	err = json.Unmarshal(plain, &m)
+
+	return m, err
+}
+
+// send handles a job. It drops a message that can never be delivered, because no administrator could fix that.
+func (o *Outbox) send(ctx context.Context, job *core.Job) error {
+	m, err := o.decrypt(ctx, job)
+	if err != nil || m.To == "" {
+		return err
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
+	defer cancel()
+
+	composed, err := o.compose(m)
+	if err == nil {
+		err = o.server.deliver(ctx, composed)
+		if !permanent(err) {
+			return err
+		}
+	}
+
+	o.config.Log.ErrorContext(ctx, "cannot send email", "to", m.To, "subject", m.Subject, "error", err)
+
+	return nil
+}
+
+func (o *Outbox) compose(m message) (*mail.Msg, error) {
+	composed := mail.NewMsg(mail.WithNoDefaultUserAgent())
+	if err := errors.Join(composed.From(o.config.From), composed.To(m.To)); err != nil {
+		return nil, err
+	}
+
+	sender := composed.GetFrom()[0].Address
+
+	composed.Subject(strings.Join(strings.Fields(m.Subject), " "))
+	composed.SetGenHeader("Auto-Submitted", "auto-generated")
+	composed.SetDateWithValue(m.Date)
+	composed.SetMessageIDWithValue(m.ID + sender[strings.LastIndex(sender, "@"):])
+	composed.SetBodyString(mail.TypeTextPlain, m.Text)
+
+	return composed, nil
 }

@@ -11,12 +11,14 @@ import (
 	"sync"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/config"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/lib/neterr"
-	"github.com/prometheus/client_golang/prometheus"
 )
 
 const (
@@ -40,8 +42,7 @@ type check struct {
 type Store interface {
 	core.Pinger
 	core.Settings
-	core.Jobs
-	Queue(ctx context.Context, limit int) ([]core.QueuedJob, error)
+	core.JobOversight
 	Connections() sql.DBStats
 }
 
@@ -59,6 +60,7 @@ type Config struct {
 	Blobs    Blobs
 	Registry *registry.Service
 	Search   *search.Service
+	Jobs     *jobs.Runner
 	Required map[string]core.Pinger // Required has the parts without which the hub cannot answer reads.
 	Metrics  *prometheus.Registry
 	Log      *slog.Logger
@@ -83,12 +85,13 @@ type Monitor struct {
 	logged   map[string]time.Time
 }
 
-// New returns a monitor, and registers its metrics.
+// New returns a monitor, and registers its metrics and its tasks.
 func New(c Config) *Monitor {
 	m := &Monitor{Config: c, problems: map[string]Problem{}, logged: map[string]time.Time{}}
 	m.checks = []check{
 		{"database", heartbeatEvery, checkEvery, m.checkDatabase},
 		{"jobs", checkEvery, checkEvery, m.checkJobs},
+		{"tasks", checkEvery, checkEvery, m.checkTasks},
 		{"disk", checkEvery, checkEvery, m.checkDisks},
 		{"storage", 30 * time.Second, checkEvery, c.Blobs.Check},
 		{"blobs", 10 * time.Minute, time.Minute, m.checkBundles},
@@ -100,23 +103,24 @@ func New(c Config) *Monitor {
 
 	m.metrics = newGauges(m, c.Metrics)
 
+	// Each check is a task of its own, since it may hang on the part that it checks.
+	for _, check := range m.checks {
+		task := jobs.Task{Name: "check-" + check.part, Every: check.every, Retry: check.again, EachHub: true, OnWeb: true, Quiet: true}
+		task.Run = func(ctx context.Context) error { return m.run(ctx, check) }
+
+		if check.part == "database" {
+			task.Stop = m.SignOff
+		}
+
+		c.Jobs.AddTask(task)
+	}
+
 	return m
 }
 
 // problem returns the result of a failed check. Its message is public; its cause and hint are only logged.
 func problem(format string, args ...any) *core.Error {
 	return core.Errorf(core.Unavailable, format, args...)
-}
-
-// Run checks until ctx ends. Each check has its own loop, since it may hang on the part that it checks.
-func (m *Monitor) Run(ctx context.Context) {
-	var wg sync.WaitGroup
-	for _, c := range m.checks {
-		wg.Go(func() { m.repeat(ctx, c) })
-	}
-
-	wg.Wait()
-	m.SignOff(ctx)
 }
 
 // Check runs each check once.
@@ -126,28 +130,16 @@ func (m *Monitor) Check(ctx context.Context) {
 	}
 }
 
-func (m *Monitor) repeat(ctx context.Context, c check) {
-	for {
-		limited, cancel := context.WithTimeout(ctx, max(checkTimeout, c.again))
-		err := c.run(limited)
+func (m *Monitor) run(ctx context.Context, c check) error {
+	limited, cancel := context.WithTimeout(ctx, max(checkTimeout, c.again))
+	defer cancel()
 
-		cancel()
-
-		if ctx.Err() != nil {
-			return
-		}
-
+	err := c.run(limited)
+	if ctx.Err() == nil {
 		m.note(c.part, err)
-
-		pause := c.every
-		if err != nil {
-			pause = c.again
-		}
-
-		if core.Sleep(ctx, pause) != nil {
-			return
-		}
 	}
+
+	return err
 }
 
 // note records the result of a check, and logs the start and the end of a problem.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"maps"
+	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -85,14 +86,9 @@ func (m *Monitor) SignOff(ctx context.Context) {
 	}
 }
 
-// checkJobs fails if publishes do not complete, and says why.
+// checkJobs fails if queued jobs do not complete, and says why. It also reports the part "email".
 func (m *Monitor) checkJobs(ctx context.Context) error {
-	waiting, running, failed, err := m.Store.JobCounts(ctx, time.Now().UTC())
-	if err != nil {
-		return errUnknown
-	}
-
-	first, err := m.Store.Queue(ctx, 1)
+	counts, err := m.Store.JobCounts(ctx, time.Now().UTC())
 	if err != nil {
 		return errUnknown
 	}
@@ -102,21 +98,22 @@ func (m *Monitor) checkJobs(ctx context.Context) error {
 		return errUnknown
 	}
 
-	var age time.Duration
-	if len(first) > 0 && !first[0].Parked {
-		age = time.Since(first[0].CreatedAt).Round(time.Second)
-	}
-
-	m.metrics.jobs.WithLabelValues("waiting").Set(float64(waiting))
-	m.metrics.jobs.WithLabelValues("running").Set(float64(running))
-	m.metrics.jobs.WithLabelValues("failed").Set(float64(failed))
-	m.metrics.oldestJob.Set(age.Seconds())
+	m.metrics.setJobs(counts, m.Jobs.Queues())
 	m.metrics.workers.Set(float64(workers))
+	m.note("email", emailProblem(counts[core.JobEmail]))
+
+	publishes := counts[core.JobPublish]
+	waiting, age := publishes.Waiting+publishes.Running, ageOf(publishes)
+
+	var failed int64
+	for _, count := range counts {
+		failed += count.Parked
+	}
 
 	const startWorker = "start a hub with --role worker or --role all"
 
-	switch queued := core.Count(waiting+running, "publish is", "publishes are"); {
-	case workers == 0 && waiting+running > 0:
+	switch queued := core.Count(waiting, "publish is", "publishes are"); {
+	case workers == 0 && waiting > 0:
 		return problem("no worker is running; %s waiting, the oldest for %s", queued, age).WithHint(startWorker)
 	case workers == 0:
 		return problem("no worker is running, so bundles cannot be published").WithHint(startWorker)
@@ -126,7 +123,70 @@ func (m *Monitor) checkJobs(ctx context.Context) error {
 		return problem("%s waiting, the oldest for %s", queued, age).WithHint("see mcphub admin jobs list")
 	}
 
+	return m.slowQueue(counts)
+}
+
+func ageOf(count core.JobCount) time.Duration {
+	if count.Oldest.IsZero() {
+		return 0
+	}
+
+	return time.Since(count.Oldest).Round(time.Second)
+}
+
+// slowQueue fails if a job has waited longer than its queue allows.
+func (m *Monitor) slowQueue(counts map[string]core.JobCount) error {
+	for _, q := range m.Jobs.Queues() {
+		if count := counts[q.Kind]; q.MaxAge > 0 && ageOf(count) > q.MaxAge {
+			return problem("the queue %s has %s, the oldest for %s", q.Kind, core.Plural(count.Waiting+count.Running, "job"), ageOf(count)).
+				WithHint("see mcphub admin jobs status")
+		}
+	}
+
 	return nil
+}
+
+// emailProblem fails from the first failed attempt, because users wait for the links in their email.
+func emailProblem(count core.JobCount) error {
+	if n := count.Retrying + count.Parked; n > 0 {
+		return problem("%s could not be sent", core.Plural(n, "email")).WithHint("check smtp-url; mcphub admin jobs list has the errors")
+	}
+
+	return nil
+}
+
+// checkTasks fails if the last run of a task or a follower failed. The errors are only logged, since they can name addresses.
+func (m *Monitor) checkTasks(ctx context.Context) error {
+	all, err := m.Jobs.Status(ctx)
+	if err != nil {
+		return errUnknown
+	}
+
+	var names, failures []string
+
+	for _, task := range all {
+		failing := 0.0
+
+		if task.Failure != "" {
+			failing = 1
+
+			names = append(names, task.Name)
+			failures = append(failures, task.Failure)
+		}
+
+		m.metrics.taskFailing.WithLabelValues(task.Name).Set(failing)
+
+		if task.Follows {
+			m.metrics.followerLag.WithLabelValues(task.Name).Set(float64(task.Lag))
+		}
+	}
+
+	if len(names) == 0 {
+		return nil
+	}
+
+	return problem("background work failed: %s", strings.Join(names, ", ")).
+		WithCause(errors.New(strings.Join(failures, "; "))).WithHint("see mcphub admin jobs status")
 }
 
 func (m *Monitor) countWorkers(ctx context.Context) (int, error) {

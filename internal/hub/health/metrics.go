@@ -5,13 +5,17 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/core"
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 )
 
 // gauges are the metrics that the checks of health set.
 type gauges struct {
 	jobs, diskFree, diskSize, certificate *prometheus.GaugeVec
+	queueJobs, queueOldest                *prometheus.GaugeVec
+	taskFailing, followerLag              *prometheus.GaugeVec
 	oldestJob, workers                    prometheus.Gauge
 }
 
@@ -29,12 +33,35 @@ func newGauges(m *Monitor, reg *prometheus.Registry) *gauges {
 
 	return &gauges{
 		jobs:        vector("mcphub_jobs", "Unfinished publishes of all hubs.", "state"),
-		oldestJob:   vector("mcphub_oldest_job_seconds", "Age of the oldest waiting or running job.").WithLabelValues(),
+		oldestJob:   vector("mcphub_oldest_job_seconds", "Age of the oldest waiting or running publish.").WithLabelValues(),
+		queueJobs:   vector("mcphub_queue_jobs", "Unfinished jobs of all hubs.", "kind", "state"),
+		queueOldest: vector("mcphub_queue_oldest_seconds", "Age of the oldest waiting or running job.", "kind"),
+		taskFailing: vector("mcphub_task_failing", "1 if the last run of a periodic task or a follower failed.", "task"),
+		followerLag: vector("mcphub_follower_lag_events", "Events that a follower has not handled.", "task"),
 		workers:     vector("mcphub_workers", "Hubs that run jobs.").WithLabelValues(),
 		diskFree:    vector("mcphub_disk_free_bytes", "Available space.", "directory"),
 		diskSize:    vector("mcphub_disk_size_bytes", "Size of the file system.", "directory"),
 		certificate: vector("mcphub_certificate_expiry_timestamp_seconds", "When the certificate of base-url expires."),
 	}
+}
+
+// setJobs sets the metrics of the registered queues, also if they are empty.
+func (g *gauges) setJobs(counts map[string]core.JobCount, queues []jobs.Queue) {
+	for _, q := range queues {
+		count := counts[q.Kind]
+
+		for state, n := range map[string]int64{"waiting": count.Waiting, "running": count.Running, "failed": count.Parked} {
+			g.queueJobs.WithLabelValues(q.Kind, state).Set(float64(n))
+
+			if q.Kind == core.JobPublish {
+				g.jobs.WithLabelValues(state).Set(float64(n))
+			}
+		}
+
+		g.queueOldest.WithLabelValues(q.Kind).Set(ageOf(count).Seconds())
+	}
+
+	g.oldestJob.Set(ageOf(counts[core.JobPublish]).Seconds())
 }
 
 // registerParts adds what /readyz says.
@@ -55,8 +82,13 @@ func registerParts(m *Monitor, reg *prometheus.Registry) {
 
 	const degraded = "1 if a part has a problem; /readyz has the reason."
 
+	parts := []string{"email"}
 	for _, c := range m.checks {
-		flag("mcphub_degraded", degraded, c.part, func() bool { return m.Degraded()[c.part].Since != nil })
+		parts = append(parts, c.part)
+	}
+
+	for _, part := range parts {
+		flag("mcphub_degraded", degraded, part, func() bool { return m.Degraded()[part].Since != nil })
 	}
 
 	for engine := range m.Search.Lag() {

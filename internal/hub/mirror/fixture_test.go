@@ -42,7 +42,7 @@ func newFixture(t *testing.T) *fixture {
 	f.blobs, err = blobstore.Open(t.Context(), "file://"+filepath.ToSlash(t.TempDir()))
 	must(t, err)
 
-	f.Service = registry.New(registry.Config{Store: f.store, Blobs: f.blobs, Log: log, Now: f.clock.now, Worker: "test", MaxBytes: 1 << 20})
+	f.Service = registry.New(registry.Config{Store: f.store, Blobs: f.blobs, Log: log, Now: f.clock.now, MaxBytes: 1 << 20})
 	f.mirror = mirror.New(f.Service)
 
 	return f

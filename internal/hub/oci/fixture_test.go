@@ -66,14 +66,14 @@ func newFixture(t *testing.T, blobs string, change func(*oci.Config)) *fixture {
 		must(t, err)
 	}
 
-	f.registry = registry.New(registry.Config{Store: store, Blobs: kept, Log: log, Now: now, Worker: "test"})
+	f.registry = registry.New(registry.Config{Store: store, Blobs: kept, Log: log, Now: now})
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 
 	f.host = l.Addr().String()
 	f.url = "http://" + f.host
 
-	c := oci.Config{Storage: f.storage, Catalog: f.registry, Auth: f.auth, Limiter: memcache.NewLimiter(100, time.Now), Settings: store,
+	c := oci.Config{Storage: f.storage, Catalog: f.registry, Auth: f.auth, Limiter: memcache.NewLimiter(100, time.Now),
 		Log: log, Now: now, BaseURL: f.url}
 	if change != nil {
 		change(&c)

@@ -7,65 +7,25 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/oci/gc"
 )
 
-// How often garbage is collected, and how often hubs check whether it is due.
-const (
-	sweepEvery = 24 * time.Hour
-	sweepAsk   = 10 * time.Minute
-)
-
-// sweptAt is the core.Settings entry with the start time of the last run. Hubs on the same database share it.
-const sweptAt = "images.swept_at"
-
-// Run collects garbage once a day until ctx ends. Of several hubs on one database, only one does it.
-func (s *Service) Run(ctx context.Context) {
-	tick := time.NewTicker(sweepAsk)
-	defer tick.Stop()
-
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-
-		due, err := s.sweepDue(ctx)
-		if err == nil && due {
-			var r *gc.Report
-			if r, err = s.Sweep(ctx, SweepOptions{}); err == nil {
-				s.Log.InfoContext(ctx, "unused images removed", "repositories", r.Repositories, "uploads", r.Uploads, "manifests", r.Manifests, "blobs", r.Blobs, "bytes", r.Bytes)
-			}
-		}
-
-		if err != nil && ctx.Err() == nil {
-			s.Log.ErrorContext(ctx, "could not remove unused images; will retry later", "error", err)
-		}
-	}
+// AddJobs registers the daily garbage collection.
+func (s *Service) AddJobs(r *jobs.Runner) {
+	r.AddTask(jobs.Task{Name: "image-gc", Every: 24 * time.Hour, Retry: time.Hour, Delay: 10 * time.Minute, Run: s.collectGarbage})
 }
 
-// sweepDue reports whether the next run is due, and claims it. New hubs have nothing to collect.
-func (s *Service) sweepDue(ctx context.Context) (bool, error) {
-	now := s.Now().UTC()
-	text := []byte(now.Format(time.RFC3339))
-
-	last, err := s.Settings.SetSettingOnce(ctx, sweptAt, text)
+func (s *Service) collectGarbage(ctx context.Context) error {
+	r, err := s.Sweep(ctx, SweepOptions{})
 	if err != nil {
-		return false, err
+		return err
 	}
 
-	at, err := time.Parse(time.RFC3339, string(last))
-	if err != nil {
-		return false, core.Errorf(core.Integrity, "the setting %s has the invalid time %q", sweptAt, short(string(last))).WithCause(err)
-	}
+	s.Log.InfoContext(ctx, "unused images removed", "repositories", r.Repositories, "uploads", r.Uploads,
+		"manifests", r.Manifests, "blobs", r.Blobs, "bytes", r.Bytes)
 
-	if now.Sub(at) < sweepEvery {
-		return false, nil
-	}
-
-	return s.Settings.SwapSetting(ctx, sweptAt, last, text)
+	return nil
 }
 
 // SweepOptions are the options of Sweep.

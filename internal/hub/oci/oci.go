@@ -47,13 +47,12 @@ type Catalog interface {
 
 // Config configures a Service.
 type Config struct {
-	Storage  driver.StorageDriver
-	Catalog  Catalog
-	Auth     *auth.Service
-	Limiter  core.Limiter // limits wrong passwords
-	Settings core.Settings
-	Log      *slog.Logger
-	Now      func() time.Time
+	Storage driver.StorageDriver
+	Catalog Catalog
+	Auth    *auth.Service
+	Limiter core.Limiter // limits wrong passwords
+	Log     *slog.Logger
+	Now     func() time.Time
 
 	BaseURL string                     // public URL of the hub
 	Client  func(*http.Request) string // network address of a request for rate limits; nil: the peer

@@ -31,16 +31,13 @@ func (s *Service) WarnOfAccess(ctx context.Context) error {
 		}
 	}
 
-	accounts, err := s.Store.Accounts(ctx)
-	if err != nil {
-		return err
-	}
+	for org, err := range core.AllAccounts(ctx, s.Store, core.AccountQuery{Role: core.RoleOrganization}) {
+		if err != nil {
+			return err
+		}
 
-	for _, acc := range accounts {
-		if acc.Role == core.RoleOrganization {
-			if err := s.warnOfOrganization(ctx, acc); err != nil {
-				return err
-			}
+		if err := s.warnOfOrganization(ctx, org); err != nil {
+			return err
 		}
 	}
 

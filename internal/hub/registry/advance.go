@@ -4,21 +4,14 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 )
 
-// maxAttempts is the number of tries before a job is parked for manual review.
-const maxAttempts = 8
-
 // advance moves a submitted version through its stages to published, in review, or rejected, in one transaction, and completes the
-// job, whose lease the caller holds. It logs failures and returns the job to the queue.
-func (s *Service) advance(ctx context.Context, job *core.Job, v *core.Version) {
-	ctx, cancel := context.WithTimeout(ctx, s.lease()-10*time.Second)
-	defer cancel()
-
+// job, whose lease the caller holds.
+func (s *Service) advance(ctx context.Context, job *core.Job, v *core.Version) error {
 	work := &Work{Version: v}
 
 	steps, verdict, err := s.runStages(ctx, work)
@@ -27,8 +20,7 @@ func (s *Service) advance(ctx context.Context, job *core.Job, v *core.Version) {
 	}
 
 	if err != nil {
-		s.giveBack(ctx, job, err)
-		return
+		return err
 	}
 
 	origin, hold, err := s.Submission(ctx, v)
@@ -38,8 +30,7 @@ func (s *Service) advance(ctx context.Context, job *core.Job, v *core.Version) {
 	}
 
 	if err != nil {
-		s.giveBack(ctx, job, err)
-		return
+		return err
 	}
 
 	t := core.Transition{VersionID: v.ID, From: v.State, Steps: steps, DoneJob: job.ID,
@@ -50,8 +41,7 @@ func (s *Service) advance(ctx context.Context, job *core.Job, v *core.Version) {
 	} else {
 		t.Steps = append(t.Steps, hold.lastStep())
 		if t.Server, err = s.facts(ctx, work); err != nil {
-			s.giveBack(ctx, job, err)
-			return
+			return err
 		}
 
 		if work.archive != nil {
@@ -61,12 +51,13 @@ func (s *Service) advance(ctx context.Context, job *core.Job, v *core.Version) {
 
 	done, err := s.store.Transition(ctx, t)
 	if err != nil {
-		s.giveBack(ctx, job, err)
-		return
+		return err
 	}
 
 	s.Changed()
 	s.afterChecks(ctx, done, origin, hold)
+
+	return nil
 }
 
 // runStages runs the checks in order. It returns the states that the version passed through, the verdict if a check
@@ -108,31 +99,6 @@ func (s *Service) facts(ctx context.Context, w *Work) (*core.Server, error) {
 	srv.Score = core.Score(&srv, w.Version.Facts, w.archive != nil && len(w.archive.Readme) > 0)
 
 	return &srv, nil
-}
-
-// giveBack returns a failed job to the queue with backoff, or parks it. If that fails, the worker releases all its
-// leases when the store is available again.
-func (s *Service) giveBack(ctx context.Context, job *core.Job, cause error) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
-	defer cancel()
-
-	var err error
-	if job.Attempts >= maxAttempts {
-		err = s.store.ParkJob(ctx, job.ID, s.worker, cause.Error())
-	} else {
-		err = s.store.RetryJob(ctx, job.ID, s.worker, s.now().Add(backoff(job.Attempts)), cause.Error())
-	}
-
-	s.log.ErrorContext(ctx, "job failed", "job", job.ID, "kind", job.Kind, "attempt", job.Attempts, "error", cause, "give_back", err)
-
-	if err != nil && core.KindOf(err) != core.Conflict {
-		s.holdsLost.Store(true)
-	}
-}
-
-// backoff is 1 s, 2 s, 4 s ... at most 5 minutes.
-func backoff(attempts int) time.Duration {
-	return min(time.Second<<min(max(attempts-1, 0), 9), 5*time.Minute)
 }
 
 // short truncates a message to 500 characters, the limit of the official API for status messages.

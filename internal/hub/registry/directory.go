@@ -11,6 +11,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 )
 
 // Category is a group of servers with the same purpose. Since publishers use different words for categories and
@@ -101,7 +102,7 @@ type Directory struct {
 	stale      map[string]bool
 
 	withdrawn []Withdrawal // oldest first
-	event     int64        // the last server that was processed
+	tail      jobs.Tail
 }
 
 // outline is the part of a Directory that a viewer sees.
@@ -397,25 +398,12 @@ func (d *Directory) Withdrawals(ctx context.Context, limit int) ([]Withdrawal, e
 		return nil, err
 	}
 
-	if d.event < last {
-		events, err := d.s.store.EventsAfter(ctx, max(d.event, last-recentEvents), recentEvents)
-		if err != nil {
+	d.tail = jobs.Tail{Seq: max(d.tail.Seq, last-recentEvents), Batch: recentEvents}
+
+	if d.tail.Seq < last {
+		if err := d.tail.Read(ctx, d.s.store, d.addWithdrawals); err != nil {
 			return nil, err
 		}
-
-		for _, ev := range events {
-			d.event = ev.Seq
-
-			state := core.State(strings.TrimPrefix(ev.Action, "version."))
-			if ev.Action != core.ActionOf(state) || (state != core.Quarantined && state != core.Yanked && state != core.Unpublished) {
-				continue
-			}
-
-			name, version, _ := strings.Cut(ev.Name, " ")
-			d.withdrawn = append(d.withdrawn, Withdrawal{Name: name, Version: version, State: state, Reason: ev.Reason, At: ev.At})
-		}
-
-		d.withdrawn = d.withdrawn[max(0, len(d.withdrawn)-maxWithdrawals):]
 	}
 
 	var out []Withdrawal
@@ -434,4 +422,19 @@ func (d *Directory) Withdrawals(ctx context.Context, limit int) ([]Withdrawal, e
 	}
 
 	return out, nil
+}
+
+func (d *Directory) addWithdrawals(events []core.Event) error {
+	for _, ev := range events {
+		for _, state := range []core.State{core.Quarantined, core.Yanked, core.Unpublished} {
+			if ev.Action == core.ActionOf(state) {
+				name, version, _ := strings.Cut(ev.Name, " ")
+				d.withdrawn = append(d.withdrawn, Withdrawal{Name: name, Version: version, State: state, Reason: ev.Reason, At: ev.At})
+			}
+		}
+	}
+
+	d.withdrawn = d.withdrawn[max(0, len(d.withdrawn)-maxWithdrawals):]
+
+	return nil
 }

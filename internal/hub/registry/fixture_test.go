@@ -17,6 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/blobstore"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
@@ -50,10 +51,10 @@ type watchedStore struct {
 	claimed  func()      // runs before the result of such a claim arrives
 }
 
-func (s *watchedStore) ClaimJob(ctx context.Context, worker string, kinds []string, now, till time.Time) (*core.Job, error) {
+func (s *watchedStore) ClaimJob(ctx context.Context, worker, kind string, now, till time.Time) (*core.Job, error) {
 	defer s.claims.Add(1)
 
-	job, err := s.Store.ClaimJob(ctx, worker, kinds, now, till)
+	job, err := s.Store.ClaimJob(ctx, worker, kind, now, till)
 	if err == nil && s.loses.CompareAndSwap(true, false) {
 		return nil, core.Errorf(core.Unavailable, "the connection broke after the commit")
 	}
@@ -133,14 +134,14 @@ func newFixture(t *testing.T) *fixture {
 	t.Cleanup(func() { store.Close() })
 
 	f.store, f.blobs = &watchedStore{Store: store}, &brokenBlobs{Blobs: blobs}
-	f.Service = f.another("test")
+	f.Service = f.another()
 
 	return f
 }
 
 // another returns a second process with the same store.
-func (f *fixture) another(worker string) *registry.Service {
-	return registry.New(registry.Config{Store: f.store, Blobs: f.blobs, Log: f.log, Now: f.clock.now, Worker: worker, MaxBytes: 1 << 20})
+func (f *fixture) another() *registry.Service {
+	return registry.New(registry.Config{Store: f.store, Blobs: f.blobs, Log: f.log, Now: f.clock.now, MaxBytes: 1 << 20})
 }
 
 // run runs a service until the test ends, or the returned function is called.
@@ -149,13 +150,15 @@ func (f *fixture) run(s *registry.Service) (stop func()) { return f.start(s, tru
 // runWeb runs the service without jobs.
 func (f *fixture) runWeb() (stop func()) { return f.start(f.Service, false) }
 
-func (f *fixture) start(s *registry.Service, jobs bool) (stop func()) {
-	ctx, cancel := context.WithCancel(context.WithoutCancel(f.t.Context()))
-	done := make(chan struct{})
+func (f *fixture) runner(s *registry.Service, webOnly bool) *jobs.Runner {
+	r := jobs.New(jobs.Config{Store: f.store, Log: f.log, Now: f.clock.now, Worker: "test", WebOnly: webOnly})
+	s.AddJobs(r)
 
-	go func() { s.Run(ctx, jobs); close(done) }()
+	return r
+}
 
-	stop = func() { cancel(); <-done }
+func (f *fixture) start(s *registry.Service, withJobs bool) (stop func()) {
+	stop = f.runner(s, !withJobs).Start(context.WithoutCancel(f.t.Context()))
 	f.t.Cleanup(stop)
 	f.stop = stop
 

@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -27,16 +28,12 @@ func (h *Hold) withFlag(v *core.Version, by, flag string) *Hold {
 
 // storeHold creates or replaces the hold of a version.
 func (s *Service) storeHold(ctx context.Context, id string, h Hold, ev core.Event) error {
-	row, err := s.holds().Get(ctx, id)
-	if core.KindOf(err) == core.NotFound {
-		row, err = &core.Row[Hold]{Key: id}, nil
-	}
-
+	row, err := s.holds().GetOrNew(ctx, id)
 	if err != nil {
 		return err
 	}
 
-	row.Value = h
+	row.Owner, row.Value = cmp.Or(row.Owner, h.Namespace), h
 
 	return s.holds().Save(ctx, row, ev)
 }

@@ -5,8 +5,9 @@ import (
 	"encoding/json"
 	"slices"
 
-	"github.com/mcphub/mcphub/internal/core"
 	"github.com/modelcontextprotocol/registry/pkg/model"
+
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 // ImageUse is a container image that a version uses.
@@ -54,14 +55,9 @@ func (s *Service) ImagesOf(ctx context.Context, namespace string) ([]ImageUse, e
 
 // heldImages returns the images of versions that wait for approval, so that they cannot be replaced while someone looks at them.
 func (s *Service) heldImages(ctx context.Context, namespace string) (uses []ImageUse, err error) {
-	rows, err := s.holds().List(ctx, "")
-	if err != nil {
-		return nil, err
-	}
-
-	for _, row := range rows {
-		if row.Value.Namespace != namespace {
-			continue
+	for row, err := range s.holds().All(ctx, uploadedTo(namespace)) {
+		if err != nil {
+			return nil, err
 		}
 
 		v, err := s.store.VersionByID(ctx, row.Key)

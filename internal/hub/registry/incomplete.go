@@ -25,7 +25,7 @@ type incomplete struct {
 // reportIncomplete logs servers whose latest version lacks files or packages that it needs to start. Newer versions are
 // checked before they are published, so each server is only checked once per database. Findings are logged at each
 // start until the version is replaced or removed.
-func (s *Service) reportIncomplete(ctx context.Context) {
+func (s *Service) reportIncomplete(ctx context.Context) error {
 	var known incomplete
 
 	data, err := s.store.Setting(ctx, incompleteKey)
@@ -34,8 +34,7 @@ func (s *Service) reportIncomplete(ctx context.Context) {
 	}
 
 	if err != nil && core.KindOf(err) != core.NotFound {
-		s.log.WarnContext(ctx, "could not check published versions for missing files", "error", err)
-		return
+		return err
 	}
 
 	var still []core.Name
@@ -69,13 +68,7 @@ func (s *Service) reportIncomplete(ctx context.Context) {
 	end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer cancel()
 
-	if data, err = json.Marshal(known); err == nil {
-		err = s.store.SetSetting(end, incompleteKey, data)
-	}
-
-	if err != nil {
-		s.log.WarnContext(ctx, "could not save which published versions were checked", "error", err)
-	}
+	return s.store.SetSetting(end, incompleteKey, core.JSON(known))
 }
 
 // findIncomplete continues after the last checked server.

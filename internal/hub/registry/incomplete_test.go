@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/google/uuid"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/digest"
 	"github.com/mcphub/mcphub/internal/hub/registry"
@@ -87,7 +88,7 @@ func TestIncompleteVersionsAreLogged(t *testing.T) {
 	for range 2 {
 		log := &lines{}
 		f.log = slog.New(slog.NewTextHandler(log, nil))
-		stop := f.run(f.another("test"))
+		stop := f.run(f.another())
 		f.await("the log", func() bool { return strings.Contains(log.String(), "mcpm yank @acme/color@1.1.0") })
 		stop()
 

@@ -2,6 +2,7 @@ package registry
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -84,36 +85,25 @@ func (s *Service) CountInstall(serverID string) { s.installs.installs.add(server
 // CountDownload counts that mcpm fetched a version of the server with this ID.
 func (s *Service) CountDownload(serverID string) { s.installs.downloads.add(serverID) }
 
-// flushInstalls writes the counts every few seconds and before it returns.
-func (s *Service) flushInstalls(ctx context.Context) {
-	tick := time.NewTicker(5 * time.Second)
-	defer tick.Stop()
+// writeInstalls stores the counts that were collected since the last call.
+func (s *Service) writeInstalls(ctx context.Context) (err error) {
+	// The counts are no longer in memory during the write, so a shutdown must not interrupt it.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 3*time.Second)
+	defer cancel()
 
-	for {
-		select {
-		case <-tick.C:
-			s.writeInstalls(ctx)
-		case <-ctx.Done():
-			end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 3*time.Second)
-			defer cancel()
-
-			s.writeInstalls(end)
-
-			return
-		}
-	}
-}
-
-func (s *Service) writeInstalls(ctx context.Context) {
 	if counts := s.installs.installs.take(); len(counts) > 0 {
-		if err := s.store.AddInstalls(ctx, counts); err != nil {
-			s.log.Error("could not save install counts", "servers", len(counts), "error", err)
-		}
+		err = s.store.AddInstalls(ctx, counts)
 	}
 
 	if counts := s.installs.downloads.take(); len(counts) > 0 {
-		if err := s.store.AddDownloads(ctx, counts); err != nil {
-			s.log.Error("could not save download counts", "servers", len(counts), "error", err)
-		}
+		err = errors.Join(err, s.store.AddDownloads(ctx, counts))
+	}
+
+	return err
+}
+
+func (s *Service) writeLastInstalls(ctx context.Context) {
+	if err := s.writeInstalls(ctx); err != nil {
+		s.log.ErrorContext(ctx, "could not save install counts", "error", err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 )
 
 // nameList finds servers by a part of their name. A database reads all names for such a search, which takes longer than
@@ -21,7 +22,7 @@ type nameList struct {
 		core.Events
 	}
 	mu    sync.Mutex
-	event int64   // the last event that was read
+	tail  jobs.Tail
 	names []named // sorted; nil before the first search. It is replaced, not changed.
 }
 
@@ -102,25 +103,18 @@ func (l *nameList) update(ctx context.Context) ([]named, error) {
 			return nil, err
 		}
 
-		l.names, l.event = []named{}, last
+		l.names, l.tail = []named{}, jobs.Tail{Seq: last, Batch: eventsAtOnce}
 		l.add(names)
 	}
 
-	for l.event < last {
-		events, err := l.store.EventsAfter(ctx, l.event, eventsAtOnce)
-		if err != nil {
-			return nil, err
-		}
-
-		if len(events) == 0 {
-			break
-		}
-
-		l.event = events[len(events)-1].Seq
-		l.add(namesIn(events))
+	if l.tail.Seq < last {
+		err = l.tail.Read(ctx, l.store, func(events []core.Event) error {
+			l.add(namesIn(events))
+			return nil
+		})
 	}
 
-	return l.names, nil
+	return l.names, err
 }
 
 // eventsAtOnce is how many events are read at once.

@@ -3,7 +3,6 @@ package registry
 import (
 	"context"
 	"strings"
-	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 )
@@ -108,13 +107,38 @@ func (s *Service) Record(ctx context.Context, ev core.Event) {
 	}
 }
 
-// Accounts returns all people and organizations to an administrator.
-func (s *Service) Accounts(ctx context.Context, actor core.Actor) ([]*core.Account, error) {
+// Accounts returns a page of people and organizations to an administrator, and the number on all pages.
+func (s *Service) Accounts(ctx context.Context, actor core.Actor, q core.AccountQuery) (page []*core.Account, total int, err error) {
+	if err := MustAdminister(actor); err != nil {
+		return nil, 0, err
+	}
+
+	if total, err = s.store.CountAccounts(ctx, q); err != nil {
+		return nil, 0, err
+	}
+
+	page, err = s.store.Accounts(ctx, q)
+
+	return page, total, err
+}
+
+// OwnerNames returns the names of the owners of some namespaces to an administrator, by account ID.
+func (s *Service) OwnerNames(ctx context.Context, actor core.Actor, namespaces []core.Namespace) (map[string]string, error) {
 	if err := MustAdminister(actor); err != nil {
 		return nil, err
 	}
 
-	return s.store.Accounts(ctx)
+	names := map[string]string{}
+
+	for _, n := range namespaces {
+		if owner, err := s.store.Account(ctx, n.AccountID); err == nil {
+			names[owner.ID] = owner.Name
+		} else if core.KindOf(err) != core.NotFound {
+			return nil, err
+		}
+	}
+
+	return names, nil
 }
 
 // SetStanding changes the role of a person, and whether they are disabled. Administrators cannot change their own, so that
@@ -161,13 +185,26 @@ func (s *Service) AllNamespaces(ctx context.Context, actor core.Actor, text stri
 	return s.store.AllNamespaces(ctx, text, limit)
 }
 
-// Queue returns the unfinished jobs to an administrator, at most limit.
-func (s *Service) Queue(ctx context.Context, actor core.Actor, limit int) ([]core.QueuedJob, error) {
+// FailedJobs returns a page of the parked jobs to an administrator, and the counts of all queues together.
+func (s *Service) FailedJobs(ctx context.Context, actor core.Actor, offset, limit int) (page []core.QueuedJob, sum core.JobCount, err error) {
 	if err := MustAdminister(actor); err != nil {
-		return nil, err
+		return nil, sum, err
 	}
 
-	return s.store.Queue(ctx, limit)
+	counts, err := s.store.JobCounts(ctx, s.now())
+	if err != nil {
+		return nil, sum, err
+	}
+
+	for _, c := range counts {
+		sum.Waiting += c.Waiting
+		sum.Running += c.Running
+		sum.Parked += c.Parked
+	}
+
+	page, err = s.store.ListJobs(ctx, core.JobQuery{Parked: true, Offset: offset, Limit: limit})
+
+	return page, sum, err
 }
 
 // RetryJobs queues the jobs again that failed too often, and returns their number.
@@ -179,17 +216,8 @@ func (s *Service) RetryJobs(ctx context.Context, actor core.Actor) (int64, error
 	n, err := s.store.RetryParked(ctx, s.now())
 	if err == nil && n > 0 {
 		s.Record(ctx, s.event(actor, "jobs.retried", "", core.Plural(n, "job")))
-		s.wakeWorker()
+		s.runner.Wake(core.JobPublish)
 	}
 
 	return n, err
-}
-
-// purge deletes what has expired, once an hour.
-func (s *Service) purge(ctx context.Context) {
-	for core.Sleep(ctx, time.Hour) == nil {
-		if err := s.store.PurgeExpired(ctx); err != nil && ctx.Err() == nil {
-			s.log.WarnContext(ctx, "could not delete expired records", "error", err)
-		}
-	}
 }

@@ -7,14 +7,12 @@ import (
 	"io"
 	"time"
 
+	apiv0 "github.com/modelcontextprotocol/registry/pkg/api/v0"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/digest"
 	"github.com/mcphub/mcphub/internal/format/manifest"
-	apiv0 "github.com/modelcontextprotocol/registry/pkg/api/v0"
 )
-
-// publishLease is how long a publish may take before another worker takes it over.
-const publishLease = 2 * time.Minute
 
 // settleWait is how long a repeated publish waits for the first one to be checked.
 const settleWait = 20 * time.Second
@@ -344,7 +342,7 @@ func (s *Service) submit(ctx context.Context, actor core.Actor, d *draft, p Publ
 	s.Changed()
 
 	if len(sub.Steps) == 0 {
-		s.wakeWorker()
+		s.runner.Wake(core.JobPublish)
 	} else {
 		s.afterChecks(ctx, v, origin, d.hold)
 	}
@@ -383,7 +381,7 @@ func (s *Service) again(ctx context.Context, actor core.Actor, d *draft, p Publi
 		return old, nil
 	}
 
-	s.wakeWorker() // the lease of a dead process ends by itself
+	s.runner.Wake(core.JobPublish)
 
 	return s.settled(ctx, old.ID, settleWait)
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 )
 
 // Store is the transactional store of the registry.
@@ -26,7 +27,7 @@ type Store interface {
 	core.Accounts
 	core.Namespaces
 	core.Events
-	core.Jobs
+	core.JobOversight
 	core.Replays
 	core.Settings
 	core.Records
@@ -43,7 +44,6 @@ type Config struct {
 	Blobs    core.Blobs
 	Log      *slog.Logger
 	Now      func() time.Time
-	Worker   string // name of this process in leases; unique among the hubs on one database
 	MaxBytes int64  // maximum size of a bundle, in bytes
 	BaseURL  string // of the site, for links in messages
 
@@ -60,7 +60,6 @@ type Service struct {
 	blobs      core.Blobs
 	log        *slog.Logger
 	now        func() time.Time
-	worker     string
 	baseURL    string
 	visibility core.Visibility
 	people     People
@@ -68,25 +67,23 @@ type Service struct {
 	stages     []Stage
 	conditions []Condition
 	notifier   core.Notifier
-	wake       chan struct{} // a job was stored
+	runner     *jobs.Runner  // runner is nil in commands.
 	local      atomic.Uint64 // incremented by each write of this process
 	seen       atomic.Int64  // the latest event seen, from any process
 	installs   installCounts
 	names      nameList
 	popular    popularNames
-
-	holdsLost atomic.Bool // the store may have a lease of this process that it does not know about
 }
 
-// New returns a Service. Reading and publishing work without Run, which processes jobs.
+// New returns a Service. Reading and publishing work without AddJobs, but bundles then wait for another process.
 func New(c Config) *Service {
 	if c.MaxBytes <= 0 {
 		c.MaxBytes = DefaultMaxBundle
 	}
 
 	s := &Service{
-		config: c, store: c.Store, blobs: c.Blobs, log: c.Log, now: c.Now, worker: c.Worker,
-		baseURL: c.BaseURL, visibility: c.Visibility, maxBytes: c.MaxBytes, wake: make(chan struct{}, 1),
+		config: c, store: c.Store, blobs: c.Blobs, log: c.Log, now: c.Now,
+		baseURL: c.BaseURL, visibility: c.Visibility, maxBytes: c.MaxBytes,
 	}
 	s.names.store = s.store
 	s.stages = s.publishStages()
@@ -125,14 +122,6 @@ func (s *Service) MaxBundle() int64 { return s.maxBytes }
 
 // Changed invalidates cached responses of this process.
 func (s *Service) Changed() { s.local.Add(1) }
-
-// wakeWorker makes the worker check for jobs.
-func (s *Service) wakeWorker() {
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
-}
 
 func (s *Service) event(actor core.Actor, action, subject, name string) core.Event {
 	return NewEvent(s.now(), actor, action, subject, name)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -34,7 +35,7 @@ func (r *Review) ForAdmin(actor core.Actor) bool { return r.Hold.Resembles != ""
 
 // Reviews returns the versions in review that the actor may maintain, the oldest first.
 func (s *Service) Reviews(ctx context.Context, actor core.Actor) ([]*Review, error) {
-	rows, err := s.holds().List(ctx, "")
+	rows, err := s.holdsFor(ctx, actor)
 	if err != nil {
 		return nil, err
 	}
@@ -55,6 +56,34 @@ func (s *Service) Reviews(ctx context.Context, actor core.Actor) ([]*Review, err
 	}
 
 	return out, nil
+}
+
+// holdsFor returns the holds in the namespaces in which the actor has a role, the oldest first.
+func (s *Service) holdsFor(ctx context.Context, actor core.Actor) (rows []*core.Row[Hold], err error) {
+	namespaces, all := map[string]bool{}, actor.Admin()
+
+	for _, grant := range actor.AllGrants() {
+		namespace, _, _ := strings.Cut(strings.ToLower(grant.Target), "/")
+		namespaces[namespace] = true
+		all = all || strings.HasSuffix(namespace, ".*")
+	}
+
+	if all {
+		return core.Collect(s.holds().All(ctx, core.Query{}))
+	}
+
+	for namespace := range namespaces {
+		more, err := s.holds().List(ctx, namespace)
+		if err != nil {
+			return nil, err
+		}
+
+		rows = append(rows, more...)
+	}
+
+	slices.SortStableFunc(rows, func(a, b *core.Row[Hold]) int { return a.CreatedAt.Compare(b.CreatedAt) })
+
+	return rows, nil
 }
 
 // Review returns a version in review by its ID. It fails with NotFound unless the actor may maintain its server.

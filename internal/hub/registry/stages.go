@@ -40,12 +40,12 @@ func (s *Service) publishStages() []Stage {
 	}
 }
 
-// AddStage appends a check. Call it before Run and before anything is published.
+// AddStage appends a check. Call it before anything is published.
 func (s *Service) AddStage(st Stage) { s.stages = append(s.stages, st) }
 
-// lease returns how long a worker has for a version.
-func (s *Service) lease() time.Duration {
-	sum := publishLease
+// publishTimeout returns how long a worker has for a version.
+func (s *Service) publishTimeout() time.Duration {
+	sum := 2 * time.Minute
 	for _, st := range s.stages {
 		sum += st.Time
 	}

@@ -16,8 +16,11 @@ const (
 	ActionNameApproved   = "server.name_approved"
 )
 
-// maxHeld is how many versions of a namespace can wait for approval.
-const maxHeld = 100
+// These constants limit how many versions can wait for approval.
+const (
+	maxHeld      = 100
+	maxHeldOnHub = 10_000
+)
 
 // Hold is why a version waits for a person.
 type Hold struct {
@@ -38,10 +41,19 @@ type Origin struct {
 	Tag   string      `json:"tag,omitempty"`
 }
 
-// holds and origins have the ID of the version as key, and no owner: a transfer deletes the records of a
-// server, which must not release a version or erase who built it.
-func (s *Service) holds() core.Table[Hold] { return core.Table[Hold]{Store: s.store, Kind: "review"} }
+// holds has the ID of a version as key, and its current namespace as owner. The store changes the owner when a server moves.
+func (s *Service) holds() core.Table[Hold] {
+	return core.Table[Hold]{Store: s.store, Kind: "review", Name: "holds", Columns: func(h Hold) core.Columns {
+		return core.Columns{"uploaded_to": h.Namespace}
+	}}
+}
 
+// uploadedTo selects the holds of the versions that were uploaded to a namespace.
+func uploadedTo(namespace string) core.Query {
+	return core.Query{Where: core.Columns{"uploaded_to": namespace}}
+}
+
+// origins has the ID of a version as key. It has no owner, because a transfer must not erase who built a version.
 func (s *Service) origins() core.Table[Origin] {
 	return core.Table[Origin]{Store: s.store, Kind: "version origin"}
 }
@@ -166,20 +178,17 @@ func (s *Service) holdFor(ctx context.Context, actor core.Actor, name core.Name,
 }
 
 func (s *Service) queueHasRoom(ctx context.Context, namespace string) error {
-	rows, err := s.holds().List(ctx, "")
+	waiting, err := s.holds().Count(ctx, uploadedTo(namespace))
 	if err != nil {
 		return err
 	}
 
-	waiting := 0
-
-	for _, r := range rows {
-		if r.Value.Namespace == namespace {
-			waiting++
-		}
+	total, err := s.holds().Count(ctx, core.Query{})
+	if err != nil {
+		return err
 	}
 
-	if waiting >= maxHeld || len(rows) >= core.MaxRecords {
+	if waiting >= maxHeld || total >= maxHeldOnHub {
 		return core.Errorf(core.Conflict, "too many versions wait for approval (%d in %s)", waiting, ShownTarget(namespace)).
 			WithHint("approve or reject some at %s/account/approvals", s.baseURL)
 	}
@@ -211,7 +220,7 @@ func (s *Service) noteSubmission(ctx context.Context, v *core.Version, origin Or
 	}
 
 	if hold != nil {
-		changes = append(changes, s.holds().Saving(&core.Row[Hold]{Key: v.ID, Value: *hold}))
+		changes = append(changes, s.holds().Saving(&core.Row[Hold]{Key: v.ID, Owner: hold.Namespace, Value: *hold}))
 	}
 
 	if len(changes) == 0 {
@@ -252,8 +261,8 @@ func (s *Service) Submission(ctx context.Context, v *core.Version) (origin Origi
 	return origin, hold, nil
 }
 
-// afterChecks does what follows when a version is in review, published, or rejected. That state is stored, so it only logs
-// errors.
+// afterChecks requests a review or removes the hold, and sets the dist-tag of a published version. The state of the version
+// is already stored, so it only logs errors.
 func (s *Service) afterChecks(ctx context.Context, v *core.Version, origin Origin, hold *Hold) {
 	var err error
 
@@ -308,14 +317,14 @@ func (s *Service) askForReview(ctx context.Context, v *core.Version, hold *Hold)
 		return nil
 	}
 
-	accounts, err := s.store.Accounts(ctx)
-
-	for _, a := range accounts {
-		if a.Role == core.RoleAdmin && !a.Disabled {
-			s.notifier.Notify(ctx, a.ID, core.Notice{Subject: v.Name.String() + " needs a name review",
-				Text: fmt.Sprintf("%s uploaded %s, whose name resembles %s. Approve or reject it:\n\n%s", hold.By, what, hold.Resembles, link)})
+	for admin, err := range core.AllAccounts(ctx, s.store, core.AccountQuery{Role: core.RoleAdmin, Enabled: true}) {
+		if err != nil {
+			return err
 		}
+
+		s.notifier.Notify(ctx, admin.ID, core.Notice{Subject: v.Name.String() + " needs a name review",
+			Text: fmt.Sprintf("%s uploaded %s, whose name resembles %s. Approve or reject it:\n\n%s", hold.By, what, hold.Resembles, link)})
 	}
 
-	return err
+	return nil
 }

@@ -16,10 +16,12 @@ import (
 // jobs returns waiting, leased and parked jobs.
 func (f *fixture) jobs() string {
 	f.t.Helper()
-	waiting, leased, parked, err := f.store.JobCounts(f.t.Context(), f.clock.now())
+	counts, err := f.store.JobCounts(f.t.Context(), f.clock.now())
 	must(f.t, err)
 
-	return fmt.Sprintf("%d waiting, %d leased, %d parked", waiting, leased, parked)
+	c := counts[core.JobPublish]
+
+	return fmt.Sprintf("%d waiting, %d leased, %d parked", c.Waiting, c.Running, c.Parked)
 }
 
 // idle waits until the worker has finished all jobs.
@@ -143,7 +145,7 @@ func TestShutdownDuringClaim(t *testing.T) {
 	defer cancel()
 
 	f.store.claimed = cancel
-	f.Run(ctx, true)
+	f.runner(f.Service, false).Run(ctx)
 
 	if got := f.state(v.ID); got != core.Published {
 		t.Errorf("the version is %s; jobs: %s", got, f.jobs())
@@ -199,7 +201,7 @@ func TestMissingBlob(t *testing.T) {
 func TestDeadWorker(t *testing.T) {
 	f := newFixture(t)
 	v := f.submitBundle("1.0.0")
-	_, err := f.store.Store.ClaimJob(t.Context(), "dead", []string{core.JobPublish}, f.clock.now(), f.clock.now().Add(2*time.Minute))
+	_, err := f.store.Store.ClaimJob(t.Context(), "dead", core.JobPublish, f.clock.now(), f.clock.now().Add(2*time.Minute))
 	must(t, err)
 	f.run(f.Service)
 	f.idle()
@@ -224,9 +226,9 @@ func TestDeadWorker(t *testing.T) {
 func TestReclaim(t *testing.T) {
 	f := newFixture(t)
 	v := f.submitBundle("1.0.0")
-	_, err := f.store.Store.ClaimJob(t.Context(), "test", []string{core.JobPublish}, f.clock.now(), f.clock.now().Add(time.Hour))
+	_, err := f.store.Store.ClaimJob(t.Context(), "test/publish/0", core.JobPublish, f.clock.now(), f.clock.now().Add(time.Hour))
 	must(t, err)
-	must(t, f.Reclaim(t.Context()))
+
 	f.run(f.Service)
 	f.await("it is published", func() bool { return f.state(v.ID) == core.Published })
 }

@@ -1,15 +1,16 @@
 package search
 
 import (
+	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 )
 
 const (
@@ -26,9 +27,15 @@ type follower struct {
 	s      *Service
 	name   string
 	cursor string // name of its cursor in the event log
-	lease  *lease // of a shared engine, else nil
-	count  func(context.Context) (int64, error)
-	state  followerState
+
+	// Only the hub with the lock updates a shared engine. Two at once could overwrite newer documents with older ones, and
+	// would both rebuild the index.
+	shared bool
+	lock   *jobs.Lock
+
+	verified bool // verified reports whether this process has checked that the engine is not empty.
+	count    func(context.Context) (int64, error)
+	state    followerState
 
 	// prepareUpdate reads and embeds the changed servers, which may take long, and returns a function that writes them.
 	prepareUpdate func(ctx context.Context, found []*core.Server, gone []string) (write func(context.Context) error, err error)
@@ -50,33 +57,19 @@ func (f *follower) lag() int64 {
 	return lag
 }
 
-func (f *follower) run(ctx context.Context) {
-	wait := time.NewTimer(startDelay) // answer the first requests first
-	defer wait.Stop()
-	defer f.releaseLease()
-
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-wait.C:
-		}
-
-		next := pollInterval
-
-		if err := f.catchUp(ctx); err != nil && ctx.Err() == nil {
-			f.recordFailure(err)
-
-			next = retryAfter
-
-			f.releaseLease() // another hub may be able to reach the engine
-		}
-
-		wait.Reset(next)
+// poll brings the engine up to date, and records a failure.
+func (f *follower) poll(ctx context.Context) error {
+	err := f.catchUp(ctx)
+	if err == nil {
+		f.recordSuccess()
+	} else if ctx.Err() == nil {
+		f.recordFailure(err)
 	}
+
+	return err
 }
 
-// catchUp applies all events since the last one that was indexed.
+// catchUp updates the engine if it is behind, unless another hub does so.
 func (f *follower) catchUp(ctx context.Context) error {
 	last, err := f.s.store.LastEvent(ctx)
 	if err != nil {
@@ -84,24 +77,41 @@ func (f *follower) catchUp(ctx context.Context) error {
 	}
 
 	before := f.lastEvent.Swap(last)
-	if held, err := f.holdLease(ctx); err != nil || !held {
-		if err = errors.Join(err, f.followOther(ctx, last)); err == nil {
-			f.recordSuccess()
-		}
 
+	if f.shared {
+		if err := f.followOther(ctx, last); err != nil {
+			return err
+		}
+	}
+
+	request, err := f.rebuildRequest(ctx)
+	if err != nil {
 		return err
 	}
 
-	if err := f.rebuildIfRequested(ctx); err != nil {
-		return err
-	}
-
-	if f.filled.Load() && (f.indexedEvent.Load() == last || f.debounce(last > before)) {
-		if f.indexedEvent.Load() == last {
-			f.recordSuccess()
-		}
-
+	if request == nil && f.verified && (f.indexedEvent.Load() >= last || f.debounce(last > before)) {
 		return nil
+	}
+
+	if !f.shared {
+		return f.update(ctx)
+	}
+
+	_, err = f.lock.Try(ctx, func(ctx context.Context) error {
+		if err := f.followOther(ctx, last); err != nil {
+			return err
+		}
+
+		return f.update(ctx)
+	})
+
+	return err
+}
+
+// update rebuilds the engine if that is needed, and applies all events since the last one that was indexed.
+func (f *follower) update(ctx context.Context) error {
+	if err := f.rebuildIfNeeded(ctx); err != nil {
+		return err
 	}
 
 	cursor, err := f.s.store.Cursor(ctx, f.cursor)
@@ -109,42 +119,24 @@ func (f *follower) catchUp(ctx context.Context) error {
 		return err
 	}
 
-	if !f.filled.Load() {
-		count, err := f.count(ctx)
-		if err != nil {
-			return err
-		}
+	tail := jobs.Tail{Seq: cursor, Batch: eventBatch}
 
-		if last > 0 && (cursor == 0 || count == 0) { // never filled, deleted, or made in another format or with another model
-			return f.rebuildIndex(ctx)
-		}
-	}
-
-	for cursor < last {
-		events, err := f.s.store.EventsAfter(ctx, cursor, eventBatch)
-		if err != nil {
-			return err
-		}
-
-		if len(events) == 0 {
-			break
-		}
-
+	err = tail.Read(ctx, f.s.store, func(events []core.Event) error {
 		if err := f.applyEvents(ctx, events); err != nil {
 			return err
 		}
 
-		cursor = events[len(events)-1].Seq
-		if err := f.s.store.SetCursor(ctx, f.cursor, cursor); err != nil {
-			return err
-		}
+		defer f.s.onChange()
 
-		f.s.onChange()
+		return f.s.store.SetCursor(ctx, f.cursor, events[len(events)-1].Seq)
+	})
+	if err != nil {
+		return err
 	}
 
-	f.indexedEvent.Store(cursor)
+	f.indexedEvent.Store(tail.Seq)
 	f.filled.Store(true)
-	f.recordSuccess()
+	f.verified = true
 
 	return nil
 }
@@ -164,39 +156,6 @@ func (f *follower) debounce(more bool) bool {
 	f.burstStart = time.Time{}
 
 	return false
-}
-
-// holdLease reports whether this process may update the engine.
-func (f *follower) holdLease(ctx context.Context) (bool, error) {
-	if f.lease == nil {
-		return true, nil
-	}
-
-	return f.lease.acquire(ctx)
-}
-
-// renewLease renews the lease, or returns a Conflict error if another hub has it.
-func (f *follower) renewLease(ctx context.Context) error {
-	held, err := f.holdLease(ctx)
-	if err == nil && !held {
-		err = core.Errorf(core.Conflict, "another hub is updating this engine")
-	}
-
-	return err
-}
-
-// releaseLease gives up the lease. If that fails, other hubs wait until it expires.
-func (f *follower) releaseLease() {
-	if f.lease == nil {
-		return
-	}
-
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
-	defer cancel()
-
-	if err := f.lease.release(ctx); err != nil {
-		f.s.log.Warn("cannot release the lease", "engine", f.name, "error", err)
-	}
 }
 
 // followOther reads how far the hub is that updates the engine.
@@ -280,49 +239,18 @@ func (f *follower) applyEvents(ctx context.Context, events []core.Event) error {
 
 // applyChange updates the engine while the lease lasts, so that it does not overwrite newer documents of another hub.
 func (f *follower) applyChange(ctx context.Context, found []*core.Server, gone []string) error {
-	if err := f.renewLease(ctx); err != nil {
-		return err
-	}
-
-	term := f.leaseTerm()
-
 	write, err := f.prepareUpdate(ctx, found, gone)
 	if err != nil {
 		return err
 	}
 
 	return f.retryWhenBusy(ctx, func() error {
-		if err := f.renewLease(ctx); err != nil {
+		if err := jobs.CheckLease(ctx); err != nil {
 			return err
 		}
 
-		if f.leaseTerm() != term {
-			return core.Errorf(core.Conflict, "another hub updated this engine in the meantime")
-		}
-
-		ctx, cancel := f.untilLeaseEnds(ctx)
-		defer cancel()
-
 		return write(ctx)
 	})
-}
-
-// leaseTerm returns a number that changes when another hub may have updated the engine.
-func (f *follower) leaseTerm() int {
-	if f.lease == nil {
-		return 0
-	}
-
-	return f.lease.generation
-}
-
-// untilLeaseEnds returns a context that ends when the lease expires.
-func (f *follower) untilLeaseEnds(ctx context.Context) (context.Context, context.CancelFunc) {
-	if f.lease == nil {
-		return ctx, func() {}
-	}
-
-	return context.WithDeadline(ctx, f.lease.expires)
 }
 
 // splitByState returns the servers that can be found, and the IDs of those that must be removed from the index.
@@ -373,7 +301,7 @@ func (f *follower) rebuildIndex(ctx context.Context) error {
 				}
 			}
 
-			if err := f.renewLease(ctx); err != nil {
+			if err := jobs.CheckLease(ctx); err != nil {
 				return err
 			}
 
@@ -383,7 +311,7 @@ func (f *follower) rebuildIndex(ctx context.Context) error {
 
 			servers += len(found)
 			if len(page) < q.Limit {
-				return f.renewLease(ctx) // the engine switches to the new index next
+				return jobs.CheckLease(ctx) // the engine switches to the new index next
 			}
 
 			q.After = &core.ServerAfter{Name: page[len(page)-1].Name}
@@ -407,33 +335,60 @@ func (f *follower) rebuildIndex(ctx context.Context) error {
 	return nil
 }
 
-// rebuildIfRequested rebuilds the engine if RequestReindex was called since the last time.
-func (f *follower) rebuildIfRequested(ctx context.Context) error {
-	asked, err := f.s.store.Setting(ctx, reindexKey)
+// rebuildRequest returns the ID of a call of RequestReindex that this engine has not answered, or nil.
+func (f *follower) rebuildRequest(ctx context.Context) ([]byte, error) {
+	requested, err := f.s.store.Setting(ctx, reindexKey)
 	if core.KindOf(err) == core.NotFound {
-		return nil
+		return nil, nil
 	}
 
+	if err != nil {
+		return nil, err
+	}
+
+	done, err := f.s.store.Setting(ctx, reindexKey+"."+f.cursor)
+	if err != nil && core.KindOf(err) != core.NotFound {
+		return nil, err
+	}
+
+	if bytes.Equal(done, requested) {
+		return nil, nil
+	}
+
+	return requested, nil
+}
+
+// rebuildIfNeeded rebuilds the engine on request, and if it is empty although the store is not.
+func (f *follower) rebuildIfNeeded(ctx context.Context) error {
+	request, err := f.rebuildRequest(ctx)
 	if err != nil {
 		return err
 	}
 
-	mine := reindexKey + "." + f.cursor
+	if request != nil {
+		f.s.log.Info("rebuilding, as requested", "engine", f.name)
 
-	done, err := f.s.store.Setting(ctx, mine)
-	if err != nil && core.KindOf(err) != core.NotFound {
-		return err
+		if err := f.rebuildIndex(ctx); err != nil {
+			return err
+		}
+
+		return f.s.store.SetSetting(ctx, reindexKey+"."+f.cursor, request)
 	}
 
-	if string(done) == string(asked) {
+	if f.verified || f.lastEvent.Load() == 0 {
 		return nil
 	}
 
-	f.s.log.Info("rebuilding, as requested", "engine", f.name)
-
-	if err := f.rebuildIndex(ctx); err != nil {
+	cursor, err := f.s.store.Cursor(ctx, f.cursor)
+	if err != nil {
 		return err
 	}
 
-	return f.s.store.SetSetting(ctx, mine, asked)
+	count, err := f.count(ctx)
+	if err != nil || (cursor > 0 && count > 0) {
+		return err
+	}
+
+	// The engine was never filled, was deleted, or has another format or model.
+	return f.rebuildIndex(ctx)
 }

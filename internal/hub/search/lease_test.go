@@ -1,10 +1,10 @@
 package search_test
 
 import (
-	"fmt"
 	"testing"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/hub/search/embed"
 )
@@ -62,21 +62,20 @@ func TestSharedEngine(t *testing.T) {
 // continues.
 func TestLease(t *testing.T) {
 	f := newFixture(t)
-	hold := func(till time.Time) {
-		for _, key := range []string{"index.lease.engine", "vectors.lease.vectors"} {
-			must(t, f.store.SetSetting(t.Context(), key, fmt.Appendf(nil, "dead %d", till.UnixMilli())))
-		}
-	}
-	hold(time.Now().Add(time.Hour))
+
+	const lock = "index.engine"
+
+	job := &core.Job{ID: lock, Kind: lock, Recurring: true, LeaseBy: "dead", LeaseTill: time.Now().Add(time.Hour)}
+	must(t, f.store.WriteRecords(t.Context(), core.Event{}, core.RecordChange{Job: job}))
 	f.add("@acme/notes", "notes", nil)
 	s := f.sharing("one")
 	f.run(s)
-	f.await("the lag shows", func() bool { lag := s.Lag(); return lag["index"] > 0 && lag["vectors"] > 0 })
+	f.await("the lag shows", func() bool { lag := s.Lag(); return lag["index"] > 0 && lag["vectors"] == 0 })
 
 	if n := f.index.fills.Load(); n != 0 {
 		t.Errorf("filled under another's lease")
 	}
 
-	hold(time.Now().Add(-time.Second))
+	must(t, f.store.RenewJob(t.Context(), lock, "dead", time.Now().Add(-time.Second)))
 	f.await("it goes on", func() bool { return finds(t, s, "notes") != "" && s.Lag()["index"] == 0 })
 }

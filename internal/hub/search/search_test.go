@@ -19,6 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/backend/bleveindex"
 	"github.com/mcphub/mcphub/internal/hub/backend/localvec"
 	"github.com/mcphub/mcphub/internal/hub/backend/sqlstore"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/hub/search/embed"
 )
@@ -141,12 +142,10 @@ func (f *fixture) another(worker string) (*search.Service, *brokenIndex, *broken
 }
 
 func (f *fixture) run(s *search.Service) (stop func()) {
-	ctx, cancel := context.WithCancel(context.WithoutCancel(f.t.Context()))
-	done := make(chan struct{})
+	runner := jobs.New(jobs.Config{Store: f.store, Log: quiet, Now: time.Now, Worker: core.NewID()})
+	s.AddJobs(runner)
 
-	go func() { s.Run(ctx); close(done) }()
-
-	stop = func() { cancel(); <-done }
+	stop = runner.Start(context.WithoutCancel(f.t.Context()))
 	f.t.Cleanup(stop)
 
 	return stop

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/limiter"
 )
 
@@ -64,7 +65,6 @@ type Service struct {
 	isWord         func(string) bool
 	hasMeaning     func(string) bool // nil: every word has one
 	log            *slog.Logger
-	worker         string
 	onChange       func()
 	limiter        *limiter.Limiter
 	sleep          func(context.Context, time.Duration) error
@@ -81,9 +81,9 @@ type Service struct {
 	vectorFollower *follower // nil without vectors
 }
 
-// New returns a Service. It does not update the indexes until Run is called.
+// New returns a Service. It does not update the indexes without AddJobs.
 func New(c Config) *Service {
-	s := &Service{store: c.Store, vectors: c.Vectors, embedder: c.Embedder, hosts: c.Hosts, isWord: c.IsWord, hasMeaning: c.HasMeaning, log: c.Log, worker: c.Worker, limiter: c.Limiter}
+	s := &Service{store: c.Store, vectors: c.Vectors, embedder: c.Embedder, hosts: c.Hosts, isWord: c.IsWord, hasMeaning: c.HasMeaning, log: c.Log, limiter: c.Limiter}
 	s.audiences = &audiences{store: c.Store}
 	s.index = audienceIndex{c.Index, s.audiences}
 
@@ -113,9 +113,10 @@ func New(c Config) *Service {
 		}
 	}
 
-	s.textFollower = &follower{s: s, name: "index", lease: s.leaseOf("index", c.IndexName), cursor: "index." + cmp.Or(c.IndexName, c.Worker), count: c.Index.Count, prepareUpdate: s.updateText, rebuildEngine: s.rebuildText}
+	s.textFollower = &follower{s: s, name: "index", shared: c.IndexName != "",
+		cursor: "index." + cmp.Or(c.IndexName, c.Worker), count: c.Index.Count, prepareUpdate: s.updateText, rebuildEngine: s.rebuildText}
 	if s.vectors != nil {
-		s.vectorFollower = &follower{s: s, name: "vectors", lease: s.leaseOf("vectors", c.VectorsName), count: c.Vectors.Count, prepareUpdate: s.updateVectors,
+		s.vectorFollower = &follower{s: s, name: "vectors", shared: c.VectorsName != "", count: c.Vectors.Count, prepareUpdate: s.updateVectors,
 			cursor: "vectors." + cmp.Or(c.VectorsName, c.Worker) + "." + c.Embedder.Model() + vectorFormat, rebuildEngine: s.rebuildVectors}
 	}
 
@@ -186,15 +187,6 @@ func (s *Service) readTexts(ctx context.Context, ids []string) (map[string]versi
 	return out, err
 }
 
-// leaseOf returns the lease of a shared engine, or nil for an engine that belongs to this process.
-func (s *Service) leaseOf(kind, name string) *lease {
-	if name == "" {
-		return nil
-	}
-
-	return &lease{settings: s.store, key: kind + ".lease." + name, worker: s.worker}
-}
-
 func (s *Service) followers() []*follower {
 	if s.vectorFollower == nil {
 		return []*follower{s.textFollower}
@@ -203,23 +195,26 @@ func (s *Service) followers() []*follower {
 	return []*follower{s.textFollower, s.vectorFollower}
 }
 
-// Run updates the indexes until ctx is done. It also embeds the concepts, so that no query has to wait for them.
-func (s *Service) Run(ctx context.Context) {
-	var wg sync.WaitGroup
-	if s.vectors != nil {
-		wg.Go(func() { s.embedConcepts(ctx) })
-	}
-
+// AddJobs registers the tasks that update the engines, and those that fill caches ahead of the first searches.
+func (s *Service) AddJobs(r *jobs.Runner) {
 	for _, f := range s.followers() {
-		wg.Go(func() { f.run(ctx) })
+		if f.shared {
+			f.lock = r.Lock(f.cursor)
+		}
+
+		r.AddTask(jobs.Task{Name: "search-" + f.name, Run: f.poll, Every: pollInterval, Retry: retryAfter, Delay: startDelay,
+			EachHub: true, OnWeb: true, Quiet: true})
 	}
 
-	wg.Go(func() { s.preload(ctx) })
-	wg.Wait()
+	if s.vectors != nil {
+		r.AddTask(jobs.Task{Name: "search-concepts", Run: s.embedConcepts, OnWeb: true, Quiet: true})
+	}
+
+	r.AddTask(jobs.Task{Name: "search-preload", Run: s.preload, OnWeb: true, Quiet: true})
 }
 
 // embedConcepts embeds the concepts, and waits as long as the model asks it to.
-func (s *Service) embedConcepts(ctx context.Context) {
+func (s *Service) embedConcepts(ctx context.Context) error {
 	for {
 		_, err := s.concepts.load(ctx, s.embedder, true)
 		if wait := core.RetryAfter(err); wait > 0 && s.sleep(ctx, wait) == nil {
@@ -230,21 +225,24 @@ func (s *Service) embedConcepts(ctx context.Context) {
 			s.log.WarnContext(ctx, "cannot embed the concepts; the next search tries again", "error", err)
 		}
 
-		return
+		return err
 	}
 }
 
 // preload reads all records into the cache after the first search.
-func (s *Service) preload(ctx context.Context) {
+func (s *Service) preload(ctx context.Context) error {
 	select {
 	case <-s.inUse:
 	case <-ctx.Done():
-		return
+		return nil
 	}
 
-	if err := s.preloadRecords(ctx); err != nil && ctx.Err() == nil {
+	err := s.preloadRecords(ctx)
+	if err != nil && ctx.Err() == nil {
 		s.log.WarnContext(ctx, "cannot preload records; each search reads the records that it needs", "error", err)
 	}
+
+	return err
 }
 
 // Lag returns how many events each engine is behind, by "index" and "vectors".

@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	maxLagTime  = time.Minute      // how long an engine may be behind before it is reported as degraded
-	logInterval = time.Minute      // how often errors are logged
-	maxSleep    = 10 * time.Second // longest wait without renewing the lease
+	maxLagTime  = time.Minute // how long an engine may be behind before it is reported as degraded
+	logInterval = time.Minute // how often errors are logged
+
 )
 
 // Status says how far an engine is behind the store.
@@ -109,14 +109,8 @@ func (f *follower) retryWhenBusy(ctx context.Context, step func() error) error {
 
 		f.recordFailure(err)
 
-		for ; after > 0; after -= maxSleep {
-			if err := f.s.sleep(ctx, min(after, maxSleep)); err != nil {
-				return err
-			}
-
-			if err := f.renewLease(ctx); err != nil {
-				return err
-			}
+		if err := f.s.sleep(ctx, after); err != nil {
+			return err
 		}
 	}
 }

@@ -6,11 +6,11 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/a-h/templ"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/security/advisories"
 	"github.com/mcphub/mcphub/internal/hub/web/markdown"
@@ -124,14 +124,16 @@ func (s securityPages) editAdvisory(c *view.ConsoleRequest) (templ.Component, er
 }
 
 func (s securityPages) advisoryIndex(w http.ResponseWriter, r *http.Request) error {
-	all, err := s.Advisories.Newest(r.Context(), 0)
+	all, err := s.Advisories.Newest(r.Context(), r.URL.Query().Get("after"), advisoryPageSize+1)
+	if core.KindOf(err) == core.NotFound {
+		all, err = s.Advisories.Newest(r.Context(), "", advisoryPageSize+1)
+	}
+
 	if err != nil {
 		return err
 	}
 
-	after, next := r.URL.Query().Get("after"), ""
-
-	all = all[1+slices.IndexFunc(all, func(a *advisories.Advisory) bool { return a.ID == after }):]
+	next := ""
 	if len(all) > advisoryPageSize {
 		all, next = all[:advisoryPageSize], all[advisoryPageSize-1].ID
 	}
@@ -169,12 +171,10 @@ func (s securityPages) advisory(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (s securityPages) advisoryFeed(w http.ResponseWriter, r *http.Request) error {
-	all, err := s.Advisories.Newest(r.Context(), 0)
+	all, p, err := view.ReadPage(r, s.Advisories.LastModified)
 	if err != nil {
 		return err
 	}
-
-	slices.SortStableFunc(all, func(a, b *advisories.Advisory) int { return b.ModifiedAt.Compare(a.ModifiedAt) })
 
 	var entries []atomEntry
 
@@ -185,12 +185,12 @@ func (s securityPages) advisoryFeed(w http.ResponseWriter, r *http.Request) erro
 			Summary: a.ID + " affects " + strings.Join(a.Affected, ", ") + ". " + view.OneLine(cmp.Or(a.Reason, core.WithoutMarkup(a.Details)), 500)})
 	}
 
-	return s.sendFeed(w, r, "Security advisories on mcphub", advisoriesPath+".atom", advisoriesPath, entries)
+	return s.sendFeedPage(w, "Security advisories on mcphub", advisoriesPath+".atom", advisoriesPath, entries, p)
 }
 
 // advisoryArchive sends all advisories in the layout of OSV's exports.
 func (s securityPages) advisoryArchive(w http.ResponseWriter, r *http.Request) error {
-	all, err := s.Advisories.Newest(r.Context(), 0)
+	all, err := core.Collect(s.Advisories.All(r.Context()))
 	if err != nil {
 		return err
 	}

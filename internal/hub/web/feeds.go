@@ -147,7 +147,11 @@ func (s feedPages) sendLatest(w http.ResponseWriter, title, self, page string, e
 // sendFeed sends the requested page of all entries.
 func (s *site) sendFeed(w http.ResponseWriter, r *http.Request, title, self, page string, all []atomEntry) error {
 	entries, p := view.Paged(r, all)
+	return s.sendFeedPage(w, title, self, page, entries, p)
+}
 
+// sendFeedPage sends one page of a feed.
+func (s *site) sendFeedPage(w http.ResponseWriter, title, self, page string, entries []atomEntry, p view.Paging) error {
 	f := s.feedOf(title, self, page, entries)
 	if p.Next != "" {
 		f.Links = append(f.Links, atomLink{Rel: "next", Type: "application/atom+xml", Href: s.BaseURL + self + p.Next})

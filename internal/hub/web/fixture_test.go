@@ -52,7 +52,7 @@ func newSite(t testing.TB) *site {
 	index, err := bleveindex.Open("")
 	must(t, err)
 	t.Cleanup(func() { index.Close(); store.Close() })
-	s := &site{t: t, store: store, index: index, cookies: map[string]string{}, registry: registry.New(registry.Config{Store: store, Blobs: blobs, Log: log, Now: time.Now, Worker: "test"})}
+	s := &site{t: t, store: store, index: index, cookies: map[string]string{}, registry: registry.New(registry.Config{Store: store, Blobs: blobs, Log: log, Now: time.Now})}
 	s.search = search.New(search.Config{Store: store, Index: index, Log: log, Worker: "test"})
 	s.auth, err = auth.New(t.Context(), store, time.Now)
 	must(t, err)

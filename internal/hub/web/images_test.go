@@ -2,9 +2,9 @@ package web_test
 
 import (
 	"bytes"
-	"context"
 	"image"
 	"image/png"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -16,6 +16,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/bundle"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/web"
 	"github.com/mcphub/mcphub/internal/hub/web/pictures"
@@ -64,16 +65,9 @@ func TestPictures(t *testing.T) {
 	_, err = s.registry.Publish(t.Context(), owner, registry.Publish{Format: core.FormatMCP, Manifest: manifest, Bundle: &packed})
 	must(t, err)
 
-	ctx, stop := context.WithCancel(t.Context())
-	done := make(chan struct{})
-
-	go func() { s.registry.Run(ctx, true); close(done) }()
-
-	t.Cleanup(func() { stop(); <-done })
-
-	for end := time.Now().Add(20 * time.Second); s.send("GET", "/servers/@acme/shots", nil).Code != 200 && time.Now().Before(end); {
-		time.Sleep(20 * time.Millisecond)
-	}
+	runner := jobs.New(jobs.Config{Store: s.store, Log: slog.New(slog.DiscardHandler), Now: time.Now, Worker: "test"})
+	s.registry.AddJobs(runner)
+	must(t, runner.Drain(t.Context()))
 
 	s.config.Cache = nil // it has pages from before
 	s.config.Pictures = pictures.New(pictures.Config{Dir: t.TempDir(), Client: host.Client()})

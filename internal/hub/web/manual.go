@@ -79,6 +79,7 @@ var manualFiles = []struct{ name, lede string }{
 	{"operate/several-hubs.md", "PostgreSQL, rolling restarts, and database failover."},
 	{"operate/storage.md", "S3, search engines, and the image registry."},
 	{"operate/monitoring.md", "Health checks and metrics."},
+	{"operate/jobs.md", "Queues, periodic tasks, and retention."},
 	{"operate/backup.md", "Back up, restore, and upgrade a hub."},
 	{"operate/users.md", "Sign-up, email, second factors, and resets."},
 	{"operate/sso.md", "GitHub, Google, Okta, Entra ID, and other identity providers."},

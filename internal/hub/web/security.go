@@ -13,6 +13,7 @@ import (
 	"strconv"
 
 	"github.com/a-h/templ"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
@@ -93,22 +94,20 @@ func (s securityPages) center(w http.ResponseWriter, r *http.Request) (err error
 	}
 
 	if v.Scans {
-		if v.Alerts, err = s.Security.Alerts.Recent(r.Context()); err != nil {
+		if v.Alerts, v.Paging, err = view.ReadPage(r, s.Security.Alerts.Recent); err != nil {
 			return err
 		}
 
-		if v.Figures, err = s.figures(r.Context(), v.Alerts); err != nil {
+		if v.Figures, err = s.figures(r.Context()); err != nil {
 			return err
 		}
 	}
-
-	v.Alerts, v.Paging = view.Paged(r, v.Alerts)
 
 	return s.Show(w, r, http.StatusOK, centerPage(v))
 }
 
 // figures counts with the search, which knows what the visitor may see.
-func (s securityPages) figures(ctx context.Context, recent []alerts.Alert) ([]figure, error) {
+func (s securityPages) figures(ctx context.Context) ([]figure, error) {
 	page, err := s.Search.Find(ctx, search.Query{Limit: 1, Facets: []core.Facet{core.FacetSecurity}, Unexplained: true, Unmerged: true})
 	if err != nil {
 		return nil, err
@@ -120,8 +119,13 @@ func (s securityPages) figures(ctx context.Context, recent []alerts.Alert) ([]fi
 		least[c.Value] = int64(c.Count)
 	}
 
-	for _, a := range recent {
-		kinds[a.Kind]++
+	for _, kind := range []string{alerts.Quarantined, alerts.Released, alerts.Advisory} {
+		n, err := s.Security.Alerts.Count(ctx, kind)
+		if err != nil {
+			return nil, err
+		}
+
+		kinds[kind] = int64(n)
 	}
 
 	days := " in " + strconv.Itoa(alerts.KeptDays) + " days"
@@ -133,7 +137,7 @@ func (s securityPages) figures(ctx context.Context, recent []alerts.Alert) ([]fi
 }
 
 func (s securityPages) alertsFeed(w http.ResponseWriter, r *http.Request) error {
-	all, err := s.Security.Alerts.Recent(r.Context())
+	all, p, err := view.ReadPage(r, s.Security.Alerts.Recent)
 	if err != nil {
 		return err
 	}
@@ -144,7 +148,7 @@ func (s securityPages) alertsFeed(w http.ResponseWriter, r *http.Request) error 
 			Link: atomLink{Rel: "alternate", Type: "text/html", Href: s.BaseURL + a.Path}, Summary: describe.Sentence(a.Text)})
 	}
 
-	return s.sendFeed(w, r, "Security alerts on mcphub", "/security/alerts.atom", "/security", entries)
+	return s.sendFeedPage(w, "Security alerts on mcphub", "/security/alerts.atom", "/security", entries, p)
 }
 
 func (s securityPages) subscriptions(c *view.ConsoleRequest) (templ.Component, error) {

@@ -64,7 +64,7 @@ func (p *Publisher) Source() string {
 // publishers belong to the account that owned the namespace when they were added. They are looked up by the current owner,
 // so they stop working when the namespace or the server is transferred.
 func (s *Service) publishers() core.Table[Publisher] {
-	return core.Table[Publisher]{Store: s.Store, Kind: core.KindPublisher}
+	return core.Table[Publisher]{Store: s.Store, Kind: core.KindPublisher, Name: core.PublishersTable}
 }
 
 // follow updates the name and the ID of a publisher's server, which can have been created or renamed.

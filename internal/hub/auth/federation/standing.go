@@ -87,12 +87,11 @@ func (s *Service) guestInForce(ctx context.Context, id string, grants []core.Gra
 
 // WarnOfPublishers logs the publishers that no longer work.
 func (s *Service) WarnOfPublishers(ctx context.Context, log *slog.Logger) error {
-	rows, err := s.publishers().List(ctx, "")
-	if err != nil {
-		return err
-	}
+	for row, err := range s.publishers().All(ctx, core.Query{}) {
+		if err != nil {
+			return err
+		}
 
-	for _, row := range rows {
 		if err := s.follow(ctx, &row.Value); err != nil {
 			return err
 		}

@@ -14,6 +14,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+	"golang.org/x/oauth2"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/api"
 	"github.com/mcphub/mcphub/internal/hub/auth"
@@ -26,8 +29,6 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/search"
 	"github.com/mcphub/mcphub/internal/hub/web"
-	"github.com/prometheus/client_golang/prometheus"
-	"golang.org/x/oauth2"
 )
 
 const (
@@ -69,7 +70,7 @@ func newFixture(t *testing.T, prefix string, documents *http.Client) *fixture {
 	base, limiter := "http://"+server.Listener.Addr().String()+prefix, memcache.NewLimiter(1000, now)
 	f.store, f.Service = store, oauth.New(oauth.Config{Store: store, Auth: accounts, Limiter: limiter, HTTP: documents, BaseURL: base, Now: now})
 
-	servers := registry.New(registry.Config{Store: store, Log: log, Now: now, Worker: "test"})
+	servers := registry.New(registry.Config{Store: store, Log: log, Now: now})
 	find := search.New(search.Config{Store: store, Index: index, Log: log, Worker: "test"})
 	paths, forms := web.Paths()
 	pages := web.New(web.Config{

@@ -158,12 +158,11 @@ func (s *Service) readmit(ctx context.Context, p *Provider, acc *core.Account, r
 
 // WarnOfAccounts logs the accounts that lack an address, and those whose keys may have outlived their user's place in a group.
 func (s *Service) WarnOfAccounts(ctx context.Context) error {
-	rows, err := s.identities.List(ctx, "")
-	if err != nil {
-		return err
-	}
+	for row, err := range s.identities.All(ctx, core.Query{}) {
+		if err != nil {
+			return err
+		}
 
-	for _, row := range rows {
 		i := slices.IndexFunc(s.Providers, func(p *Provider) bool { return p.issuer == row.Value.Issuer })
 
 		acc, err := s.Store.Account(ctx, row.Owner)

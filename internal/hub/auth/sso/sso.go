@@ -8,9 +8,10 @@ import (
 	"net/http"
 	"time"
 
+	"golang.org/x/oauth2"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/auth"
-	"golang.org/x/oauth2"
 )
 
 // Store is the part of the store that this package uses.
@@ -49,7 +50,7 @@ func New(c Config) *Service {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
 
-	return &Service{Config: c, identities: core.Table[Identity]{Store: c.Store, Kind: "identity"}}
+	return &Service{Config: c, identities: core.Table[Identity]{Store: c.Store, Kind: "identity", Name: "identities"}}
 }
 
 // profile is what a provider says about a user.

@@ -1,6 +1,7 @@
 package conform
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -52,7 +53,7 @@ func accounts(t *testing.T, open func(t *testing.T) Backend) {
 			f.ok(f.CreateAccount(f.ctx, account(name), event("")))
 		}
 
-		all, err := f.Accounts(f.ctx)
+		all, err := f.Accounts(f.ctx, core.AccountQuery{Limit: 100})
 		f.ok(err)
 
 		var got []string
@@ -89,9 +90,39 @@ func accounts(t *testing.T, open func(t *testing.T) Backend) {
 		}
 
 		equal(f, "events", len(f.all()), n)
-		all, err := f.Accounts(f.ctx)
+		all, err := f.Accounts(f.ctx, core.AccountQuery{Limit: 100})
 		f.ok(err)
 		equal(f, "accounts", len(all), 1)
+	})
+	each(t, open, "Accounts has pages and filters", func(f *fixture) {
+		for _, name := range []string{"ada", "bob", "carl", "dora"} {
+			a := account(name)
+			a.Role, a.Disabled = core.RoleAdmin, name == "bob"
+
+			if name == "dora" {
+				a.Role = core.RoleUser
+			}
+
+			f.ok(f.CreateAccount(f.ctx, a, event("")))
+		}
+
+		for want, q := range map[string]core.AccountQuery{
+			"ada carl of 2": {Role: core.RoleAdmin, Enabled: true}, "bob of 1": {Text: "DISABLED"}, "of 0": {Text: "%"},
+			"carl dora of 4": {After: "bob"}, "bob carl of 4": {Offset: 1},
+		} {
+			q.Limit = 2
+			page, err := f.Accounts(f.ctx, q)
+			f.ok(err)
+			total, err := f.CountAccounts(f.ctx, q)
+			f.ok(err)
+
+			got := ""
+			for _, a := range page {
+				got += a.Name + " "
+			}
+
+			equal(f, "accounts", fmt.Sprint(got, "of ", total), want)
+		}
 	})
 	each(t, open, "CreateAccount: of many with one name exactly one wins", func(f *fixture) {
 		got := Together(10, func(int) error { return f.CreateAccount(f.ctx, account("ada"), event("")) })

@@ -25,6 +25,7 @@ func fill(f *fixture) *core.Server {
 	f.ok(f.CreateToken(f.ctx, token(a.ID, core.TokenAPIKey, "h"), event(core.ActionTokenCreated)))
 	f.ok(f.SetShare(f.ctx, core.Share{Target: f.organization("globex", a).Name, HolderID: a.ID, Role: core.Reader}, core.Event{}))
 	f.ok(f.WriteRecords(f.ctx, core.Event{}, core.RecordChange{Record: core.Record{Kind: "note", Key: "k", Data: []byte("1")}}))
+	f.ok(f.cases().Save(f.ctx, &core.Row[int64]{Key: "case", Owner: s.ID, Value: 1<<53 + 1}, core.Event{}))
 	f.publish(server("acme/old"), "1.0.0")
 	f.ok(f.MoveServer(f.ctx, "acme/old", "acme/new", core.Event{}))
 	f.ok(f.SetSetting(f.ctx, "key", []byte{0, 255, 1}))

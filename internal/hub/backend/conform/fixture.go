@@ -39,6 +39,7 @@ type Backend interface {
 	core.Settings
 	core.Events
 	core.Jobs
+	core.JobOversight
 	core.Replays
 	core.Pinger
 	Dumper
@@ -60,7 +61,7 @@ func Store(t *testing.T, open func(t *testing.T) Backend) {
 		"servers": servers, "list": lists, "versions": versions, "transition": transitions, "latest": latest,
 		"import": imports, "removals": removals, "bundles": bundles, "catalog": catalog, "capabilities": capabilities, "accounts": accounts,
 		"tokens": tokens, "settings": settings, "events": events, "jobs": jobs, "replays": replays, "dump": dumps,
-		"feedback": feedback, "records": records, "members": members, "moves": moves, "visibility": visibility,
+		"feedback": feedback, "records": records, "tables": tables, "members": members, "moves": moves, "visibility": visibility,
 	} {
 		t.Run(name, func(t *testing.T) { suite(t, open) })
 	}

@@ -20,9 +20,9 @@ func records(t *testing.T, open func(t *testing.T) Backend) {
 		row.Value = "two"
 		f.ok(notes.Save(f.ctx, row, core.Event{}))
 		f.kind(notes.Save(f.ctx, &stale, core.Event{}), core.Conflict)
-		f.kind(f.WriteRecords(f.ctx, event("both"), notes.Saving(&core.Row[string]{Key: "other"}), notes.Deleting(&stale)), core.Conflict)
+		f.kind(f.WriteRecords(f.ctx, event("both"), notes.Saving(&core.Row[string]{Key: "other", Owner: "ada"}), notes.Deleting(&stale)), core.Conflict)
 
-		all, err := notes.List(f.ctx, "")
+		all, err := notes.List(f.ctx, "ada")
 		f.ok(err)
 		equal(f, "records and events", []int{len(all), len(f.all())}, []int{1, 1})
 
@@ -34,7 +34,7 @@ func records(t *testing.T, open func(t *testing.T) Backend) {
 		f.kind(err, core.NotFound)
 	})
 	each(t, open, "pages have every record once, and a list has all pages", func(f *fixture) {
-		const n = core.MaxRecords + 1
+		const n = 1003
 
 		notes := core.Table[int]{Store: f.Backend, Kind: "note"}
 		changes := make([]core.RecordChange, n)
@@ -45,7 +45,7 @@ func records(t *testing.T, open func(t *testing.T) Backend) {
 
 		f.ok(f.WriteRecords(f.ctx, core.Event{}, changes...))
 
-		for owner, want := range map[string]int{"": n, "bob": n / 2} {
+		for owner, want := range map[string]int{"": 0, "ada": n/2 + 1, "bob": n / 2} {
 			rows, err := notes.List(f.ctx, owner)
 			f.ok(err)
 
@@ -57,8 +57,10 @@ func records(t *testing.T, open func(t *testing.T) Backend) {
 			equal(f, "rows of "+owner, []int{len(rows), len(seen)}, []int{want, want})
 		}
 
-		_, err := f.Records(f.ctx, core.RecordQuery{Kind: "note"})
-		f.kind(err, core.Invalid)
+		for _, q := range []core.Query{{Owner: "ada"}, {Limit: 10}} { // The shared table needs both an owner and a limit.
+			_, err := notes.Page(f.ctx, q)
+			f.kind(err, core.Invalid)
+		}
 	})
 	each(t, open, "an expired record is missing, and its key is free", func(f *fixture) {
 		notes := core.Table[int]{Store: f.Backend, Kind: "note"}

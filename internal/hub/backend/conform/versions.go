@@ -166,9 +166,7 @@ func submissions(t *testing.T, open func(t *testing.T) Backend) {
 		equal(f, "name", f.stored(s).Name, s.Name)
 		evs := f.all()
 		equal(f, "events", []string{evs[0].Action, evs[0].Subject}, []string{core.ActionVersionSubmitted, s.ID})
-		waiting, _, _, err := f.JobCounts(f.ctx, evs[0].At)
-		f.ok(err)
-		equal(f, "jobs", waiting, 1)
+		f.jobCounts(evs[0].At, "1 0 0")
 	})
 	each(t, open, "Submit: all or nothing", func(f *fixture) {
 		s := server("acme/db")
@@ -285,9 +283,7 @@ func submissionsWithSteps(t *testing.T, open func(t *testing.T) Backend) {
 
 		f.latestIs(s, "3.0.0")
 		f.metaIsTrue(s)
-		waiting, leased, parked, err := f.JobCounts(f.ctx, s.CreatedAt)
-		f.ok(err)
-		equal(f, "jobs", waiting+leased+parked, 0)
+		f.jobCounts(s.CreatedAt, "0 0 0")
 	})
 	each(t, open, "Submit with Steps: display facts are those of the latest", func(f *fixture) {
 		s := server("acme/db")

@@ -50,10 +50,49 @@ func (s *Store) Account(ctx context.Context, ref string) (*core.Account, error) 
 	return nil, core.Errorf(core.NotFound, "account %s not found", shortQuote(ref))
 }
 
+// selectAccounts returns a statement with the conditions of a query.
+func (s *Store) selectAccounts(q core.AccountQuery) *bun.SelectQuery {
+	sel := s.db.Read.NewSelect().Model((*accountRow)(nil))
+
+	if !engine.Storable(q.Text, q.After, string(q.Role)) {
+		return sel.Where("FALSE")
+	}
+
+	if q.Role != "" {
+		sel.Where("role = ?", string(q.Role))
+	}
+
+	if q.Enabled {
+		sel.Where("NOT disabled")
+	}
+
+	if q.Text != "" {
+		sel.Where(s.db.Contains+"(name || ' ' || email || ' ' || CASE WHEN disabled THEN 'disabled' ELSE role END, ?) > 0", strings.ToLower(q.Text))
+	}
+
+	if q.After != "" {
+		sel.Where("name > ?", q.After)
+	}
+
+	return sel
+}
+
+// CountAccounts implements core.Accounts.
+func (s *Store) CountAccounts(ctx context.Context, q core.AccountQuery) (n int, err error) {
+	q.After = ""
+	err = s.selectAccounts(q).ColumnExpr("count(*)").Scan(ctx, &n)
+
+	return n, s.db.Fail(err)
+}
+
 // Accounts implements core.Accounts.
-func (s *Store) Accounts(ctx context.Context) ([]*core.Account, error) {
+func (s *Store) Accounts(ctx context.Context, q core.AccountQuery) ([]*core.Account, error) {
+	if q.Limit < 1 {
+		return nil, core.Errorf(core.Invalid, "a page of accounts needs a limit")
+	}
+
 	var rows []accountRow
-	if err := s.db.Read.NewSelect().Model(&rows).Order("name").Scan(ctx); err != nil {
+	if err := s.selectAccounts(q).Order("name").Limit(int64(q.Limit)).Offset(int64(q.Offset)).Scan(ctx, &rows); err != nil {
 		return nil, s.db.Fail(err)
 	}
 

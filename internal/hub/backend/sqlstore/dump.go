@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/uptrace/bun"
@@ -32,8 +33,18 @@ type dumpFooter struct {
 	Rows int64 `json:"rows"`
 }
 
-// tables lists all tables, each before those that reference it.
-var tables = []table{
+// allTables returns all tables, each before those that reference it.
+func allTables() []table {
+	all := slices.Clone(modelTables)
+	for _, name := range namedTables() {
+		all = append(all, namedTable(name))
+	}
+
+	return all
+}
+
+// modelTables are the tables that have a Go type for their rows.
+var modelTables = []table{
 	rowsOf[serverRow]{"servers"}, rowsOf[versionRow]{"versions"}, rowsOf[textRow]{"version_texts"},
 	rowsOf[capabilityRow]{"capabilities"}, rowsOf[accountRow]{"accounts"}, rowsOf[namespaceRow]{"namespaces"},
 	rowsOf[tokenRow]{"tokens"}, rowsOf[settingRow]{"settings"}, rowsOf[eventRow]{"events"},
@@ -58,6 +69,10 @@ func (r rowsOf[T]) dump(ctx context.Context, db *bun.DB, tx bun.Tx, put func([]b
 	sel := tx.NewSelect().Model(&model)
 	for _, pk := range db.Table(typeOf[T]()).PKs {
 		sel.Order(pk.Name)
+	}
+
+	if r.table == "jobs" {
+		sel.Where("kind <> ?", core.JobEmail)
 	}
 
 	rows, err := sel.Rows(ctx)
@@ -93,9 +108,14 @@ func (r rowsOf[T]) load(ctx context.Context, db *engine.DB, tx bun.Tx, raw [][]b
 		}
 	}
 
-	_, err := tx.NewInsert().Model(&rows).Exec(ctx)
+	return loadModel(ctx, db, tx, r.table, &rows)
+}
+
+// loadModel inserts the rows of a dump.
+func loadModel(ctx context.Context, db *engine.DB, tx bun.Tx, table string, rows any) error {
+	_, err := tx.NewInsert().Model(rows).ModelTableExpr(table).Exec(ctx)
 	if db.Refused(err) {
-		return core.Errorf(core.Invalid, "the dump has inconsistent rows of %s", r.table).
+		return core.Errorf(core.Invalid, "the dump has inconsistent rows of %s", table).
 			WithHint("the file was changed or truncated; use another dump").WithCause(err)
 	}
 
@@ -124,7 +144,7 @@ func (s *Store) Dump(ctx context.Context, w io.Writer) error {
 
 	var n int64
 
-	for _, t := range tables {
+	for _, t := range allTables() {
 		err := t.dump(ctx, s.db.Read, tx, func(row []byte) error {
 			n++
 			return enc.Encode([]any{t.name(), json.RawMessage(row)})
@@ -182,7 +202,7 @@ func (s *Store) Load(ctx context.Context, r io.Reader) error {
 	}
 
 	return s.db.Tx(ctx, func(tx bun.Tx) error {
-		for _, t := range tables {
+		for _, t := range allTables() {
 			var some int
 			if err := tx.NewRaw("SELECT count(*) FROM (SELECT 1 FROM ? LIMIT 1) AS x", bun.Ident(t.name())).Scan(ctx, &some); err != nil {
 				return err
@@ -198,6 +218,12 @@ func (s *Store) Load(ctx context.Context, r io.Reader) error {
 			return err
 		}
 
+		if h.Schema < tablesSchema {
+			if err := s.upgrade(ctx, tx); err != nil {
+				return err
+			}
+		}
+
 		if s.db.SeqReset == "" {
 			return nil
 		}
@@ -208,7 +234,7 @@ func (s *Store) Load(ctx context.Context, r io.Reader) error {
 	})
 }
 
-// Rows are inserted in groups, limited by both.
+// These constants limit the groups in which rows are inserted.
 const (
 	loadRows  = 200
 	loadBytes = 1 << 20
@@ -216,7 +242,7 @@ const (
 
 func (s *Store) loadRows(ctx context.Context, tx bun.Tx, dec *json.Decoder) error {
 	byName := map[string]table{}
-	for _, t := range tables {
+	for _, t := range allTables() {
 		byName[t.name()] = t
 	}
 

@@ -24,7 +24,7 @@ func (s *Store) checkGuest(ctx context.Context, g *core.Guest) error {
 		return nil
 	}
 
-	_, err := s.Record(ctx, core.KindPublisher, g.Publisher)
+	_, err := s.Record(ctx, core.PublishersTable, core.KindPublisher, g.Publisher)
 
 	return err
 }

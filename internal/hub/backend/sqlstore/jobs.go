@@ -23,13 +23,14 @@ type jobRow struct {
 	LeaseBy   string `bun:"lease_by"`
 	LeaseTill int64  `bun:"lease_till"`
 	Parked    bool   `bun:"parked"`
+	Recurring bool   `bun:"recurring"`
 	LastError string `bun:"last_error"`
 	CreatedAt int64  `bun:"created_at"`
 }
 
 func newJobRow(j core.Job, now int64) *jobRow {
 	r := &jobRow{ID: j.ID, Kind: j.Kind, Subject: j.Subject, Payload: string(j.Payload), Attempts: j.Attempts,
-		RunAt: micros(j.RunAt), LeaseBy: j.LeaseBy, LeaseTill: micros(j.LeaseTill), Parked: j.Parked,
+		RunAt: micros(j.RunAt), LeaseBy: j.LeaseBy, LeaseTill: micros(j.LeaseTill), Parked: j.Parked, Recurring: j.Recurring,
 		LastError: j.LastError, CreatedAt: micros(j.CreatedAt)}
 	if r.ID == "" {
 		r.ID = core.NewID()
@@ -44,56 +45,80 @@ func newJobRow(j core.Job, now int64) *jobRow {
 
 func (r *jobRow) hub() *core.Job {
 	return &core.Job{ID: r.ID, Kind: r.Kind, Subject: r.Subject, Payload: rawJSON(r.Payload), Attempts: r.Attempts,
-		RunAt: instant(r.RunAt), LeaseBy: r.LeaseBy, LeaseTill: instant(r.LeaseTill), Parked: r.Parked,
+		RunAt: instant(r.RunAt), LeaseBy: r.LeaseBy, LeaseTill: instant(r.LeaseTill), Parked: r.Parked, Recurring: r.Recurring,
 		LastError: r.LastError, CreatedAt: instant(r.CreatedAt)}
 }
 
-const dueJob = "SELECT id FROM jobs WHERE NOT parked AND run_at <= ? AND lease_till <= ? AND kind IN (?) ORDER BY created_at, id LIMIT 1"
+// enqueue stores a job; see core.RecordChange.
+func enqueue(ctx context.Context, tx bun.Tx, job *jobRow) error {
+	_, err := tx.NewInsert().Model(job).On("CONFLICT (id) DO UPDATE").
+		Set("run_at = excluded.run_at, parked = FALSE, attempts = CASE WHEN j.parked THEN 0 ELSE j.attempts END").
+		Where("j.parked OR j.run_at > excluded.run_at").Exec(ctx)
 
-// ClaimJob implements core.Jobs.
-func (s *Store) ClaimJob(ctx context.Context, worker string, kinds []string, now, till time.Time) (*core.Job, error) {
-	none := core.Errorf(core.NotFound, "no job is due")
-	if len(kinds) == 0 {
-		return nil, none
+	return err
+}
+
+// Job implements core.Jobs.
+func (s *Store) Job(ctx context.Context, id string) (*core.Job, error) {
+	row := new(jobRow)
+
+	err := s.db.One(ctx, row, "SELECT * FROM jobs WHERE id = ?", id)
+	if errors.Is(err, sql.ErrNoRows) {
+		return nil, core.Errorf(core.NotFound, "job %s not found", shortQuote(id))
 	}
 
+	if err != nil {
+		return nil, err
+	}
+
+	return row.hub(), nil
+}
+
+const dueJob = "SELECT id FROM jobs WHERE NOT parked AND kind = ? AND run_at <= ? AND lease_till <= ? ORDER BY run_at, id LIMIT 1"
+
+// ClaimJob implements core.Jobs.
+func (s *Store) ClaimJob(ctx context.Context, worker, kind string, now, till time.Time) (*core.Job, error) {
 	at := micros(now)
 
 	var id string
 	// Idle workers only read, so that they do not block writers.
-	err := s.db.Read.NewRaw(dueJob, at, at, bun.List(kinds)).Scan(ctx, &id)
+	err := s.db.Read.NewRaw(dueJob, kind, at, at).Scan(ctx, &id)
 	if err == nil {
 		row := new(jobRow)
 
 		err = s.db.Write.NewRaw("UPDATE jobs SET lease_by = ?, lease_till = ?, attempts = attempts + 1 WHERE id = ("+dueJob+s.db.SkipLock+") RETURNING *",
-			worker, micros(till), at, at, bun.List(kinds)).Scan(ctx, row)
+			worker, micros(till), kind, at, at).Scan(ctx, row)
 		if err == nil {
 			return row.hub(), nil
 		}
 	}
 
 	if errors.Is(err, sql.ErrNoRows) {
-		return nil, none
+		return nil, core.Errorf(core.NotFound, "no job is due")
 	}
 
 	return nil, s.db.Fail(err)
 }
 
+// RenewJob implements core.Jobs.
+func (s *Store) RenewJob(ctx context.Context, id, worker string, till time.Time) error {
+	return s.changeHeldJob(ctx, id, worker, "UPDATE jobs SET lease_till = ?", micros(till))
+}
+
 // CompleteJob implements core.Jobs.
 func (s *Store) CompleteJob(ctx context.Context, id, worker string) error {
-	return s.changeHeldJob(ctx, id, worker, "DELETE FROM jobs WHERE id = ? AND lease_by = ?", id, worker)
+	return s.changeHeldJob(ctx, id, worker, "DELETE FROM jobs")
 }
 
 // RetryJob implements core.Jobs.
-func (s *Store) RetryJob(ctx context.Context, id, worker string, runAt time.Time, reason string) error {
-	return s.changeHeldJob(ctx, id, worker, "UPDATE jobs SET lease_by = '', lease_till = 0, run_at = ?, last_error = ? WHERE id = ? AND lease_by = ?",
-		micros(runAt), reason, id, worker)
+func (s *Store) RetryJob(ctx context.Context, id, worker string, runAt time.Time, failure string) error {
+	return s.changeHeldJob(ctx, id, worker, `UPDATE jobs SET lease_by = '', lease_till = 0, run_at = ?, last_error = ?,
+		attempts = CASE WHEN recurring AND ? THEN 0 ELSE attempts END`, micros(runAt), failure, failure == "")
 }
 
 // ParkJob implements core.Jobs.
-func (s *Store) ParkJob(ctx context.Context, id, worker, reason string) error {
-	return s.changeHeldJob(ctx, id, worker, "UPDATE jobs SET lease_by = '', lease_till = 0, parked = TRUE, last_error = ? WHERE id = ? AND lease_by = ?",
-		reason, id, worker)
+func (s *Store) ParkJob(ctx context.Context, id, worker, failure string) error {
+	return s.changeHeldJob(ctx, id, worker, "UPDATE jobs SET lease_by = '', lease_till = 0, parked = TRUE, last_error = ?", failure)
 }
 
 // changeHeldJob changes a job that worker holds, or returns a Conflict error. An expired lease still counts if no other
@@ -104,7 +129,7 @@ func (s *Store) changeHeldJob(ctx context.Context, id, worker, text string, args
 		return lost
 	}
 
-	res, err := s.db.Write.NewRaw(text, args...).Exec(ctx)
+	res, err := s.db.Write.NewRaw(text+" WHERE id = ? AND lease_by = ?", append(args, id, worker)...).Exec(ctx)
 	if err != nil {
 		return s.db.Fail(err)
 	}
@@ -122,26 +147,7 @@ func (s *Store) ReleaseJobs(ctx context.Context, worker string) error {
 		return nil
 	}
 
-	_, err := s.db.Write.NewRaw("UPDATE jobs SET lease_by = '', lease_till = 0 WHERE lease_by = ?", worker).Exec(ctx)
+	_, err := s.db.Write.NewRaw("UPDATE jobs SET lease_by = '', lease_till = 0, attempts = attempts - 1 WHERE lease_by = ? AND lease_by <> ''", worker).Exec(ctx)
 
 	return s.db.Fail(err)
-}
-
-// JobCounts implements core.Jobs.
-func (s *Store) JobCounts(ctx context.Context, now time.Time) (waiting, leased, parked int64, err error) {
-	at := micros(now)
-
-	rows, err := s.db.Query(ctx, `SELECT coalesce(sum(CASE WHEN NOT parked AND lease_till <= ? THEN 1 ELSE 0 END), 0),
-		coalesce(sum(CASE WHEN NOT parked AND lease_till > ? THEN 1 ELSE 0 END), 0),
-		coalesce(sum(CASE WHEN parked THEN 1 ELSE 0 END), 0) FROM jobs`, at, at)
-	if err != nil {
-		return 0, 0, 0, err
-	}
-	defer rows.Close()
-
-	if rows.Next() {
-		err = rows.Scan(&waiting, &leased, &parked)
-	}
-
-	return waiting, leased, parked, s.db.Fail(errors.Join(err, rows.Err()))
 }

@@ -80,6 +80,7 @@ func (s *Store) rename(ctx context.Context, tx bun.Tx, b *engine.Batch, srv *ser
 		b.Addf("UPDATE versions SET name = ?, server_json = ?, updated_at = ? WHERE id = ?", string(to), []byte(core.JSON(members)), now, v.ID)
 	}
 
+	b.Addf("UPDATE holds SET owner = ?, revision = revision + 1 WHERE key IN (SELECT id FROM versions WHERE server_id = ?)", lowerScope(to), srv.ID)
 	b.Addf("UPDATE servers SET name = ?, claim = ?, scope = ?, updated_at = ? WHERE id = ?", string(to), to.Claim(), to.Scope(), now, srv.ID)
 	b.Addf("INSERT INTO redirects (claim, scope, server_id) VALUES (?, ?, ?) ON CONFLICT DO NOTHING", from.Claim(), lowerScope(from), srv.ID)
 
@@ -199,6 +200,8 @@ func (s *Store) DeleteAccount(ctx context.Context, id string, reservedUntil time
 		b.Addf("DELETE FROM members WHERE account_id = ?0 OR "+groupsOf("group_id"), id)
 		b.Addf("DELETE FROM shares WHERE "+groupsOf("holder_id"), id)
 		b.Addf("DELETE FROM records WHERE owner = ?", id)
+		b.Addf("DELETE FROM invitations WHERE owner = ?", id)
+		b.Addf("DELETE FROM trusted_publishers WHERE owner = ?", id)
 		b.Addf("DELETE FROM tokens WHERE account_id = ?", id)
 		b.Addf("DELETE FROM accounts WHERE id = ?", id)
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"embed"
+	"errors"
 	"log/slog"
 	"time"
 
@@ -45,6 +46,7 @@ var (
 	_ core.Settings     = (*Store)(nil)
 	_ core.Events       = (*Store)(nil)
 	_ core.Jobs         = (*Store)(nil)
+	_ core.JobOversight = (*Store)(nil)
 	_ core.Replays      = (*Store)(nil)
 	_ core.Pinger       = (*Store)(nil)
 )
@@ -69,7 +71,12 @@ func Open(ctx context.Context, url string, opts Options) (*Store, error) {
 		return nil, err
 	}
 
-	return &Store{db: db, now: opts.Now}, nil
+	s := &Store{db: db, now: opts.Now}
+	if err := s.upgradeIfNeeded(ctx); err != nil {
+		return nil, errors.Join(err, db.Close())
+	}
+
+	return s, nil
 }
 
 // Close closes all connections.

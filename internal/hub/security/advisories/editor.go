@@ -26,19 +26,33 @@ const (
 	actionDraftDeleted = "draft_advisory.deleted"
 )
 
-// Limits for all but administrators, who thus always have room.
+// These limits apply to everyone but administrators.
 const (
 	maxPerServer = 100
 	maxPerAuthor = 200
-	maxOfUsers   = core.MaxRecords / 2
 )
 
+// maxMirroredPerServer limits the advisories that other hubs can add to one server.
+const maxMirroredPerServer = 1000
+
+// advisories has the server as owner.
 func (s *Service) advisories() core.Table[Advisory] {
-	return core.Table[Advisory]{Store: s.Store, Kind: "advisory"}
+	return core.Table[Advisory]{Store: s.Store, Kind: "advisory", Name: "advisories", Columns: advisoryColumns}
 }
 
-// ownerOf returns the owner of a server's advisories. It is not the server, so that they outlast a transfer.
-func ownerOf(serverID string) string { return "advisories of " + serverID }
+func advisoryColumns(a Advisory) core.Columns {
+	columns := core.Columns{"author": a.Author, "listed": 1, "recalls": 0, "published_at": a.PublishedAt, "modified_at": a.ModifiedAt}
+
+	if a.State == Draft {
+		columns["listed"] = 0
+	}
+
+	if a.State == Published && a.Malicious {
+		columns["recalls"] = 1
+	}
+
+	return columns
+}
 
 func (s *Service) now() time.Time { return s.Now().UTC().Truncate(time.Second) }
 
@@ -69,13 +83,13 @@ func (s *Service) Create(ctx context.Context, actor core.Actor, server string, c
 		return nil, err
 	}
 
-	if err := s.hasRoom(ctx, actor, srv); err != nil {
+	if err := s.checkLimits(ctx, actor, srv); err != nil {
 		return nil, err
 	}
 
 	random := strings.ToLower(rand.Text())
 	id := fmt.Sprintf("MCPH-%d-%s-%s", s.now().Year(), random[:4], random[4:8])
-	row := &core.Row[Advisory]{Key: id, Owner: ownerOf(srv.ID), Value: Advisory{
+	row := &core.Row[Advisory]{Key: id, Owner: srv.ID, Value: Advisory{
 		Content: c, ID: id, ServerID: srv.ID, Server: srv.Name, State: Draft, Author: actor.AccountID, Locked: outsider(actor, srv),
 	}}
 
@@ -108,26 +122,23 @@ func (s *Service) check(ctx context.Context, srv *core.Server, c *Content) error
 	return nil
 }
 
-func (s *Service) hasRoom(ctx context.Context, actor core.Actor, srv *core.Server) error {
-	rows, err := s.advisories().List(ctx, "")
+func (s *Service) checkLimits(ctx context.Context, actor core.Actor, srv *core.Server) error {
+	if actor.Admin() {
+		return nil
+	}
+
+	ofServer, err := s.advisories().Count(ctx, core.Query{Owner: srv.ID})
 	if err != nil {
 		return err
 	}
 
-	ofServer, ofAuthor := 0, 0
-
-	for _, r := range rows {
-		if r.Value.ServerID == srv.ID {
-			ofServer++
-		}
-
-		if r.Value.Author == actor.AccountID {
-			ofAuthor++
-		}
+	ofAuthor, err := s.advisories().Count(ctx, core.Query{Where: core.Columns{"author": actor.AccountID}})
+	if err != nil {
+		return err
 	}
 
-	if len(rows) >= core.MaxRecords || !actor.Admin() && (ofServer >= maxPerServer || ofAuthor >= maxPerAuthor || len(rows) >= maxOfUsers) {
-		return core.Errorf(core.Conflict, "there are too many advisories: %d for %s, %d by you, and %d on this hub", ofServer, srv.Name, ofAuthor, len(rows)).
+	if ofServer >= maxPerServer || ofAuthor >= maxPerAuthor {
+		return core.Errorf(core.Conflict, "there are too many advisories: %d for %s, and %d by you", ofServer, srv.Name, ofAuthor).
 			WithHint("delete drafts, extend an existing advisory, or ask an administrator")
 	}
 

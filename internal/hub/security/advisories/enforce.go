@@ -23,7 +23,7 @@ type former struct {
 
 // yanked has the ID of the version as key.
 func (s *Service) yanked() core.Table[former] {
-	return core.Table[former]{Store: s.Store, Kind: "recalled version"}
+	return core.Table[former]{Store: s.Store, Kind: "recalled version", Name: "recalled_versions"}
 }
 
 // recalled is a version that an advisory about malware or a mirrored hub recalls.
@@ -42,7 +42,7 @@ func (s *Service) Enforce(ctx context.Context) error {
 		return err
 	}
 
-	rows, err := s.yanked().List(ctx, "")
+	rows, err := core.Collect(s.yanked().All(ctx, core.Query{}))
 	if err != nil {
 		return err
 	}
@@ -62,54 +62,31 @@ func (s *Service) Enforce(ctx context.Context) error {
 	return err
 }
 
-// enforceChanges returns a function that calls Enforce at first, and then after events that can change its result.
-func (s *Service) enforceChanges() func(context.Context) error {
-	seen := int64(-1)
-
-	return func(ctx context.Context) error {
-		last, err := s.Store.LastEvent(ctx)
-		if err != nil || last == seen {
-			return err
+// enforceChanges calls Enforce if one of some events can change its result.
+func (s *Service) enforceChanges(ctx context.Context, events []core.Event) error {
+	for _, ev := range events {
+		if strings.HasPrefix(ev.Action, "advisory") || strings.HasPrefix(ev.Action, "version.") {
+			return s.Enforce(ctx)
 		}
-
-		if seen >= 0 && last-seen <= eventPage {
-			events, err := s.Store.EventsAfter(ctx, seen, eventPage)
-			if err != nil {
-				return err
-			}
-
-			if !slices.ContainsFunc(events, func(ev core.Event) bool {
-				return strings.HasPrefix(ev.Action, "advisory") || strings.HasPrefix(ev.Action, "version.")
-			}) {
-				seen = last
-				return nil
-			}
-		}
-
-		if err = s.Enforce(ctx); err == nil {
-			seen = last
-		}
-
-		return err
 	}
+
+	return nil
 }
 
 func (s *Service) recalledVersions(ctx context.Context) (map[string]recalled, error) {
 	reasons := map[string][]osv.Record{} // by server
 
-	all, err := s.Newest(ctx, 0)
-	if err != nil {
-		return nil, err
-	}
-
-	for _, a := range all {
-		if r := a.record(); a.State == Published && a.Malicious {
-			r.Summary = a.ID + ": " + a.Summary
-			reasons[a.ServerID] = append(reasons[a.ServerID], r)
+	for row, err := range s.advisories().All(ctx, core.Query{Where: core.Columns{"recalls": 1}, Descending: true}) {
+		if err != nil {
+			return nil, err
 		}
+
+		r := row.Value.record()
+		r.Summary = row.Key + ": " + r.Summary
+		reasons[row.Owner] = append(reasons[row.Owner], r)
 	}
 
-	sources, err := s.upstreams().List(ctx, "")
+	sources, err := s.allUpstreams(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -140,7 +117,7 @@ func (s *Service) recalledVersions(ctx context.Context) (map[string]recalled, er
 
 // yank notes the state first, so that an interrupted change can still be undone.
 func (s *Service) yank(ctx context.Context, v recalled) error {
-	row, err := rowOrNew(ctx, s.yanked(), v.ID)
+	row, err := s.yanked().GetOrNew(ctx, v.ID)
 	if err != nil {
 		return err
 	}
@@ -150,7 +127,7 @@ func (s *Service) yank(ctx context.Context, v recalled) error {
 		_, err = s.Registry.ChangeState(ctx, core.System("advisories"), v.ServerID, v.Version.Version, registry.Change{To: core.Yanked, Message: v.why})
 	}
 
-	if lostRace(err) {
+	if core.LostRace(err) {
 		return nil
 	}
 
@@ -178,7 +155,7 @@ func (s *Service) unyank(ctx context.Context, row *core.Row[former]) error {
 		err = s.yanked().Delete(ctx, row, core.Event{})
 	}
 
-	if lostRace(err) {
+	if core.LostRace(err) {
 		return nil
 	}
 

@@ -14,6 +14,10 @@ import (
 // maxLifted is how many withdrawn entries about malware the list names. mcpm remembers those that it has seen.
 const maxLifted = 2000
 
+// maxLiftedAdvisories is how many of the most recently changed advisories the list has lifts for. Without a limit, publishers
+// could make the list too large for mcpm.
+const maxLiftedAdvisories = 10_000
+
 // replaced notes that a newer entry no longer says what a record about malware said.
 func (u *update) replaced(old *osv.Record, added *osv.Database) error {
 	next, err := added.Lookup(old.Ecosystem, old.Name)
@@ -37,23 +41,9 @@ func (u *update) newestLifts() map[string]time.Time {
 
 // eachRelease calls fn for the quarantines that ended, on this hub and on those that it mirrors.
 func (s *Service) eachRelease(ctx context.Context, known subjects, fn func(*subject, quarantine)) error {
-	own, err := rowOrNew(ctx, s.quarantines(), quarantinesKey)
+	all, err := s.allQuarantines(ctx, true)
 	if err != nil {
 		return err
-	}
-
-	sources, err := s.upstreams().List(ctx, "")
-	if err != nil {
-		return err
-	}
-
-	var all []quarantine
-	for _, id := range slices.Sorted(maps.Keys(own.Value.Released)) {
-		all = append(all, own.Value.Released[id])
-	}
-
-	for _, source := range sources {
-		all = append(all, source.Value.Released...)
 	}
 
 	for _, q := range all {
@@ -75,7 +65,7 @@ func (s *Service) listLifts(ctx context.Context, known subjects, source *mirror)
 		return nil, err
 	}
 
-	all, err := s.Newest(ctx, 0)
+	all, err := s.LastModified(ctx, 0, maxLiftedAdvisories)
 	for _, a := range all {
 		if a.State == Withdrawn {
 			add(a.ID, a.ModifiedAt)

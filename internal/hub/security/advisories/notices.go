@@ -3,20 +3,15 @@ package advisories
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// announcedKey is the setting with the last event for which notices were sent.
-const announcedKey = "advisories.announced"
-
-// news is a recall or an advisory that people should learn of.
-type news struct {
+// announcement is a recall or an advisory of which maintainers are notified.
+type announcement struct {
 	serverID string
 	state    core.State // of a quarantine or a release
 	versions []string
@@ -24,56 +19,28 @@ type news struct {
 	advisory *Advisory
 }
 
-// Announce tells the maintainers of servers, and of those that depend on them, about new recalls and advisories. The first call
-// on a hub skips the past.
-func (s *Service) Announce(ctx context.Context) error {
-	last, err := s.Store.LastEvent(ctx)
+// announceEvents notifies the maintainers of servers, and of the servers that depend on them, of new recalls and advisories.
+func (s *Service) announceEvents(ctx context.Context, events []core.Event) error {
+	all, err := s.announcementsIn(ctx, events)
 	if err != nil {
 		return err
 	}
 
-	for {
-		stored, err := s.setting(ctx, announcedKey, strconv.AppendInt(nil, last, 10))
-		if err != nil {
-			return err
-		}
-
-		seq, err := strconv.ParseInt(string(stored), 10, 64)
-		if err != nil || seq >= last {
-			return err
-		}
-
-		events, err := s.Store.EventsAfter(ctx, seq, eventPage)
-		if err != nil || len(events) == 0 {
-			return err
-		}
-
-		all, err := s.newsIn(ctx, events)
-		if err != nil {
-			return err
-		}
-
-		// The hub that moves the mark sends the notices, so none is sent twice.
-		mine, err := s.Store.SwapSetting(ctx, announcedKey, stored, strconv.AppendInt(nil, events[len(events)-1].Seq, 10))
-		if err != nil || !mine {
-			return err
-		}
-
-		for _, n := range all {
-			err = errors.Join(err, s.announce(ctx, n))
-		}
-
-		if err != nil {
-			return err
+	for _, n := range all {
+		// A failure is not returned, because the batch would then be repeated, and its other notices would be sent again.
+		if err := s.announce(ctx, n); err != nil && ctx.Err() == nil {
+			s.Log.ErrorContext(ctx, "could not send the notices of an advisory", "server", n.serverID, "error", err)
 		}
 	}
+
+	return ctx.Err()
 }
 
-// newsIn returns the news in events. Versions of a server that change together make one.
-func (s *Service) newsIn(ctx context.Context, events []core.Event) (all []*news, err error) {
+// announcementsIn returns the announcements for some events. Versions of a server that change together share one.
+func (s *Service) announcementsIn(ctx context.Context, events []core.Event) (all []*announcement, err error) {
 	for _, ev := range events {
 		if a := advisoryIn(ev); a != nil {
-			all = append(all, &news{serverID: a.ServerID, advisory: a})
+			all = append(all, &announcement{serverID: a.ServerID, advisory: a})
 		}
 
 		after, ok := quarantineIn(ev)
@@ -93,7 +60,7 @@ func (s *Service) newsIn(ctx context.Context, events []core.Event) (all []*news,
 		if i := len(all) - 1; i >= 0 && all[i].serverID == v.ServerID && all[i].state == after.State && all[i].reason == after.Message {
 			all[i].versions = append(all[i].versions, v.Version)
 		} else {
-			all = append(all, &news{serverID: v.ServerID, state: after.State, versions: []string{v.Version}, reason: after.Message})
+			all = append(all, &announcement{serverID: v.ServerID, state: after.State, versions: []string{v.Version}, reason: after.Message})
 		}
 	}
 
@@ -116,7 +83,7 @@ func advisoryIn(ev core.Event) *Advisory {
 	return &after
 }
 
-func (s *Service) announce(ctx context.Context, n *news) error {
+func (s *Service) announce(ctx context.Context, n *announcement) error {
 	srv, err := s.Store.Server(ctx, n.serverID)
 	if err != nil {
 		return err
@@ -159,7 +126,7 @@ func (s *Service) announce(ctx context.Context, n *news) error {
 }
 
 // notice returns the message, and what dependents should do.
-func (n *news) notice(srv *core.Server, baseURL string) (core.Notice, string) {
+func (n *announcement) notice(srv *core.Server, baseURL string) (core.Notice, string) {
 	const (
 		stops   = "mcpm refuses to start these versions once it has the new list of recalls, usually within a day."
 		exclude = "Publish a version whose range excludes the affected versions."

@@ -46,7 +46,7 @@ func noDatabase() *core.Error {
 
 // Database returns the current database. It fails with NotFound if there is none.
 func (s *Service) Database(ctx context.Context) (*Database, error) {
-	row, err := rowOrNew(ctx, s.mirrors(), mirrorKey)
+	row, err := s.mirrors().GetOrNew(ctx, mirrorKey)
 	if err != nil {
 		return nil, err
 	}
@@ -124,14 +124,14 @@ func (s *Service) temp() (*os.File, func(), error) {
 	return f, func() { _ = atomicfile.Discard(f) }, diskError(err)
 }
 
-// tidy removes what has been replaced for more than an hour, and what a crash left.
-func (s *Service) tidy(ctx context.Context) error {
+// removeOldCopies removes databases that were replaced more than an hour ago, and files that a crash left.
+func (s *Service) removeOldCopies(ctx context.Context) error {
 	files, err := os.ReadDir(s.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 
-	row, lost := rowOrNew(ctx, s.mirrors(), mirrorKey)
+	row, lost := s.mirrors().GetOrNew(ctx, mirrorKey)
 	if err = errors.Join(err, lost); err != nil {
 		return err
 	}
@@ -154,7 +154,7 @@ func (s *Service) tidy(ctx context.Context) error {
 
 // OpenFile returns the current database or its extract in gzip, and its size. It fails with NotFound for other digests.
 func (s *Service) OpenFile(ctx context.Context, sum string) (io.ReadCloser, int64, error) {
-	row, err := rowOrNew(ctx, s.mirrors(), mirrorKey)
+	row, err := s.mirrors().GetOrNew(ctx, mirrorKey)
 	if err != nil {
 		return nil, 0, err
 	}

@@ -121,7 +121,7 @@ func (s *Service) update(ctx context.Context, actor core.Actor, read func(*updat
 		return nil, core.Errorf(core.Forbidden, "only administrators can import advisories")
 	}
 
-	row, err := rowOrNew(ctx, s.mirrors(), mirrorKey)
+	row, err := s.mirrors().GetOrNew(ctx, mirrorKey)
 	if err != nil {
 		return nil, err
 	}
@@ -340,7 +340,7 @@ func (s *Service) replace(ctx context.Context, actor core.Actor, row *core.Row[m
 	ev.Before, ev.After = core.JSON(old.Meta), core.JSON(next.Meta)
 
 	err := s.mirrors().Save(ctx, row, ev)
-	if lostRace(err) {
+	if core.LostRace(err) {
 		return core.Errorf(core.Conflict, "another import changed the advisory database in the meantime").WithHint("try again")
 	}
 

@@ -1,6 +1,7 @@
 package advisories
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -18,22 +19,52 @@ type quarantine struct {
 	At       time.Time `json:"at"`
 }
 
-// quarantines are derived from the event log, so that each counts, whatever caused it. They are one record, because
-// a list of records has a limit.
-type quarantines struct {
-	Seq      int64                 `json:"seq"`                // of the last event that changed them
-	Versions map[string]quarantine `json:"versions"`           // by ID
-	Released map[string]quarantine `json:"released,omitempty"` // by ID, with the time of the release
+// quarantineState is the last quarantine or release of a version on this hub.
+type quarantineState struct {
+	quarantine
+
+	Released bool  `json:"released,omitempty"`
+	Seq      int64 `json:"seq"` // Seq is the event that caused this state.
 }
 
 const (
-	quarantinesKey = "all"
-	cursorName     = "advisories.quarantines"
-	eventPage      = 500
+	quarantinesCursor = "advisories.quarantines"
+	eventPage         = 500
 )
 
-func (s *Service) quarantines() core.Table[quarantines] {
-	return core.Table[quarantines]{Store: s.Store, Kind: "quarantined versions"}
+// quarantines has the ID of a version as key. It is derived from the event log, so it has every quarantine, whatever caused it.
+func (s *Service) quarantines() core.Table[quarantineState] {
+	return core.Table[quarantineState]{Store: s.Store, Kind: "quarantine", Name: "quarantines"}
+}
+
+// allQuarantines returns the quarantines of this hub and of the hubs that it mirrors, the newest first. It returns those
+// that ended if released is set, and otherwise those in force.
+func (s *Service) allQuarantines(ctx context.Context, released bool) (all []quarantine, err error) {
+	for row, err := range s.quarantines().All(ctx, core.Query{}) {
+		if err != nil {
+			return nil, err
+		}
+
+		if row.Value.Released == released {
+			all = append(all, row.Value.quarantine)
+		}
+	}
+
+	sources, err := s.allUpstreams(ctx)
+
+	for _, source := range sources {
+		if released {
+			all = append(all, source.Value.Released...)
+		} else {
+			all = append(all, source.Value.Quarantines...)
+		}
+	}
+
+	slices.SortFunc(all, func(a, b quarantine) int {
+		return cmp.Or(b.At.Compare(a.At), cmp.Compare(a.ServerID, b.ServerID), cmp.Compare(a.Version, b.Version), cmp.Compare(a.Reason, b.Reason))
+	})
+
+	return all, err
 }
 
 // versionChange is the Before or After of an event about a version.
@@ -60,96 +91,83 @@ func quarantineIn(ev core.Event) (after versionChange, ok bool) {
 		return after, false
 	}
 
-	return after, after.State == core.Quarantined || before.State == core.Quarantined && after.State.Fetchable()
+	return after, after.State == core.Quarantined || (before.State == core.Quarantined && after.State.Fetchable())
 }
 
 // outdating are the starts of actions that can change the signed files. New versions and names wait for rebuildAfter.
 var outdating = []string{"advisory.", "osv.", "trust.", actionSynced, core.ActionServerUpdated, core.ActionServerRenamed}
 
-// follow reads new events.
-func (s *Service) follow(ctx context.Context) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
-	return s.catchUp(ctx)
-}
-
-// catchUp is follow for a caller that holds the lock.
-func (s *Service) catchUp(ctx context.Context) (err error) {
-	if s.seen == 0 {
-		if s.seen, err = s.Store.Cursor(ctx, cursorName); err != nil {
-			return err
-		}
+// catchUp drops the signed files that new events have made outdated. It applies their quarantines itself, so that a file
+// never waits for the follower. The caller holds the mutex.
+func (s *Service) catchUp(ctx context.Context) error {
+	last, err := s.Store.LastEvent(ctx)
+	if err != nil || last == s.tail.Seq {
+		return err
 	}
 
-	for {
-		events, err := s.Store.EventsAfter(ctx, s.seen, eventPage)
-		if err != nil || len(events) == 0 {
+	if last-s.tail.Seq > eventPage {
+		cursor, err := s.Store.Cursor(ctx, quarantinesCursor)
+		if err != nil {
 			return err
 		}
 
-		for _, ev := range events {
-			after, isQuarantine := quarantineIn(ev)
-			if isQuarantine {
-				if err := s.apply(ctx, ev, after); err != nil {
-					return err
-				}
-			}
+		s.tail.Seq = max(s.tail.Seq, cursor)
+		clear(s.signed)
+	}
 
-			if isQuarantine || slices.ContainsFunc(outdating, func(start string) bool { return strings.HasPrefix(ev.Action, start) }) {
-				clear(s.signed)
-			}
+	return s.tail.Read(ctx, s.Store, func(events []core.Event) error {
+		if slices.ContainsFunc(events, outdatesFiles) {
+			clear(s.signed)
 		}
 
-		// The cursor only shortens the next start, so it is written once for each page of events.
-		last := events[len(events)-1].Seq
-		if last/eventPage != s.seen/eventPage {
-			if err := s.Store.SetCursor(ctx, cursorName, last); err != nil {
+		return s.applyQuarantines(ctx, events)
+	})
+}
+
+func outdatesFiles(ev core.Event) bool {
+	_, isQuarantine := quarantineIn(ev)
+	return isQuarantine || slices.ContainsFunc(outdating, func(prefix string) bool { return strings.HasPrefix(ev.Action, prefix) })
+}
+
+func (s *Service) applyQuarantines(ctx context.Context, events []core.Event) error {
+	for _, ev := range events {
+		if after, ok := quarantineIn(ev); ok {
+			if err := s.applyQuarantine(ctx, ev, after); err != nil {
 				return err
 			}
 		}
-
-		if s.seen = last; len(events) < eventPage {
-			return nil
-		}
 	}
+
+	return nil
 }
 
-// apply stores the effect of an event, unless another hub has done that.
-func (s *Service) apply(ctx context.Context, ev core.Event, after versionChange) error {
+// applyQuarantine stores the effect of an event, unless another hub has stored it or a later one.
+func (s *Service) applyQuarantine(ctx context.Context, ev core.Event, after versionChange) error {
+	v, err := s.Store.VersionByID(core.SeeingAll(ctx), after.VersionID)
+	if core.KindOf(err) == core.NotFound {
+		return nil
+	}
+
+	if err != nil {
+		return err
+	}
+
+	state := quarantineState{Seq: ev.Seq, Released: after.State != core.Quarantined}
+	state.ServerID, state.Version, state.At = v.ServerID, v.Version, ev.At.UTC().Truncate(time.Second)
+
+	if !state.Released {
+		state.Reason = after.Message
+	}
+
 	for {
-		row, err := rowOrNew(ctx, s.quarantines(), quarantinesKey)
+		row, err := s.quarantines().GetOrNew(ctx, v.ID)
 		if err != nil || row.Value.Seq >= ev.Seq {
 			return err
 		}
 
-		if row.Value.Seq = ev.Seq; row.Value.Versions == nil {
-			row.Value.Versions = map[string]quarantine{}
-		}
+		row.Value = state
 
-		if q, ok := row.Value.Versions[after.VersionID]; ok && after.State != core.Quarantined {
-			if row.Value.Released == nil {
-				row.Value.Released = map[string]quarantine{}
-			}
-
-			row.Value.Released[after.VersionID] = quarantine{ServerID: q.ServerID, Version: q.Version, At: ev.At.UTC().Truncate(time.Second)}
-		}
-
-		delete(row.Value.Versions, after.VersionID)
-
-		if after.State == core.Quarantined {
-			v, err := s.Store.VersionByID(ctx, after.VersionID)
-			if err != nil && core.KindOf(err) != core.NotFound {
-				return err
-			}
-
-			if err == nil {
-				delete(row.Value.Released, v.ID)
-				row.Value.Versions[v.ID] = quarantine{v.ServerID, v.Version, after.Message, ev.At.UTC().Truncate(time.Second)}
-			}
-		}
-
-		if err := s.quarantines().Save(ctx, row, core.Event{}); !lostRace(err) {
+		if err := s.quarantines().Save(ctx, row, core.Event{}); !core.LostRace(err) {
 			return err
 		}
 	}

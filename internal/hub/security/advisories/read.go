@@ -3,6 +3,7 @@ package advisories
 import (
 	"cmp"
 	"context"
+	"iter"
 	"maps"
 	"slices"
 
@@ -23,7 +24,7 @@ func (s *Service) row(ctx context.Context, actor core.Actor, srv *core.Server, i
 		return nil, notFound(id)
 	}
 
-	row, err := rowOrNew(ctx, s.advisories(), id)
+	row, err := s.advisories().GetOrNew(ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -61,31 +62,97 @@ func (s *Service) Get(ctx context.Context, actor core.Actor, id string) (*Adviso
 // Of returns the advisories of a server, including withdrawn ones, the newest first. Its maintainers also get drafts; pass
 // the zero Actor for none.
 func (s *Service) Of(ctx context.Context, actor core.Actor, srv *core.Server) ([]*Advisory, error) {
-	rows, err := s.advisories().List(ctx, ownerOf(srv.ID))
+	rows, err := s.advisories().List(ctx, srv.ID)
 	if err != nil {
 		return nil, err
 	}
+
+	slices.Reverse(rows) // Within one second, the advisory that was created last comes first.
+	slices.SortStableFunc(rows, func(a, b *core.Row[Advisory]) int {
+		return cmp.Or(b.Value.PublishedAt, b.Value.ModifiedAt).Compare(cmp.Or(a.Value.PublishedAt, a.Value.ModifiedAt))
+	})
 
 	return s.visible(ctx, actor, rows)
 }
 
-// Newest returns the published and withdrawn advisories that the viewer of the context can see, the newest first. limit is the
-// maximum number, or 0 for all.
-func (s *Service) Newest(ctx context.Context, limit int) ([]*Advisory, error) {
-	rows, err := s.advisories().List(ctx, "")
+// listedBy selects the published and withdrawn advisories that the viewer can see, in descending order of a column.
+func listedBy(column string) core.Query {
+	return core.Query{Where: core.Columns{"listed": 1}, Visible: true, OrderBy: column, Descending: true}
+}
+
+func (s *Service) page(ctx context.Context, q core.Query) ([]*Advisory, error) {
+	rows, err := s.advisories().Page(ctx, q)
 	if err != nil {
 		return nil, err
 	}
 
-	all, err := s.visible(ctx, core.Actor{}, rows)
-	if limit > 0 && len(all) > limit {
-		all = all[:limit]
-	}
-
-	return all, err
+	return s.visible(ctx, core.Actor{}, rows)
 }
 
-// visible names the servers of advisories, leaves out the hidden ones, and sorts the rest.
+// Newest returns a page of the published and withdrawn advisories that the viewer can see, the newest first. The page starts
+// after the advisory with the ID after, unless that is empty. It fails with NotFound if that advisory is not in the list.
+func (s *Service) Newest(ctx context.Context, after string, limit int) ([]*Advisory, error) {
+	q := listedBy("published_at")
+	q.Limit = limit
+
+	if after != "" {
+		previous := q
+		previous.Where = core.Columns{"listed": 1, "key": after}
+
+		rows, err := s.advisories().Page(ctx, previous)
+		if err != nil || len(rows) == 0 {
+			return nil, cmp.Or(err, notFound(after))
+		}
+
+		q.After = &rows[0].Cursor
+	}
+
+	return s.page(ctx, q)
+}
+
+// LastModified returns a page of the same advisories as Newest, the most recently changed first.
+func (s *Service) LastModified(ctx context.Context, offset, limit int) ([]*Advisory, error) {
+	q := listedBy("modified_at")
+	q.Offset, q.Limit = offset, limit
+
+	return s.page(ctx, q)
+}
+
+// All yields the advisories on all pages of Newest. It ends after an error.
+func (s *Service) All(ctx context.Context) iter.Seq2[*Advisory, error] {
+	return func(yield func(*Advisory, error) bool) {
+		q := listedBy("published_at")
+		q.Limit = 500
+
+		for {
+			var page []*Advisory
+
+			rows, err := s.advisories().Page(ctx, q)
+			if err == nil {
+				page, err = s.visible(ctx, core.Actor{}, rows)
+			}
+
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+
+			for _, a := range page {
+				if !yield(a, nil) {
+					return
+				}
+			}
+
+			if len(rows) < q.Limit {
+				return
+			}
+
+			q.After = &rows[len(rows)-1].Cursor
+		}
+	}
+}
+
+// visible sets the server names of advisories, and leaves out those that the actor or the viewer cannot see.
 func (s *Service) visible(ctx context.Context, actor core.Actor, rows []*core.Row[Advisory]) ([]*Advisory, error) {
 	servers := map[string]*core.Server{}
 	for _, r := range rows {
@@ -115,11 +182,6 @@ func (s *Service) visible(ctx context.Context, actor core.Actor, rows []*core.Ro
 			out = append(out, a)
 		}
 	}
-
-	slices.Reverse(out) // within one second, the last one written comes first
-	slices.SortStableFunc(out, func(a, b *Advisory) int {
-		return cmp.Or(b.PublishedAt, b.ModifiedAt).Compare(cmp.Or(a.PublishedAt, a.ModifiedAt))
-	})
 
 	return out, nil
 }

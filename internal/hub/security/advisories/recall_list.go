@@ -88,32 +88,8 @@ func (sub *subject) list(r osv.Record) (out []listed) {
 	return out
 }
 
-// allQuarantines returns the quarantines of this hub and of those that it mirrors, the newest first.
-func (s *Service) allQuarantines(ctx context.Context) ([]quarantine, error) {
-	own, err := rowOrNew(ctx, s.quarantines(), quarantinesKey)
-	if err != nil {
-		return nil, err
-	}
-
-	sources, err := s.upstreams().List(ctx, "")
-	if err != nil {
-		return nil, err
-	}
-
-	all := slices.Collect(maps.Values(own.Value.Versions))
-	for _, source := range sources {
-		all = append(all, source.Value.Quarantines...)
-	}
-
-	slices.SortFunc(all, func(a, b quarantine) int {
-		return cmp.Or(b.At.Compare(a.At), cmp.Compare(a.ServerID, b.ServerID), cmp.Compare(a.Version, b.Version), cmp.Compare(a.Reason, b.Reason))
-	})
-
-	return all, nil
-}
-
 func (s *Service) listQuarantines(ctx context.Context, known subjects) ([]listed, error) {
-	all, err := s.allQuarantines(ctx)
+	all, err := s.allQuarantines(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -139,7 +115,7 @@ func (s *Service) listQuarantines(ctx context.Context, known subjects) ([]listed
 // listAdvisories returns the most urgent advisories that fit, and the number of others. Those of administrators come first,
 // so that publishers cannot crowd them out.
 func (s *Service) listAdvisories(ctx context.Context, known subjects) (out []listed, omitted int, err error) {
-	all, err := s.Newest(ctx, 0)
+	all, err := core.Collect(s.All(ctx))
 	if err != nil {
 		return nil, 0, err
 	}
@@ -155,7 +131,7 @@ func (s *Service) listAdvisories(ctx context.Context, known subjects) (out []lis
 	all = slices.DeleteFunc(all, func(a *Advisory) bool { return a.State != Published })
 	slices.SortStableFunc(all, func(a, b *Advisory) int { return weight(b) - weight(a) })
 
-	left := map[bool]int{false: listBudget, true: recallBudget}
+	listLeft, recallLeft := listBudget, recallBudget
 
 	for _, a := range all {
 		sub, err := s.subject(ctx, known, a.ServerID)
@@ -167,8 +143,16 @@ func (s *Service) listAdvisories(ctx context.Context, known subjects) (out []lis
 		r.ID, r.Modified = a.ID, a.ModifiedAt
 		entries := sub.list(r)
 
-		if size := len(entries) * (len(core.JSON(r))*4/3 + sealedSize); size <= left[a.Malicious] {
-			out, left[a.Malicious] = append(out, entries...), left[a.Malicious]-size
+		size := len(entries) * (len(core.JSON(r))*4/3 + sealedSize)
+
+		left := &listLeft
+		if a.Malicious {
+			left = &recallLeft
+		}
+
+		if size <= *left {
+			out = append(out, entries...)
+			*left -= size
 		} else {
 			omitted++
 		}
@@ -190,7 +174,7 @@ func (s *Service) draftList(ctx context.Context) (draft, error) {
 		return draft{}, err
 	}
 
-	source, err := rowOrNew(ctx, s.mirrors(), mirrorKey)
+	source, err := s.mirrors().GetOrNew(ctx, mirrorKey)
 	if err != nil {
 		return draft{}, err
 	}
@@ -224,7 +208,7 @@ func (s *Service) draftList(ctx context.Context) (draft, error) {
 func (s *Service) draftExport(ctx context.Context) (draft, error) {
 	export := osv.Export{Lifts: true, Advisories: []*osv.Entry{}, Quarantines: []osv.Record{}}
 
-	all, err := s.Newest(core.SeeingPublic(ctx), 0)
+	all, err := core.Collect(s.All(core.SeeingPublic(ctx)))
 	if err != nil {
 		return draft{}, err
 	}

@@ -71,7 +71,7 @@ func (s *Service) sign(ctx context.Context, payloadType string, build func(conte
 		}
 
 		edition, err := s.edition(ctx, payloadType, digest.SHA256(core.JSON(d.content)))
-		if lostRace(err) {
+		if core.LostRace(err) {
 			continue
 		}
 
@@ -96,18 +96,18 @@ func (s *Service) sign(ctx context.Context, payloadType string, build func(conte
 func (s *Service) edition(ctx context.Context, payloadType, content string) (osv.Edition, error) {
 	issues := core.Table[issue]{Store: s.Store, Kind: "signed advisories"}
 
-	row, err := rowOrNew(ctx, issues, payloadType)
+	row, err := issues.GetOrNew(ctx, payloadType)
 	if err != nil {
 		return osv.Edition{}, err
 	}
 
 	if last := row.Value; last.Content != content || s.now().Sub(last.Issued).Abs() >= reissueAfter {
-		if last.Seq > s.seen {
+		if last.Seq > s.tail.Seq {
 			return osv.Edition{}, core.Errorf(core.Conflict, "another hub knows later events")
 		}
 
 		// With the time as its floor, the number also rises after a backup was restored.
-		row.Value = issue{max(last.Serial+1, s.now().Unix()), s.now(), content, s.seen}
+		row.Value = issue{max(last.Serial+1, s.now().Unix()), s.now(), content, s.tail.Seq}
 		err = issues.Save(ctx, row, core.Event{})
 	}
 

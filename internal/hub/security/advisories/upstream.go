@@ -29,7 +29,11 @@ type upstream struct {
 }
 
 func (s *Service) upstreams() core.Table[upstream] {
-	return core.Table[upstream]{Store: s.Store, Kind: "advisory source"}
+	return core.Table[upstream]{Store: s.Store, Kind: "advisory source", Name: "advisory_sources"}
+}
+
+func (s *Service) allUpstreams(ctx context.Context) ([]*core.Row[upstream], error) {
+	return core.Collect(s.upstreams().All(ctx, core.Query{}))
 }
 
 // Takeover is a signed file of another hub with what is needed to verify it.
@@ -97,14 +101,13 @@ func (s *Service) TakeOver(ctx context.Context, actor core.Actor, t Takeover) (*
 		return nil, err
 	}
 
-	have, err := s.advisories().List(ctx, "")
-	room := maxOfUsers - len(have)
-
-	for i := 0; i < len(export.Advisories) && err == nil; i++ {
-		err = s.adopt(ctx, actor, row, export.Advisories[i], report, &room)
+	for _, entry := range export.Advisories {
+		if err := s.adopt(ctx, actor, row, entry, report); err != nil {
+			return report, err
+		}
 	}
 
-	return report, err
+	return report, nil
 }
 
 // verify returns the content of a file, and the updated record of its hub.
@@ -149,7 +152,7 @@ func (s *Service) known(ctx context.Context, t Takeover, root *proof.Root) (*cor
 		return nil, proof.OtherHub(t.Origin, root.Origin)
 	}
 
-	all, err := s.upstreams().List(ctx, "")
+	all, err := s.allUpstreams(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -218,7 +221,7 @@ func (s *Service) mirroredQuarantines(ctx context.Context, records []osv.Record)
 }
 
 // adopt stores an advisory of another hub, if it is new or has changed.
-func (s *Service) adopt(ctx context.Context, actor core.Actor, source *core.Row[upstream], e *osv.Entry, report *SyncReport, room *int) error {
+func (s *Service) adopt(ctx context.Context, actor core.Actor, source *core.Row[upstream], e *osv.Entry, report *SyncReport) error {
 	if e == nil || !osv.IsID(e.ID) || strings.Contains(e.ID, ".") || len(e.Affected) != 1 {
 		report.Skipped++
 		return nil
@@ -229,7 +232,7 @@ func (s *Service) adopt(ctx context.Context, actor core.Actor, source *core.Row[
 		return err
 	}
 
-	row, err := rowOrNew(ctx, s.advisories(), e.ID)
+	row, err := s.advisories().GetOrNew(ctx, e.ID)
 	if err != nil {
 		return err
 	}
@@ -237,13 +240,30 @@ func (s *Service) adopt(ctx context.Context, actor core.Actor, source *core.Row[
 	content, invalid := contentOf(e)
 	isNew := row.Revision == 0
 
-	if srv == nil || invalid != nil || isNew && *room <= 0 || !isNew && (row.Value.Origin != source.Key || row.Value.ServerID != srv.ID) {
+	if srv == nil || invalid != nil {
+		report.Skipped++
+		return nil
+	}
+
+	// An ID belongs to the hub and the server for which it was first used.
+	allowed := row.Value.Origin == source.Key && row.Value.ServerID == srv.ID
+
+	if isNew {
+		n, err := s.advisories().Count(ctx, core.Query{Owner: srv.ID})
+		if err != nil {
+			return err
+		}
+
+		allowed = n < maxMirroredPerServer
+	}
+
+	if !allowed {
 		report.Skipped++
 		return nil
 	}
 
 	before := row.Value
-	row.Owner, row.Value = ownerOf(srv.ID), Advisory{
+	row.Owner, row.Value = srv.ID, Advisory{
 		Content: content, ID: e.ID, ServerID: srv.ID, Server: srv.Name, State: Published, Origin: source.Key, Source: source.Value.URL,
 		ModifiedAt: e.Modified.UTC(), PublishedAt: cmp.Or(e.Published, e.Modified).UTC(), WithdrawnAt: e.Withdrawn.UTC(),
 	}
@@ -258,9 +278,11 @@ func (s *Service) adopt(ctx context.Context, actor core.Actor, source *core.Row[
 		return nil
 	}
 
+	report.Changed++
+
 	previous := &before
-	if report.Changed++; isNew {
-		previous, *room = nil, *room-1
+	if isNew {
+		previous = nil
 	}
 
 	_, err = s.save(ctx, actor, row, previous)

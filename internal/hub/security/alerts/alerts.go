@@ -6,11 +6,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 )
 
 // Store is what alerts are made from.
@@ -29,7 +29,9 @@ type Service struct {
 	HTTP     *http.Client // for addresses that users chose
 	Now      func() time.Time
 	BaseURL  string
-	Changed  func() // invalidates cached pages
+	Changed  func() // Changed invalidates cached pages.
+
+	runner *jobs.Runner
 }
 
 // Kinds of alerts.
@@ -54,26 +56,35 @@ type Alert struct {
 // KeptDays is how long alerts are listed.
 const KeptDays = 90
 
-func (s *Service) alerts() core.Table[Alert] { return core.Table[Alert]{Store: s.Store, Kind: "alert"} }
+// alerts has the number of the event as key, and the server as owner.
+func (s *Service) alerts() core.Table[Alert] {
+	return core.Table[Alert]{Store: s.Store, Kind: "alert", Name: "alerts", Columns: func(a Alert) core.Columns {
+		return core.Columns{"kind": a.Kind}
+	}}
+}
 
-// Note makes the alert for an event, if it is one. Of several hubs that note the same event, only one does.
+// Note stores the alert for an event, if it causes one, and queues its deliveries. It does nothing for an event that it has
+// seen before.
 func (s *Service) Note(ctx context.Context, ev core.Event) error {
 	a, srv, err := s.alertFor(ctx, ev)
 	if a == nil || err != nil {
 		return err
 	}
 
-	changes, err := s.deliveriesFor(ctx, *a, srv)
+	targets, err := s.targetsOf(ctx, srv)
 	if err != nil {
 		return err
 	}
 
-	row := &core.Row[Alert]{Key: a.ID, Value: *a, ExpiresAt: s.Now().AddDate(0, 0, KeptDays)}
+	row := &core.Row[Alert]{Key: a.ID, Owner: a.ServerID, Value: *a, ExpiresAt: s.Now().AddDate(0, 0, KeptDays)}
 
-	err = s.Store.WriteRecords(ctx, core.Event{}, append(changes, s.alerts().Saving(row))...)
-	if s.Changed(); core.KindOf(err) == core.Exists {
+	err = s.Store.WriteRecords(ctx, core.Event{}, s.alerts().Saving(row), s.enqueueFanOut(fanOut{Alert: *a, Targets: targets}))
+	if core.KindOf(err) == core.Exists {
 		return nil
 	}
+
+	s.Changed()
+	s.runner.Wake(fanOutKind)
 
 	return err
 }
@@ -119,36 +130,17 @@ func (s *Service) alertFor(ctx context.Context, ev core.Event) (*Alert, *core.Se
 	return a, srv, nil
 }
 
-// Recent returns the alerts about servers that the viewer can see, the newest first.
-func (s *Service) Recent(ctx context.Context) (all []Alert, err error) {
-	rows, err := s.alerts().List(ctx, "")
-	if err != nil {
-		return nil, err
-	}
-
-	ids, visible := []string{}, map[string]bool{}
+// Recent returns a page of the alerts about servers that the viewer can see, the newest first.
+func (s *Service) Recent(ctx context.Context, offset, limit int) (page []Alert, err error) {
+	rows, err := s.alerts().Page(ctx, core.Query{Visible: true, Descending: true, Offset: offset, Limit: limit})
 	for _, row := range rows {
-		ids = append(ids, row.Value.ServerID)
+		page = append(page, row.Value)
 	}
 
-	slices.Sort(ids)
+	return page, err
+}
 
-	for part := range slices.Chunk(slices.Compact(ids), 100) {
-		servers, err := s.Store.ServersByID(ctx, part)
-		if err != nil {
-			return nil, err
-		}
-
-		for _, srv := range servers {
-			visible[srv.ID] = true
-		}
-	}
-
-	for _, row := range slices.Backward(rows) {
-		if visible[row.Value.ServerID] {
-			all = append(all, row.Value)
-		}
-	}
-
-	return all, nil
+// Count returns the number of alerts of a kind about servers that the viewer can see.
+func (s *Service) Count(ctx context.Context, kind string) (int, error) {
+	return s.alerts().Count(ctx, core.Query{Visible: true, Where: core.Columns{"kind": kind}})
 }

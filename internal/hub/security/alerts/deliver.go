@@ -6,65 +6,120 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"slices"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"golang.org/x/sync/errgroup"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 )
 
 const (
+	fanOutKind   = "alert"
+	deliveryKind = "alert-delivery"
+
+	// fanOutPage is how many deliveries one transaction queues.
+	fanOutPage = 200
+
 	deliveryTime = 10 * time.Second
-	maxAttempts  = 6 // after 1, 4, 16, 64, and 256 minutes
-	atOnce       = 8 // so that a slow receiver does not delay the others
+
+	// deliveryWorkers keeps a slow receiver from delaying the others.
+	deliveryWorkers = 8
 )
 
+// AddJobs registers the queues that deliver alerts. A receiver may get an alert twice if a hub stops at the wrong moment.
+func (s *Service) AddJobs(r *jobs.Runner) {
+	s.runner = r
+	retries := jobs.Backoff(time.Minute, 4, 5)
+
+	r.AddQueue(jobs.Queue{Kind: fanOutKind, Handle: s.fanOutJob, Retries: retries, MaxAge: time.Hour})
+	r.AddQueue(jobs.Queue{Kind: deliveryKind, Handle: s.deliveryJob, Retries: retries, Workers: deliveryWorkers, MaxAge: 12 * time.Hour})
+}
+
+// fanOut is the payload of a job that queues the deliveries for one page of subscriptions, and the job for the next page.
+type fanOut struct {
+	Alert   Alert        `json:"alert"`
+	Targets []string     `json:"targets"`         // Targets are the targets that are left. The page belongs to the first one.
+	After   *core.Cursor `json:"after,omitempty"` // After is the end of the previous page.
+	Page    int          `json:"page"`
+}
+
+// delivery is the payload of a job that sends an alert to one subscriber.
 type delivery struct {
-	Alert        Alert     `json:"alert"`
-	Subscription string    `json:"subscription"`
-	Attempts     int       `json:"attempts,omitempty"`
-	Due          time.Time `json:"due,omitzero"`
+	Alert        Alert  `json:"alert"`
+	Subscription string `json:"subscription"`
 }
 
-func (s *Service) deliveries() core.Table[delivery] {
-	return core.Table[delivery]{Store: s.Store, Kind: "alert delivery"}
-}
-
-// deliveriesFor returns a delivery for each subscriber who can see the server.
-func (s *Service) deliveriesFor(ctx context.Context, a Alert, srv *core.Server) (changes []core.RecordChange, err error) {
-	rows, err := s.subscriptions().List(ctx, "")
-	if err != nil {
-		return nil, err
-	}
-
+// targetsOf returns the values of the column target that cover a server, under its current and its former names.
+func (s *Service) targetsOf(ctx context.Context, srv *core.Server) ([]string, error) {
 	names, err := s.Store.FormerNames(ctx, string(srv.Name))
-	if err != nil {
-		return nil, err
+	targets := []string{""}
+
+	for _, name := range append(names, string(srv.Name)) {
+		targets = append(targets, targetColumn(name), targetColumn(core.Name(name).Scope()))
 	}
 
-	names = append(names, string(srv.Name))
-	sent := map[string]bool{}
+	slices.Sort(targets)
+
+	return slices.Compact(targets), err
+}
+
+func (s *Service) enqueueFanOut(f fanOut) core.RecordChange {
+	return jobs.Enqueue(fanOutKind, fmt.Sprint(f.Alert.ID, " ", f.Page), f.Alert.ServerID, f, s.Now())
+}
+
+func (s *Service) fanOutJob(ctx context.Context, job *core.Job) error {
+	var f fanOut
+	if err := json.Unmarshal(job.Payload, &f); err != nil {
+		return err
+	}
+
+	var changes []core.RecordChange
+
+	for len(f.Targets) > 0 && len(changes) < fanOutPage {
+		rows, err := s.subscriptions().Page(ctx, core.Query{Where: core.Columns{"target": f.Targets[0]}, After: f.After, Limit: fanOutPage})
+		if err != nil {
+			return err
+		}
+
+		for _, row := range rows {
+			changes = append(changes, jobs.Enqueue(deliveryKind, f.Alert.ID+" "+row.Key, f.Alert.ServerID, delivery{f.Alert, row.Key}, s.Now()))
+			f.After = &row.Cursor
+		}
+
+		if len(rows) < fanOutPage {
+			f.Targets, f.After = f.Targets[1:], nil
+		}
+	}
+
+	if len(f.Targets) > 0 {
+		f.Page++
+		changes = append(changes, s.enqueueFanOut(f))
+	}
+
+	defer s.runner.Wake(deliveryKind)
+
+	return s.Store.WriteRecords(ctx, core.Event{}, changes...)
+}
+
+// isDuplicate reports whether an older subscription of the same account sends alerts about a server to the same place.
+func (s *Service) isDuplicate(ctx context.Context, sub *core.Row[Subscription], srv *core.Server) (bool, error) {
+	rows, err := s.subscriptions().List(ctx, sub.Owner)
+	if err != nil || len(rows) < 2 {
+		return false, err
+	}
+
+	targets, err := s.targetsOf(ctx, srv)
 
 	for _, row := range rows {
-		to := row.Owner + " " + row.Value.Webhook
-		if t := row.Value.Target; sent[to] || t != "" && !slices.ContainsFunc(names, func(name string) bool { return core.Covers(t, name) }) {
-			continue
+		if row.Value.Webhook == sub.Value.Webhook && slices.Contains(targets, targetColumn(row.Value.Target)) {
+			return row.Key != sub.Key, err
 		}
-
-		if sees, err := s.sees(ctx, row.Owner, srv); err != nil {
-			return nil, err
-		} else if !sees {
-			continue
-		}
-
-		sent[to] = true
-
-		changes = append(changes, s.deliveries().Saving(&core.Row[delivery]{Key: a.ID + " " + row.Key, Owner: row.Owner, Value: delivery{Alert: a, Subscription: row.Key}}))
 	}
 
-	return changes, nil
+	return false, err
 }
 
 // sees reports whether an account can see a server today.
@@ -77,42 +132,14 @@ func (s *Service) sees(ctx context.Context, accountID string, srv *core.Server) 
 	return err == nil && viewer.Sees(srv.Name, srv.Restriction), err
 }
 
-// Deliver sends what is due. A receiver may get an alert twice if a hub stops at the wrong moment.
-func (s *Service) Deliver(ctx context.Context) error {
-	rows, err := s.deliveries().List(ctx, "")
-	if err != nil {
+func (s *Service) deliveryJob(ctx context.Context, job *core.Job) error {
+	var d delivery
+	if err := json.Unmarshal(job.Payload, &d); err != nil {
 		return err
 	}
 
-	var group errgroup.Group
-
-	group.SetLimit(atOnce)
-
-	for _, row := range rows {
-		if !row.Value.Due.After(s.Now()) {
-			group.Go(func() error { return s.deliver(ctx, row) })
-		}
-	}
-
-	return group.Wait()
-}
-
-func (s *Service) deliver(ctx context.Context, row *core.Row[delivery]) error {
-	d := &row.Value
-	d.Due, d.Attempts = s.Now().Add(time.Minute<<(2*d.Attempts)), d.Attempts+1
-
-	if err := s.deliveries().Save(ctx, row, core.Event{}); core.KindOf(err) == core.Conflict {
-		return nil // another hub has it
-	} else if err != nil {
-		return err
-	}
-
-	sub, err := s.subscriptions().Get(ctx, d.Subscription)
-	if core.KindOf(err) == core.NotFound {
-		return s.deliveries().Delete(ctx, row, core.Event{})
-	}
-
-	if err != nil {
+	sub, err := s.subscriptions().GetOrNew(ctx, d.Subscription)
+	if err != nil || sub.Revision == 0 {
 		return err
 	}
 
@@ -121,31 +148,33 @@ func (s *Service) deliver(ctx context.Context, row *core.Row[delivery]) error {
 		return err
 	}
 
-	if sees, err := s.sees(ctx, sub.Owner, srv); err != nil {
+	// Each attempt checks the access again, because a retry can come hours later.
+	if sees, err := s.sees(ctx, sub.Owner, srv); err != nil || !sees {
 		return err
-	} else if !sees { // a retry comes hours later
-		return s.deliveries().Delete(ctx, row, core.Event{})
 	}
 
-	failure := ""
+	if duplicate, err := s.isDuplicate(ctx, sub, srv); err != nil || duplicate {
+		return err
+	}
 
 	if sub.Value.Webhook == "" {
 		s.Notifier.Notify(ctx, sub.Owner, core.Notice{Subject: d.Alert.Title,
 			Text: fmt.Sprintf("%s. %s\n\n%s%s\n\nTo unsubscribe: %s/account/alerts", d.Alert.Title, d.Alert.Text, s.BaseURL, d.Alert.Path, s.BaseURL)})
-	} else {
-		failure = s.post(ctx, sub.Value, d.Alert)
+
+		return ctx.Err()
 	}
 
-	if sub.Value.Failure != failure {
+	failure := s.post(ctx, sub.Value, d.Alert)
+	if failure != sub.Value.Failure && ctx.Err() == nil {
 		sub.Value.Failure = failure
-		_ = s.subscriptions().Save(ctx, sub, core.Event{}) // only a note, which another delivery may have just written
+		_ = s.subscriptions().Save(ctx, sub, core.Event{}) // Another delivery may just have saved its own result.
 	}
 
-	if failure != "" && d.Attempts < maxAttempts {
-		return nil
+	if failure != "" {
+		return fmt.Errorf("the webhook failed: %s; %w", failure, jobs.ErrTryLater)
 	}
 
-	return s.deliveries().Delete(ctx, row, core.Event{})
+	return nil
 }
 
 // post returns why a webhook failed, or "".
@@ -169,7 +198,9 @@ func (s *Service) post(ctx context.Context, sub Subscription, a Alert) string {
 		return "it could not be reached" // details would describe the hub's network
 	}
 
-	if resp.Body.Close(); resp.StatusCode/100 != 2 {
+	resp.Body.Close()
+
+	if resp.StatusCode/100 != 2 {
 		return fmt.Sprintf("it answered %d", resp.StatusCode)
 	}
 

@@ -21,7 +21,18 @@ type Subscription struct {
 }
 
 func (s *Service) subscriptions() core.Table[Subscription] {
-	return core.Table[Subscription]{Store: s.Store, Kind: "alert subscription"}
+	return core.Table[Subscription]{Store: s.Store, Kind: "alert subscription", Name: "subscriptions", Columns: func(sub Subscription) core.Columns {
+		return core.Columns{"target": targetColumn(sub.Target)}
+	}}
+}
+
+// targetColumn returns the form of a target in which all of its spellings are equal.
+func targetColumn(target string) string {
+	if strings.Contains(target, "/") {
+		return core.Name(target).Claim()
+	}
+
+	return strings.ToLower(target)
 }
 
 func inPerson(actor core.Actor) error {

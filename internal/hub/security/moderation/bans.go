@@ -13,10 +13,10 @@ type ban struct {
 	Reason string `json:"reason"`
 }
 
-// bans has a row for each case and each server or account that it bans.
-func (s *Service) bans() core.Table[ban] { return core.Table[ban]{Store: s.Store, Kind: "ban"} }
-
-func bansOf(id string) string { return "bans of " + id }
+// bans has a row for each case and each server or account that it bans. That server or account is the owner.
+func (s *Service) bans() core.Table[ban] {
+	return core.Table[ban]{Store: s.Store, Kind: "ban", Name: "bans"}
+}
 
 // setBans makes the bans of a case agree with a decision: every other action lifts them.
 func (s *Service) setBans(ctx context.Context, c *Case, step Step) error {
@@ -25,7 +25,7 @@ func (s *Service) setBans(ctx context.Context, c *Case, step Step) error {
 
 		switch {
 		case core.KindOf(err) == core.NotFound && step.Action == Ban:
-			err = s.bans().Save(ctx, &core.Row[ban]{Key: c.ID + " " + id, Owner: bansOf(id), Value: ban{c.ID, step.Reason}}, core.Event{})
+			err = s.bans().Save(ctx, &core.Row[ban]{Key: c.ID + " " + id, Owner: id, Value: ban{c.ID, step.Reason}}, core.Event{})
 		case core.KindOf(err) == core.NotFound:
 			err = nil
 		case err == nil && step.Action != Ban:
@@ -61,7 +61,7 @@ func (s *Service) NotBanned(ctx context.Context, actor core.Actor, p core.Permis
 	}
 
 	for id, what := range ids {
-		rows, err := s.bans().List(ctx, bansOf(id))
+		rows, err := s.bans().List(ctx, id)
 		if err != nil {
 			return err
 		}

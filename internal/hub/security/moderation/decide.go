@@ -53,7 +53,7 @@ func (s *Service) Decide(ctx context.Context, actor core.Actor, id string, actio
 	// The registry knows only administrators. Its events still name the moderator.
 	actor.Role, actor.Scopes = core.RoleAdmin, core.Scopes
 
-	return s.carryOut(ctx, actor, v, Step{Action: action, Reason: reason, By: actor.Name, ByID: actor.AccountID})
+	return s.execute(ctx, actor, v, Step{Action: action, Reason: reason, By: actor.Name, ByID: actor.AccountID})
 }
 
 // MayDecide returns why a moderator must leave a case to another one, or nil.
@@ -70,8 +70,8 @@ func MayDecide(actor core.Actor, c *Case) error {
 	return nil
 }
 
-// carryOut notes what a decision changes before it does, so that an interrupted one can be repeated or reversed.
-func (s *Service) carryOut(ctx context.Context, actor core.Actor, v *core.Version, step Step) (*Case, error) {
+// execute notes what a decision changes before it does, so that an interrupted one can be repeated or reversed.
+func (s *Service) execute(ctx context.Context, actor core.Actor, v *core.Version, step Step) (*Case, error) {
 	ctx, step.At = context.WithoutCancel(ctx), s.Now()
 
 	affected, err := s.affected(ctx, v, step.Action)
@@ -112,7 +112,7 @@ func (s *Service) carryOut(ctx context.Context, actor core.Actor, v *core.Versio
 	}
 
 	if s.Registry.Changed(); step.Action != Approve || len(c.Steps) > 1 || v.State == core.InReview { // a dismissed report is no news
-		s.tellPublisher(ctx, c, c.Label()+" "+done[step.Action], step.Reason)
+		s.notifyPublisher(ctx, c, c.Label()+" "+done[step.Action], step.Reason)
 	}
 
 	return c, nil
@@ -249,10 +249,10 @@ func (s *Service) Appeal(ctx context.Context, actor core.Actor, id, message stri
 		return nil, err
 	}
 
-	return c.forPublisher(), s.callModerators(ctx, c, "The publisher has appealed.")
+	return c.forPublisher(), s.notifyModerators(ctx, c, "The publisher has appealed.")
 }
 
-func (s *Service) tellPublisher(ctx context.Context, c *Case, subject, reason string) {
+func (s *Service) notifyPublisher(ctx context.Context, c *Case, subject, reason string) {
 	text := subject + ": " + reason + "\n\nRead the details"
 	if c.Appealable() {
 		text += ", or appeal"

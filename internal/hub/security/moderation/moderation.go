@@ -37,14 +37,29 @@ const MaxText = 1500
 // ShownCases is how many cases the queue shows at most.
 const ShownCases = 200
 
-// Cases and bans are not owned by their server, since a transfer would delete them.
-func (s *Service) cases() core.Table[Case] { return core.Table[Case]{Store: s.Store, Kind: "case"} }
+// Lanes of the queue. Urgent cases come first, so that no flood of reports hides them.
+const (
+	urgentLane = "urgent"
+	otherLane  = "other"
+)
 
-func casesOf(serverID string) string { return "cases of " + serverID }
+// cases has the ID of a version as key, and its server as owner.
+func (s *Service) cases() core.Table[Case] {
+	return core.Table[Case]{Store: s.Store, Kind: "case", Name: "cases", Columns: func(c Case) core.Columns {
+		return core.Columns{"lane": c.lane(), "since": c.Since}
+	}}
+}
 
-// waiting has a row for each case in the queue, which says whether it is urgent.
-func (s *Service) waiting() core.Table[bool] {
-	return core.Table[bool]{Store: s.Store, Kind: "waiting case"}
+// lane returns the lane in which a case waits, or "" if it does not wait.
+func (c *Case) lane() string {
+	switch {
+	case c.Status == Appealed, c.Status == Open && c.Urgent():
+		return urgentLane
+	case c.Status == Open:
+		return otherLane
+	}
+
+	return ""
 }
 
 // Queue returns the cases that wait for a moderator: urgent ones, then the oldest. total includes those beyond ShownCases.
@@ -53,42 +68,31 @@ func (s *Service) Queue(ctx context.Context, actor core.Actor) (all []*Case, tot
 		return nil, 0, err
 	}
 
-	var rows []*core.Row[bool]
+	for _, lane := range []string{urgentLane, otherLane} {
+		query := core.Query{Where: core.Columns{"lane": lane}, OrderBy: "since", Limit: ShownCases - len(all)}
 
-	for _, lane := range []bool{true, false} { // so that no flood of reports hides an urgent case
-		more, err := s.waiting().List(ctx, laneOf(lane))
-		if rows = append(rows, more...); err != nil {
-			return nil, 0, err
-		}
-	}
-
-	for _, row := range rows[:min(len(rows), ShownCases)] { // total tells about the others
-		id, _, _ := strings.Cut(row.Key, " ")
-
-		c, err := s.cases().Get(ctx, id)
+		n, err := s.cases().Count(ctx, query)
 		if err != nil {
 			return nil, 0, err
 		}
 
-		all = append(all, &c.Value)
+		total += n
+
+		if query.Limit == 0 {
+			continue
+		}
+
+		rows, err := s.cases().Page(ctx, query)
+		if err != nil {
+			return nil, 0, err
+		}
+
+		for _, row := range rows {
+			all = append(all, &row.Value)
+		}
 	}
 
-	return all, len(rows), nil
-}
-
-func laneOf(urgent bool) string {
-	return map[bool]string{true: "urgent cases", false: "other cases"}[urgent]
-}
-
-// place returns the row of a case in the queue, or nil.
-func (c *Case) place() *core.Row[bool] {
-	if c.Status != Open && c.Status != Appealed {
-		return nil
-	}
-
-	urgent := c.Urgent() || c.Status == Appealed
-
-	return &core.Row[bool]{Key: c.ID + " " + laneOf(urgent), Owner: laneOf(urgent), Value: urgent}
+	return all, total, nil
 }
 
 // Case returns a case to a moderator, or to a maintainer of its server once there is something to read.
@@ -120,7 +124,7 @@ func noCase(id string) error {
 
 // History returns the cases of a server that the actor can read, the newest first.
 func (s *Service) History(ctx context.Context, actor core.Actor, serverID string) ([]*Case, error) {
-	rows, err := s.cases().List(ctx, casesOf(serverID))
+	rows, err := s.cases().List(ctx, serverID)
 	if err != nil {
 		return nil, err
 	}
@@ -163,12 +167,15 @@ func (s *Service) shown(ctx context.Context, actor core.Actor, rows ...*core.Row
 	return all, nil
 }
 
-// update changes the case of a version, and its place in the queue. It tries again if someone else was faster.
+// maxRaces is how often a change is repeated while other writers are faster.
+const maxRaces = 20
+
+// update changes the case of a version.
 func (s *Service) update(ctx context.Context, v *core.Version, change func(*Case) (core.Event, error)) (*Case, error) {
 	for try := 0; ; try++ {
 		row, err := s.cases().Get(ctx, v.ID)
 		if core.KindOf(err) == core.NotFound {
-			row, err = &core.Row[Case]{Key: v.ID, Owner: casesOf(v.ServerID), Value: Case{ID: v.ID, ServerID: v.ServerID, Version: v.Version}}, nil
+			row, err = &core.Row[Case]{Key: v.ID, Owner: v.ServerID, Value: Case{ID: v.ID, ServerID: v.ServerID, Version: v.Version}}, nil
 		}
 
 		if err != nil {
@@ -176,7 +183,7 @@ func (s *Service) update(ctx context.Context, v *core.Version, change func(*Case
 		}
 
 		c := &row.Value
-		before, status := c.place(), c.Status
+		status := c.Status
 		c.Name = v.Name
 
 		ev, err := change(c)
@@ -188,28 +195,11 @@ func (s *Service) update(ctx context.Context, v *core.Version, change func(*Case
 			c.Since = s.Now()
 		}
 
-		err = s.Store.WriteRecords(ctx, ev, append(s.moves(before, c.place()), s.cases().Saving(row))...)
-		if k := core.KindOf(err); k != core.Conflict && k != core.Exists || try == 5 {
+		err = s.cases().Save(ctx, row, ev)
+		if !core.LostRace(err) || try == maxRaces {
 			return c, err
 		}
 	}
-}
-
-func (s *Service) moves(from, to *core.Row[bool]) (changes []core.RecordChange) {
-	if from != nil && to != nil && from.Key == to.Key {
-		return nil
-	}
-
-	if from != nil {
-		from.Revision = 1 // it never changes
-		changes = append(changes, s.waiting().Deleting(from))
-	}
-
-	if to != nil {
-		changes = append(changes, s.waiting().Saving(to))
-	}
-
-	return changes
 }
 
 // reopen puts a case into the queue. An appeal stays one, so that the first moderator cannot decide it.

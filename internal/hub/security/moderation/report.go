@@ -61,7 +61,7 @@ func (s *Service) Report(ctx context.Context, actor core.Actor, ref, version str
 		err = s.quarantine(core.SeeingAll(ctx), v, "a trusted reporter reported malware")
 	}
 
-	return cmp.Or(err, s.callModerators(ctx, c, "A trusted reporter reported "+r.Category+"."))
+	return cmp.Or(err, s.notifyModerators(ctx, c, "A trusted reporter reported "+r.Category+"."))
 }
 
 func (c *Case) add(r Report) {
@@ -95,10 +95,10 @@ func (s *Service) Flag(ctx context.Context, v *core.Version, trouble string, evi
 		}
 
 		if v.State == core.InReview {
-			s.tellPublisher(ctx, c, c.Label()+" waits for a moderator", trouble)
+			s.notifyPublisher(ctx, c, c.Label()+" waits for a moderator", trouble)
 		}
 
-		if err := s.callModerators(ctx, c, trouble); err != nil {
+		if err := s.notifyModerators(ctx, c, trouble); err != nil {
 			return err
 		}
 	}
@@ -120,7 +120,7 @@ func (s *Service) Unflag(ctx context.Context, v *core.Version) error {
 		return err
 	}
 
-	_, err := s.carryOut(ctx, core.System(""), v, Step{Action: Approve, Reason: "a later scan passed", By: "the hub"})
+	_, err := s.execute(ctx, core.System(""), v, Step{Action: Approve, Reason: "a later scan passed", By: "the hub"})
 
 	return err
 }
@@ -131,7 +131,7 @@ func (s *Service) quarantine(ctx context.Context, v *core.Version, reason string
 		return nil
 	}
 
-	_, err := s.carryOut(ctx, core.System(""), v, Step{Action: Quarantine, Reason: reason, By: "the hub"})
+	_, err := s.execute(ctx, core.System(""), v, Step{Action: Quarantine, Reason: reason, By: "the hub"})
 
 	return err
 }

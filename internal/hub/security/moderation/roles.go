@@ -23,7 +23,7 @@ type Appointment struct {
 }
 
 func (s *Service) roles() core.Table[Role] {
-	return core.Table[Role]{Store: s.Store, Kind: "moderation role"}
+	return core.Table[Role]{Store: s.Store, Kind: "moderation role", Name: "moderation_roles"}
 }
 
 // roleOf returns the role that a request can use. Keys that are read-only or limited have none.
@@ -103,7 +103,7 @@ func (s *Service) Appointments(ctx context.Context, actor core.Actor) (all []App
 		return nil, core.Errorf(core.Forbidden, "this requires an administrator")
 	}
 
-	rows, err := s.roles().List(ctx, "")
+	rows, err := core.Collect(s.roles().All(ctx, core.Query{}))
 	for _, row := range rows {
 		account, err := s.Store.Account(ctx, row.Key)
 		if err != nil {
@@ -116,25 +116,32 @@ func (s *Service) Appointments(ctx context.Context, actor core.Actor) (all []App
 	return all, err
 }
 
-// callModerators tells them of an urgent case. The others wait in the queue, so that strangers cannot fill mailboxes.
-func (s *Service) callModerators(ctx context.Context, c *Case, what string) error {
-	accounts, err := s.Store.Accounts(ctx)
+// notifyModerators emails the moderators about an urgent case. Other cases wait in the queue, so that strangers cannot fill
+// mailboxes.
+func (s *Service) notifyModerators(ctx context.Context, c *Case, text string) error {
+	moderators, err := core.Collect(core.AllAccounts(ctx, s.Store, core.AccountQuery{Role: core.RoleAdmin, Enabled: true}))
 	if err != nil {
 		return err
 	}
 
-	rows, err := s.roles().List(ctx, "")
+	for row, err := range s.roles().All(ctx, core.Query{}) {
+		if err != nil {
+			return err
+		}
 
-	moderators := map[string]bool{}
-	for _, row := range rows {
-		moderators[row.Key] = row.Value == Moderator
-	}
+		account, err := s.Store.Account(ctx, row.Key)
+		if err != nil {
+			return err
+		}
 
-	for _, a := range accounts {
-		if !a.Disabled && (a.Role == core.RoleAdmin || moderators[a.ID]) {
-			s.Notifier.Notify(ctx, a.ID, core.Notice{Subject: c.Label() + " needs a moderator", Text: what + "\n\n" + s.BaseURL + Path(c.ID)})
+		if row.Value == Moderator && !account.Disabled && account.Role != core.RoleAdmin {
+			moderators = append(moderators, account)
 		}
 	}
 
-	return err
+	for _, account := range moderators {
+		s.Notifier.Notify(ctx, account.ID, core.Notice{Subject: c.Label() + " needs a moderator", Text: text + "\n\n" + s.BaseURL + Path(c.ID)})
+	}
+
+	return nil
 }

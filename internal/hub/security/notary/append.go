@@ -8,9 +8,10 @@ import (
 	"math"
 	"slices"
 
+	"golang.org/x/mod/sumdb/tlog"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/proof"
-	"golang.org/x/mod/sumdb/tlog"
 )
 
 // maxRaces is how often an append is tried while other hubs are faster.
@@ -27,7 +28,7 @@ func (s *Service) headTable() core.Table[head] {
 }
 
 func (s *Service) head(ctx context.Context) (*core.Row[head], error) {
-	return find(ctx, s.headTable(), "hub")
+	return s.headTable().GetOrNew(ctx, "hub")
 }
 
 // batch is one transaction of appends.
@@ -56,7 +57,7 @@ func (s *Service) write(ctx context.Context, fill func(*batch) error) error {
 			err = b.commit(ctx, before)
 		}
 
-		if !lostRace(err) {
+		if !core.LostRace(err) {
 			return err
 		}
 	}
@@ -120,7 +121,7 @@ func subtreeHash(hashes []byte) tlog.Hash {
 // change returns a tile that commit will store.
 func (b *batch) change(ctx context.Context, key string) (row *core.Row[[]byte], err error) {
 	if row = b.changed[key]; row == nil {
-		row, err = find(ctx, b.tileTable(), key)
+		row, err = b.tileTable().GetOrNew(ctx, key)
 		b.changed[key] = row
 	}
 

@@ -14,9 +14,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/mod/sumdb/tlog"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/proof"
-	"golang.org/x/mod/sumdb/tlog"
 )
 
 const (
@@ -219,16 +220,18 @@ func (s *Service) addCheckpoint(ctx context.Context, l logID, w Witness, old int
 	return resp.StatusCode, string(text), err
 }
 
-// keepWitnessed gets cosignatures ahead of need, so that clients seldom wait for them.
-func (s *Service) keepWitnessed(ctx context.Context) {
-	for pause(ctx, followEvery) {
-		ring, err := s.keys(ctx)
-		if err != nil {
-			continue // Run reports a database that fails
-		}
+// askWitnesses gets cosignatures ahead of need, so that clients seldom wait for them.
+func (s *Service) askWitnesses(ctx context.Context) error {
+	ring, err := s.keys(ctx)
+	if err != nil {
+		return err
+	}
 
-		for _, l := range []logID{publicLog, restrictedLog} {
-			_, _ = s.witnessed(ctx, ring, l)
+	for _, l := range []logID{publicLog, restrictedLog} {
+		if _, err := s.witnessed(ctx, ring, l); err != nil {
+			return err
 		}
 	}
+
+	return nil
 }

@@ -54,7 +54,7 @@ func (s *Service) Evidence(ctx context.Context, v *core.Version) (*Evidence, err
 		return nil, err
 	}
 
-	row, err := find(ctx, s.findingsTable(), v.ID)
+	row, err := s.findingsTable().GetOrNew(ctx, v.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -153,7 +153,7 @@ func (s *Service) Rebuild(ctx context.Context, v *core.Version) error {
 func (s *Service) note(ctx context.Context, v *core.Version, action string, edit func(*findings) (before, after any)) (err error) {
 	for range maxRaces {
 		var row *core.Row[findings]
-		if row, err = find(ctx, s.findingsTable(), v.ID); err != nil {
+		if row, err = s.findingsTable().GetOrNew(ctx, v.ID); err != nil {
 			return err
 		}
 
@@ -164,7 +164,7 @@ func (s *Service) note(ctx context.Context, v *core.Version, action string, edit
 			ev = core.Event{}
 		}
 
-		if err = s.findingsTable().Save(ctx, row, ev); !lostRace(err) {
+		if err = s.findingsTable().Save(ctx, row, ev); !core.LostRace(err) {
 			break
 		}
 	}

@@ -6,103 +6,65 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/digest"
 	"github.com/mcphub/mcphub/internal/format/proof"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 )
 
-const (
-	followEvery = time.Second
-	followBatch = 100 // events; the store reads no more versions at once
-)
-
-// Run appends events to the logs, and asks the witnesses for cosignatures, until ctx ends.
-func (s *Service) Run(ctx context.Context) {
-	var wg sync.WaitGroup
-	defer wg.Wait()
+// AddJobs registers the follower that appends events to the logs, and the task that asks the witnesses for cosignatures.
+func (s *Service) AddJobs(r *jobs.Runner) {
+	r.Follow(jobs.Follower{Name: "transparency-log", Handle: s.appendEvents, OnWeb: true})
 
 	if len(s.Witnesses) > 0 {
-		wg.Go(func() { s.keepWitnessed(ctx) })
-	}
-
-	for wait, reported := followEvery, ""; pause(ctx, wait); {
-		begun := time.Now()
-		more, err := s.follow(ctx)
-
-		if wait = followEvery; more {
-			wait = time.Since(begun) // a long history leaves half of the time to requests
-		}
-
-		if err == nil {
-			reported = ""
-		} else if err.Error() != reported && ctx.Err() == nil {
-			reported = err.Error()
-			s.Log.ErrorContext(ctx, "could not append to the transparency log", "error", err)
-		}
-	}
-}
-
-// pause waits, and reports whether ctx is still alive.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
+		r.AddTask(jobs.Task{Name: "witnesses", Every: time.Second, Delay: time.Second, EachHub: true, OnWeb: true, Run: s.askWitnesses})
 	}
 }
 
 // CatchUp appends all events that the logs do not have yet.
 func (s *Service) CatchUp(ctx context.Context) error {
-	for {
-		if more, err := s.follow(ctx); err != nil || !more {
-			return err
-		}
-	}
-}
-
-// follow appends the next events, and reports whether there may be more.
-func (s *Service) follow(ctx context.Context) (more bool, err error) {
-	ctx = core.SeeingAll(ctx)
-
 	at, err := s.head(ctx)
 	if err != nil {
-		return false, err
+		return err
 	}
 
-	events, err := s.Store.EventsAfter(ctx, at.Value.Event, followBatch)
-	if err != nil || len(events) == 0 {
-		return false, err
+	tail := jobs.Tail{Seq: at.Value.Event, Batch: jobs.FollowBatch}
+
+	return tail.Read(ctx, s.Store, func(events []core.Event) error { return s.appendEvents(ctx, events) })
+}
+
+// appendEvents appends the events that the logs do not have yet. The head stores the last event in the same transaction as the
+// entries, so no event is appended twice.
+func (s *Service) appendEvents(ctx context.Context, events []core.Event) error {
+	ctx = core.SeeingAll(ctx)
+	last := events[len(events)-1].Seq
+
+	if at, err := s.head(ctx); err != nil || at.Value.Event >= last {
+		return err
 	}
 
 	changes, err := s.changesOf(ctx, events)
 	if err != nil {
-		return false, err
+		return err
 	}
 
-	more = len(events) == followBatch
-
-	err = s.write(ctx, func(b *batch) error {
-		if b.head.Value.Event != at.Value.Event { // another hub was faster
-			more = true
-			return nil
-		}
-
-		b.head.Value.Event = events[len(events)-1].Seq
-
+	return s.write(ctx, func(b *batch) error {
 		for _, c := range changes {
+			if c.Seq <= b.head.Value.Event {
+				continue
+			}
+
 			if err := b.add(ctx, c); err != nil {
 				return err
 			}
 		}
 
+		b.head.Value.Event = max(b.head.Value.Event, last)
+
 		return nil
 	})
-
-	return more && err == nil, err
 }
 
 // change is an event that affects what people install.

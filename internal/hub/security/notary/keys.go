@@ -83,7 +83,7 @@ func (s *Service) createKeys(ctx context.Context) error {
 
 // keys reads the record each time, so that no hub signs with a key that another one has retired.
 func (s *Service) keys(ctx context.Context) (*keyring, error) {
-	record, err := s.Store.Record(ctx, keysKind, keysKey)
+	record, err := s.Store.Record(ctx, "", keysKind, keysKey)
 	if err != nil {
 		return nil, err
 	}

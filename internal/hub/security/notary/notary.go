@@ -54,18 +54,3 @@ func New(ctx context.Context, c Config) (*Service, error) {
 	s := &Service{Config: c}
 	return s, s.createKeys(ctx)
 }
-
-// find returns a row, or a new one with that key.
-func find[T any](ctx context.Context, table core.Table[T], key string) (*core.Row[T], error) {
-	row, err := table.Get(ctx, key)
-	if core.KindOf(err) == core.NotFound {
-		return &core.Row[T]{Key: key}, nil
-	}
-
-	return row, err
-}
-
-// lostRace reports whether a write failed because another one was faster.
-func lostRace(err error) bool {
-	return core.KindOf(err) == core.Conflict || core.KindOf(err) == core.Exists
-}

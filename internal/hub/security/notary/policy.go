@@ -44,7 +44,7 @@ func (s *Service) policyRow(ctx context.Context, actor core.Actor, p core.Permis
 			return nil, "", core.Errorf(core.Forbidden, "only administrators can manage the policy of the hub").WithHint("ask an administrator of this hub")
 		}
 
-		row, err = find(ctx, s.policyTable(), operatorKey)
+		row, err = s.policyTable().GetOrNew(ctx, operatorKey)
 
 		return row, operatorSource, err
 	}
@@ -54,7 +54,7 @@ func (s *Service) policyRow(ctx context.Context, actor core.Actor, p core.Permis
 		return nil, "", err
 	}
 
-	if row, err = find(ctx, s.policyTable(), n.AccountID); err != nil {
+	if row, err = s.policyTable().GetOrNew(ctx, n.AccountID); err != nil {
 		return nil, "", err
 	}
 
@@ -161,7 +161,7 @@ func (s *Service) policies(ctx context.Context, namespaces []string) ([]*proof.P
 	var all []*proof.Policy
 
 	for i, key := range keys {
-		row, err := find(ctx, s.policyTable(), key)
+		row, err := s.policyTable().GetOrNew(ctx, key)
 		if err != nil {
 			return nil, err
 		}

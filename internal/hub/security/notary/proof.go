@@ -4,11 +4,12 @@ import (
 	"context"
 	"slices"
 
+	"golang.org/x/mod/sumdb/tlog"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/digest"
 	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/format/wire"
-	"golang.org/x/mod/sumdb/tlog"
 )
 
 // Prove returns all that a client needs to verify a visible version. The caller checks who may see it.
@@ -56,7 +57,7 @@ func (s *Service) Prove(ctx context.Context, v *core.Version, q wire.ProofQuery)
 		p.Consistency = append(p.Consistency, wire.Consistency{Size: size, Hashes: proof.JoinHashes(evidence)})
 	}
 
-	found, err := find(ctx, s.findingsTable(), v.ID)
+	found, err := s.findingsTable().GetOrNew(ctx, v.ID)
 	if err != nil {
 		return nil, err
 	}

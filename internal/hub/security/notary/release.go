@@ -33,7 +33,7 @@ func releaseKey(l logID, v *core.Version) string {
 
 // stored returns the release of a version in a log, or nil.
 func (s *Service) stored(ctx context.Context, l logID, v *core.Version) (*release, error) {
-	row, err := find(ctx, s.releaseTable(), releaseKey(l, v))
+	row, err := s.releaseTable().GetOrNew(ctx, releaseKey(l, v))
 	if err != nil || row.Revision == 0 {
 		return nil, err
 	}

@@ -8,9 +8,10 @@ import (
 	"strings"
 	"sync"
 
+	"golang.org/x/mod/sumdb/tlog"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/proof"
-	"golang.org/x/mod/sumdb/tlog"
 )
 
 // The shape of tiles, see c2sp.org/tlog-tiles.
@@ -89,7 +90,7 @@ func (s *Service) hashTile(ctx context.Context, l logID, t tlog.Tile) ([]byte, e
 		return data[:size:size], nil
 	}
 
-	row, err := find(ctx, s.tileTable(), key)
+	row, err := s.tileTable().GetOrNew(ctx, key)
 	if err != nil {
 		return nil, err
 	}
@@ -130,7 +131,7 @@ func hashesFrom(read func(tlog.Tile) ([]byte, error)) tlog.HashReader {
 
 // entryTile returns the entries of a tile that the log has, and their encoding.
 func (s *Service) entryTile(ctx context.Context, l logID, n int64, width int) (entries []json.RawMessage, data []byte, err error) {
-	row, err := find(ctx, s.tileTable(), tileKey(l, entryLevel, n))
+	row, err := s.tileTable().GetOrNew(ctx, tileKey(l, entryLevel, n))
 	if err != nil {
 		return nil, nil, err
 	}

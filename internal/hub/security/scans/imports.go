@@ -41,7 +41,7 @@ func (s *Service) Import(ctx context.Context, actor core.Actor, ref, version str
 		return nil, err
 	}
 
-	known, err := row(ctx, s.uploads(), v.ID)
+	known, err := s.uploads().GetOrNew(ctx, v.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -71,7 +71,7 @@ func (s *Service) Import(ctx context.Context, actor core.Actor, ref, version str
 
 // addImported adds the results of other scanners to a report, and takes out the findings that their statements clear.
 func (s *Service) addImported(ctx context.Context, v *core.Version, r *findings.Report) (all []imported.Cleared, err error) {
-	known, err := row(ctx, s.uploads(), v.ID)
+	known, err := s.uploads().GetOrNew(ctx, v.ID)
 	if err != nil {
 		return nil, err
 	}

@@ -26,7 +26,7 @@ type verdict struct {
 	suspicious []findings.Finding // worth a moderator's look in any case
 }
 
-func (s *Service) judge(ctx context.Context, v *core.Version, r *stored) (verdict, error) {
+func (s *Service) judge(ctx context.Context, v *core.Version, r *storedReport) (verdict, error) {
 	cleared, err := s.Moderation.Cleared(ctx, v.ServerID)
 	if err != nil {
 		return verdict{}, err
@@ -45,7 +45,7 @@ func (s *Service) judge(ctx context.Context, v *core.Version, r *stored) (verdic
 	}
 
 	if len(out.evidence) > 0 {
-		out.hold = trouble(out.evidence)
+		out.hold = summarize(out.evidence)
 		return out, nil
 	}
 
@@ -59,8 +59,8 @@ func (s *Service) judge(ctx context.Context, v *core.Version, r *stored) (verdic
 	return out, nil
 }
 
-// trouble names the worst of some findings.
-func trouble(findings []findings.Finding) string {
+// summarize names the worst of some findings.
+func summarize(findings []findings.Finding) string {
 	text := fmt.Sprintf("the scan found %s: %s", findings[0].Rule, findings[0].Message)
 	if len(findings) > 1 {
 		text += fmt.Sprintf(" (and %d more)", len(findings)-1)
@@ -70,7 +70,7 @@ func trouble(findings []findings.Finding) string {
 }
 
 // incomplete returns why a report does not cover what the policy asks for, or "".
-func (p Policy) incomplete(r *stored) string {
+func (p Policy) incomplete(r *storedReport) string {
 	for _, result := range r.Results {
 		required := slices.Contains(p.Require, result.Check)
 
@@ -100,7 +100,7 @@ func (s *Service) beforePublishing(ctx context.Context, w *registry.Work) error 
 
 	r, err := s.scan(ctx, v, s.full() && v.Bundle != nil)
 	if err == nil && v.Bundle != nil {
-		_, err = s.keep(ctx, v, r)
+		_, err = s.saveReport(ctx, v, r)
 	}
 
 	if err != nil {
@@ -116,7 +116,7 @@ func (s *Service) beforePublishing(ctx context.Context, w *registry.Work) error 
 }
 
 // act does what a stored report asks for. It can be repeated.
-func (s *Service) act(ctx context.Context, v *core.Version, r *stored) (retry bool, err error) {
+func (s *Service) act(ctx context.Context, v *core.Version, r *storedReport) (retry bool, err error) {
 	judged, err := s.judge(ctx, v, r)
 	if err != nil {
 		return false, err
@@ -130,7 +130,7 @@ func (s *Service) act(ctx context.Context, v *core.Version, r *stored) (retry bo
 		return false, err
 	}
 
-	return false, s.Moderation.Flag(ctx, v, trouble(judged.suspicious), judged.suspicious)
+	return false, s.Moderation.Flag(ctx, v, summarize(judged.suspicious), judged.suspicious)
 }
 
 func (s *Service) actInReview(ctx context.Context, v *core.Version, judged verdict) error {

@@ -10,27 +10,25 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 )
 
 const (
-	leaseTime   = 5 * scanTime // also for the rebuild
-	maxAttempts = 5
-	freshTime   = time.Hour // within which only maintainers can ask for another scan
-	cursorName  = "security"
+	scanKind = "scan"
+
+	// jobTime limits a scan together with the search for attestations and the rebuild.
+	jobTime = 5 * scanTime
+
+	// freshTime is how long after a scan only maintainers can request another one.
+	freshTime = time.Hour
 )
 
 // RequestRate limits the scans that one account asks for.
 var RequestRate = core.Rate{Limit: 30, Window: time.Hour}
 
-// request is a version that waits for its scan.
+// request is the payload of a scan job.
 type request struct {
-	Due      time.Time `json:"due,omitzero"` // also the end of a worker's lease
-	Attempts int       `json:"attempts,omitempty"`
-	Reuse    bool      `json:"reuse,omitempty"` // its report is new, so only the rest is left
-}
-
-func (s *Service) requests() core.Table[request] {
-	return core.Table[request]{Store: s.Store, Kind: "scan request"}
+	Reuse bool `json:"reuse,omitempty"` // Reuse is set if the stored report is new, so that only the steps after the scan are left.
 }
 
 // Request asks for a scan of a version that the actor can see. It does nothing if others than its maintainers ask, and the last
@@ -45,9 +43,13 @@ func (s *Service) Request(ctx context.Context, actor core.Actor, ref, version st
 		return nil, err
 	}
 
-	last, err := row(ctx, s.reports(), v.ID)
-	if err != nil || s.Now().Sub(last.Value.ScannedAt) < freshTime && !actor.May(core.MayPublish, string(v.Name)) {
-		return v, err
+	last, err := s.reports().GetOrNew(ctx, v.ID)
+	if err != nil {
+		return nil, err
+	}
+
+	if s.Now().Sub(last.Value.ScannedAt) < freshTime && !actor.May(core.MayPublish, string(v.Name)) {
+		return v, nil
 	}
 
 	defer s.Registry.Changed()
@@ -55,108 +57,84 @@ func (s *Service) Request(ctx context.Context, actor core.Actor, ref, version st
 	return v, s.enqueue(ctx, v.ID, request{}, actor.Event("security.scan_requested", v.ServerID, v.Name.String()+" "+v.Version))
 }
 
+// enqueue queues the scan of a version and appends ev, unless the scan is queued already.
 func (s *Service) enqueue(ctx context.Context, id string, r request, ev core.Event) error {
-	if err := s.requests().Save(ctx, &core.Row[request]{Key: id, Value: r}, ev); err != nil && !raced(err) {
+	if queued, err := jobs.IsQueued(ctx, s.Store, scanKind, id); err != nil || queued {
 		return err
 	}
 
-	select {
-	case s.wake <- struct{}{}:
-	default:
+	defer s.runner.Wake(scanKind)
+
+	return s.Store.WriteRecords(ctx, ev, jobs.Enqueue(scanKind, id, id, r, s.Now()))
+}
+
+func (s *Service) scanJob(ctx context.Context, job *core.Job) error {
+	var r request
+	if err := json.Unmarshal(job.Payload, &r); err != nil {
+		return err
 	}
 
-	return nil
+	return s.rescan(ctx, job.Subject, r.Reuse && job.Attempts == 1)
 }
 
-// Waiting returns how many versions wait for a scan.
-func (s *Service) Waiting(ctx context.Context) (int, error) {
-	rows, err := s.requests().List(ctx, "")
-	return len(rows), err
-}
-
-// ScanRequested scans the version that has waited longest, and reports whether there was one.
-func (s *Service) ScanRequested(ctx context.Context) (bool, error) {
-	rows, err := s.requests().List(ctx, "")
-
-	for _, r := range rows {
-		if r.Value.Due.After(s.Now()) {
-			continue
-		}
-
-		reuse := r.Value.Reuse
-		r.Value = request{Due: s.Now().Add(leaseTime), Attempts: r.Value.Attempts + 1}
-
-		if err := s.requests().Save(ctx, r, core.Event{}); raced(err) {
-			continue
-		} else if err != nil {
-			return false, err
-		}
-
-		retry, err := s.rescan(ctx, r.Key, reuse)
-
-		return true, errors.Join(err, s.finish(ctx, r, retry || err != nil))
-	}
-
-	return false, err
-}
-
-func (s *Service) finish(ctx context.Context, r *core.Row[request], retry bool) error {
-	end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
+// rescan scans a stored version, and acts on the result. It returns jobs.ErrTryLater if the version is held because of a
+// temporary failure.
+func (s *Service) rescan(ctx context.Context, id string, reuse bool) error {
+	ctx, cancel := context.WithTimeout(ctx, jobTime)
 	defer cancel()
 	defer s.Registry.Changed()
 
-	switch {
-	case ctx.Err() != nil: // the hub stops, and the next one goes on at once
-		r.Value = request{Attempts: r.Value.Attempts - 1}
-	case retry && r.Value.Attempts < maxAttempts:
-		r.Value.Due = s.Now().Add(time.Minute << (2 * (r.Value.Attempts - 1)))
-	default:
-		return s.requests().Delete(end, r, core.Event{})
-	}
-
-	return s.requests().Save(end, r, core.Event{})
-}
-
-// rescan scans a stored version, and acts on the result. retry says that it is held for something that may pass.
-func (s *Service) rescan(ctx context.Context, id string, reuse bool) (retry bool, err error) {
 	v, err := s.Store.VersionByID(ctx, id)
-	if core.KindOf(err) == core.NotFound || err == nil && v.State != core.InReview && !v.State.Fetchable() && v.State != core.Quarantined {
-		return false, nil
+	if core.KindOf(err) == core.NotFound {
+		return nil
 	}
 
 	if err != nil {
-		return false, err
+		return err
+	}
+
+	if v.State != core.InReview && v.State != core.Quarantined && !v.State.Fetchable() {
+		return nil
 	}
 
 	r, err := s.reportFor(ctx, v, reuse)
 	if err != nil {
-		return false, err
+		return err
 	}
 
-	if v, err = s.Store.VersionByID(ctx, id); err != nil { // a scan takes a while
-		return false, err
+	// The state of the version may have changed during the scan.
+	if v, err = s.Store.VersionByID(ctx, id); err != nil {
+		return err
 	}
 
-	if retry, err = s.act(ctx, v, r); err != nil || !v.State.Visible() {
-		return retry, err
+	retry, err := s.act(ctx, v, r)
+	if err == nil && retry {
+		return jobs.ErrTryLater
 	}
 
-	if err := s.remember(ctx, v, r); err != nil || !s.full() {
-		return false, err
+	if err != nil || !v.State.Visible() {
+		return err
 	}
 
-	if err := cmp.Or(s.Notary.Attest(ctx, v), s.Notary.Rebuild(ctx, v)); err != nil && ctx.Err() == nil {
+	if err := s.updateVulnerabilities(ctx, v, r); err != nil || !s.full() {
+		return err
+	}
+
+	attestErr := s.Notary.Attest(ctx, v)
+	rebuildErr := s.Notary.Rebuild(ctx, v)
+
+	if err := errors.Join(attestErr, rebuildErr); err != nil && ctx.Err() == nil {
 		s.Log.WarnContext(ctx, "could not check where a version comes from", "server", v.Name, "version", v.Version, "error", err)
 	}
 
-	return false, s.rate(ctx, v.ServerID)
+	return s.rate(ctx, v.ServerID)
 }
 
-func (s *Service) reportFor(ctx context.Context, v *core.Version, reuse bool) (*stored, error) {
-	if known, err := row(ctx, s.reports(), v.ID); err != nil {
+func (s *Service) reportFor(ctx context.Context, v *core.Version, reuse bool) (*storedReport, error) {
+	if known, err := s.reports().GetOrNew(ctx, v.ID); err != nil {
 		return nil, err
 	} else if reuse && known.Revision > 0 {
-		s.tell(ctx, v, known.Value.Findings()) // the upload form and other clients do not show them
+		s.notifyMaintainers(ctx, v, known.Value.Findings()) // the upload form and other clients do not show them
 		return &known.Value, nil
 	}
 
@@ -165,44 +143,36 @@ func (s *Service) reportFor(ctx context.Context, v *core.Version, reuse bool) (*
 		return nil, err
 	}
 
-	news, err := s.keep(ctx, v, r)
+	newFindings, err := s.saveReport(ctx, v, r)
 	if err == nil {
-		s.tell(ctx, v, news)
+		s.notifyMaintainers(ctx, v, newFindings)
 	}
 
 	return r, err
 }
 
-// Follow handles the next events, and reports whether there were some. Every step can be repeated, so several hubs may do so.
-func (s *Service) Follow(ctx context.Context) (bool, error) {
-	seq, err := s.Store.Cursor(ctx, cursorName)
-	if err != nil {
-		return false, err
-	}
-
-	events, err := s.Store.EventsAfter(ctx, seq, 200)
-	if err != nil || len(events) == 0 {
-		return false, err
-	}
-
+// handleEvents creates alerts, and requests scans of new versions and of those that new advisories affect.
+func (s *Service) handleEvents(ctx context.Context, events []core.Event) error {
 	for _, ev := range events {
-		// Old events are no news, and the nightly scans cover them. Those leave out versions in review.
+		// The nightly scans cover old events, except for versions in review.
 		if s.Now().Sub(ev.At) > nightlyAge && ev.Action != core.ActionOf(core.InReview) {
 			continue
 		}
 
-		if err := cmp.Or(s.Alerts.Note(ctx, ev), s.afterChange(ctx, ev)); err != nil {
-			return false, err
+		if err := s.Alerts.Note(ctx, ev); err != nil {
+			return err
+		}
+
+		if err := s.afterChange(ctx, ev); err != nil {
+			return err
 		}
 	}
 
 	if slices.ContainsFunc(events, func(ev core.Event) bool { return strings.HasPrefix(ev.Action, "osv.") }) {
-		if err := s.eachServer(ctx, s.compareAgain); err != nil {
-			return false, err
-		}
+		return s.eachServer(ctx, s.compareAgain)
 	}
 
-	return true, s.Store.SetCursor(ctx, cursorName, events[len(events)-1].Seq)
+	return nil
 }
 
 // afterChange has new versions scanned, and keeps the score of a server that of its latest version. Imported versions wait for
@@ -213,7 +183,11 @@ func (s *Service) afterChange(ctx context.Context, ev core.Event) error {
 		State     core.State
 	}
 
-	if !strings.HasPrefix(ev.Action, "version.") || json.Unmarshal(ev.After, &after) != nil || after.State != core.InReview && !after.State.Visible() {
+	if !strings.HasPrefix(ev.Action, "version.") || json.Unmarshal(ev.After, &after) != nil {
+		return nil
+	}
+
+	if after.State != core.InReview && !after.State.Visible() {
 		return nil
 	}
 

@@ -12,12 +12,13 @@ import (
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/findings/imported"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 )
 
-// stored is the last report of a version.
-type stored struct {
+// storedReport is the last report of a version.
+type storedReport struct {
 	findings.Report
 	Full     bool `json:"full"`
 	Outdated bool `json:"outdated,omitempty"` // the advisories were
@@ -26,9 +27,9 @@ type stored struct {
 	Tree []string `json:"tree,omitempty"` // all of them as "ECOSYSTEM NAME VERSION", to compare them with later advisories
 }
 
-// reports has the ID of the version as key, and no owner, since a transfer must not erase findings.
-func (s *Service) reports() core.Table[stored] {
-	return core.Table[stored]{Store: s.Store, Kind: "scan report"}
+// reports has the ID of a version as key. A report is deleted with its version.
+func (s *Service) reports() core.Table[storedReport] {
+	return core.Table[storedReport]{Store: s.Store, Kind: "scan report", Name: "scan_reports"}
 }
 
 func (s *Service) histories() core.Table[[]wire.Vulnerability] {
@@ -37,9 +38,9 @@ func (s *Service) histories() core.Table[[]wire.Vulnerability] {
 
 const keptVulnerabilities = 200
 
-// keep stores a report, and returns the findings that the one before did not have.
-func (s *Service) keep(ctx context.Context, v *core.Version, r *stored) (news []findings.Finding, err error) {
-	old, err := row(ctx, s.reports(), v.ID)
+// saveReport stores a report, and returns the findings that the one before did not have.
+func (s *Service) saveReport(ctx context.Context, v *core.Version, r *storedReport) (newFindings []findings.Finding, err error) {
+	old, err := s.reports().GetOrNew(ctx, v.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -49,15 +50,15 @@ func (s *Service) keep(ctx context.Context, v *core.Version, r *stored) (news []
 	r.inherit(&old.Value)
 
 	before := old.Value.Findings()
-	news = slices.DeleteFunc(r.Findings(), func(f findings.Finding) bool { return slices.Contains(before, f) })
+	newFindings = slices.DeleteFunc(r.Findings(), func(f findings.Finding) bool { return slices.Contains(before, f) })
 
 	old.Value = *r
 
-	return news, s.reports().Save(ctx, old, core.Event{})
+	return newFindings, s.reports().Save(ctx, old, core.Event{})
 }
 
 // inherit keeps the findings of checks that could not run this time, so that a server cannot get rid of them by breaking its scan.
-func (r *stored) inherit(old *stored) {
+func (r *storedReport) inherit(old *storedReport) {
 	for i := range r.Results {
 		now := &r.Results[i]
 
@@ -82,7 +83,7 @@ type Status struct {
 
 // Status returns the status of a version, which the caller may see. One that was never scanned gets the quick checks now.
 func (s *Service) Status(ctx context.Context, v *core.Version) (*Status, error) {
-	known, err := row(ctx, s.reports(), v.ID)
+	known, err := s.reports().GetOrNew(ctx, v.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -97,12 +98,12 @@ func (s *Service) Status(ctx context.Context, v *core.Version) (*Status, error) 
 		r.ScannedAt = time.Time{}
 	}
 
-	request, err := row(ctx, s.requests(), v.ID)
+	waiting, err := jobs.IsQueued(ctx, s.Store, scanKind, v.ID)
 	if err != nil {
 		return nil, err
 	}
 
-	st := &Status{Report: &r.Report, Full: r.Full, Count: r.Count, Waiting: request.Revision > 0}
+	st := &Status{Report: &r.Report, Full: r.Full, Count: r.Count, Waiting: waiting}
 	st.Report.Name = v.Name.String()
 
 	if st.Cleared, err = s.addImported(ctx, v, st.Report); err != nil {
@@ -142,7 +143,7 @@ func (s *Service) rate(ctx context.Context, serverID string) error {
 
 	var rating core.Rating
 
-	if known, err := row(ctx, s.reports(), srv.Latest.VersionID); err != nil {
+	if known, err := s.reports().GetOrNew(ctx, srv.Latest.VersionID); err != nil {
 		return err
 	} else if known.Revision > 0 {
 		v, err := s.Store.VersionByID(ctx, srv.Latest.VersionID)
@@ -172,7 +173,7 @@ func (s *Service) rate(ctx context.Context, serverID string) error {
 
 // Vulnerabilities returns the advisories that scans found in the latest versions of a server, the newest first.
 func (s *Service) Vulnerabilities(ctx context.Context, serverID string) ([]wire.Vulnerability, error) {
-	r, err := row(ctx, s.histories(), serverID)
+	r, err := s.histories().GetOrNew(ctx, serverID)
 	if err != nil {
 		return nil, err
 	}
@@ -182,9 +183,9 @@ func (s *Service) Vulnerabilities(ctx context.Context, serverID string) ([]wire.
 	return r.Value, nil
 }
 
-// remember adds the vulnerabilities of the latest version to the history of its server, and closes those that are gone.
-func (s *Service) remember(ctx context.Context, v *core.Version, r *stored) error {
-	history, err := row(ctx, s.histories(), v.ServerID)
+// updateVulnerabilities adds the vulnerabilities of the latest version to the history of its server, and closes those that are gone.
+func (s *Service) updateVulnerabilities(ctx context.Context, v *core.Version, r *storedReport) error {
+	history, err := s.histories().GetOrNew(ctx, v.ServerID)
 	if err != nil || !v.Latest {
 		return err
 	}
@@ -216,16 +217,16 @@ func (s *Service) remember(ctx context.Context, v *core.Version, r *stored) erro
 	return s.histories().Save(ctx, history, core.Event{})
 }
 
-// tell sends severe new findings to the maintainers of a server.
-func (s *Service) tell(ctx context.Context, v *core.Version, news []findings.Finding) {
-	news = slices.DeleteFunc(news, func(f findings.Finding) bool { return f.Severity.Rank() < core.High.Rank() })
-	if len(news) == 0 || v.Mirrored || !v.State.Resolvable() {
+// notifyMaintainers sends severe new findings to the maintainers of a server.
+func (s *Service) notifyMaintainers(ctx context.Context, v *core.Version, newFindings []findings.Finding) {
+	newFindings = slices.DeleteFunc(newFindings, func(f findings.Finding) bool { return f.Severity.Rank() < core.High.Rank() })
+	if len(newFindings) == 0 || v.Mirrored || !v.State.Resolvable() {
 		return
 	}
 
 	var b strings.Builder
 
-	named, more := core.First(news, 10)
+	named, more := core.First(newFindings, 10)
 	for _, f := range named {
 		fmt.Fprintf(&b, "%s: %s\n", f.Severity, f.Message)
 	}
@@ -234,6 +235,6 @@ func (s *Service) tell(ctx context.Context, v *core.Version, news []findings.Fin
 		fmt.Fprintf(&b, "and %d more\n", more)
 	}
 
-	s.Registry.Notify(ctx, core.MayMaintain, string(v.Name), core.Notice{Subject: fmt.Sprintf("%s %s has %s", v.Name, v.Version, core.Plural(len(news), "new security finding")),
+	s.Registry.Notify(ctx, core.MayMaintain, string(v.Name), core.Notice{Subject: fmt.Sprintf("%s %s has %s", v.Name, v.Version, core.Plural(len(newFindings), "new security finding")),
 		Text: fmt.Sprintf("%s\n%s/servers/%s/security", b.String(), s.BaseURL, v.Name)})
 }

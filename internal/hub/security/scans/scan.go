@@ -28,7 +28,7 @@ const (
 
 // scan checks a version. If the scanner dies, the report says that its checks failed. An error means that the hub itself
 // could not go on.
-func (s *Service) scan(ctx context.Context, v *core.Version, full bool) (*stored, error) {
+func (s *Service) scan(ctx context.Context, v *core.Version, full bool) (*storedReport, error) {
 	m, _, err := manifest.Parse(v.Manifest)
 	if err != nil {
 		return nil, err
@@ -44,7 +44,7 @@ func (s *Service) scan(ctx context.Context, v *core.Version, full bool) (*stored
 		return nil, err
 	}
 
-	r := &stored{Full: full, Outdated: outdated}
+	r := &storedReport{Full: full, Outdated: outdated}
 
 	if !full {
 		reason := "the full scan has not run yet"
@@ -73,7 +73,7 @@ func (s *Service) history(ctx context.Context, v *core.Version) (*findings.Histo
 		return nil, err
 	}
 
-	known, err := row(ctx, s.reports(), before.ID)
+	known, err := s.reports().GetOrNew(ctx, before.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -205,7 +205,7 @@ func (s *Service) copyFiles(ctx context.Context, v *core.Version, m *manifest.Ma
 // run starts the scanner. Its input stays open while it is wanted, so that it also ends when the hub is killed.
 func (s *Service) run(ctx context.Context, job checks.Job) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, s.Command[0], s.Command[1:]...)
-	out, log := &capped{room: maxReport}, &capped{room: 4 << 10}
+	out, log := &limitedBuffer{limit: maxReport}, &limitedBuffer{limit: 4 << 10}
 	cmd.Env, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = s.Environ, out, log, 5*time.Second
 
 	in, err := cmd.StdinPipe()
@@ -228,14 +228,14 @@ func (s *Service) run(ctx context.Context, job checks.Job) ([]byte, error) {
 	return out.text, nil
 }
 
-// capped keeps the start of what is written.
-type capped struct {
-	text []byte
-	room int
+// limitedBuffer keeps the start of what is written.
+type limitedBuffer struct {
+	text  []byte
+	limit int
 }
 
 // Write never fails, so that the writer is not blocked.
-func (c *capped) Write(p []byte) (int, error) {
-	c.text = append(c.text, p[:min(len(p), c.room-len(c.text))]...) // the start of an error message
+func (c *limitedBuffer) Write(p []byte) (int, error) {
+	c.text = append(c.text, p[:min(len(p), c.limit-len(c.text))]...) // the start of an error message
 	return len(p), nil
 }

@@ -6,11 +6,11 @@ import (
 	"context"
 	"io"
 	"log/slog"
-	"sync"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/scan/checks"
+	"github.com/mcphub/mcphub/internal/hub/jobs"
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/security/alerts"
 	"github.com/mcphub/mcphub/internal/hub/security/moderation"
@@ -23,7 +23,8 @@ type Store interface {
 	core.Servers
 	core.Versions
 	core.Ratings
-	core.Events
+	core.Jobs
+	core.JobOversight
 }
 
 // Config configures a Service.
@@ -57,14 +58,14 @@ type Config struct {
 // Service is the scanning service.
 type Service struct {
 	Config
-	wake    chan struct{} // a scan was requested
+	runner  *jobs.Runner
 	stopped context.Context
 	stop    context.CancelFunc
 }
 
 // New returns a Service, and adds its stage and its condition to the registry.
 func New(c Config) *Service {
-	s := &Service{Config: c, wake: make(chan struct{}, 1)}
+	s := &Service{Config: c}
 	s.stopped, s.stop = context.WithCancel(context.Background())
 
 	stage := registry.Stage{Name: "security", State: core.Scanning, Check: s.beforePublishing}
@@ -80,77 +81,20 @@ func New(c Config) *Service {
 
 func (s *Service) full() bool { return len(s.Command) > 0 }
 
-// Run follows events, delivers alerts, and scans in the background until ctx ends. Then it also ends the scans of versions
-// that are being published, which the next hub repeats.
-func (s *Service) Run(ctx context.Context, withJobs bool) {
-	defer context.AfterFunc(ctx, s.stop)()
+// AddJobs registers the scans, and the follower that requests them and creates alerts.
+func (s *Service) AddJobs(r *jobs.Runner) {
+	s.runner = r
+	retries := jobs.Backoff(time.Minute, 4, 4)
 
-	if !withJobs {
-		<-ctx.Done()
-		s.stop()
+	r.AddQueue(jobs.Queue{Kind: scanKind, Handle: s.scanJob, Retries: retries, Workers: s.Workers, MaxAge: 24 * time.Hour})
+	r.Follow(jobs.Follower{Name: "security", Handle: s.handleEvents})
+	r.Every("score-corrections", 24*time.Hour, s.CorrectScores)
 
-		return
+	if s.Nightly != "" {
+		r.AddQueue(jobs.Queue{Kind: nightlyKind, Handle: s.nightlyJob, Retries: retries, After: scanKind})
+		r.AddTask(jobs.Task{Name: "nightly-scans", Every: 5 * time.Minute, Delay: nightlyDelay, Run: s.startNightly})
 	}
 
-	var wg sync.WaitGroup
-
-	wg.Go(func() { s.repeat(ctx, "correct stored scores", time.Hour, nil, s.CorrectScores) })
-	wg.Go(func() { s.repeat(ctx, "follow events", time.Second, nil, s.Follow) })
-	wg.Go(func() {
-		s.repeat(ctx, "deliver alerts", 5*time.Second, nil, func(ctx context.Context) (bool, error) { return false, s.Alerts.Deliver(ctx) })
-	})
-
-	began := s.Now()
-
-	for range max(s.Workers, 1) {
-		wg.Go(func() {
-			s.repeat(ctx, "scan", 5*time.Second, s.wake, func(ctx context.Context) (bool, error) {
-				if more, err := s.ScanRequested(ctx); more || err != nil || s.Now().Sub(began) < nightlyDelay {
-					return more, err
-				}
-
-				return s.ScanNightly(ctx)
-			})
-		})
-	}
-
-	wg.Wait()
-}
-
-// repeat calls step again at once if it has more to do, and otherwise after a pause. It logs an error only once.
-func (s *Service) repeat(ctx context.Context, what string, pause time.Duration, wake <-chan struct{}, step func(context.Context) (more bool, err error)) {
-	for last := ""; ctx.Err() == nil; {
-		more, err := step(ctx)
-		if err == nil {
-			last = ""
-		} else if err.Error() != last && ctx.Err() == nil {
-			last = err.Error()
-			s.Log.Error("could not "+what, "error", err)
-		}
-
-		if more && err == nil {
-			continue
-		}
-
-		select {
-		case <-ctx.Done():
-		case <-wake:
-		case <-time.After(pause):
-		}
-	}
-}
-
-// row returns a stored row, or a new one with that key.
-func row[T any](ctx context.Context, t core.Table[T], key string) (*core.Row[T], error) {
-	r, err := t.Get(ctx, key)
-	if core.KindOf(err) == core.NotFound {
-		return &core.Row[T]{Key: key}, nil
-	}
-
-	return r, err
-}
-
-// raced reports whether another hub changed a row first.
-func raced(err error) bool {
-	return core.KindOf(err) == core.Conflict || core.KindOf(err) == core.Exists
+	// A shutdown waits for running publishes, so it ends their scans. The next hub repeats them.
+	r.OnStop(func(context.Context) { s.stop() })
 }

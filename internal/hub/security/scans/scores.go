@@ -15,10 +15,10 @@ import (
 const scoreRules, scoreRulesName = 1, "security.scores"
 
 // CorrectScores calculates the scores again that an earlier release stored. It does so once, also after a restore.
-func (s *Service) CorrectScores(ctx context.Context) (more bool, err error) {
-	done, err := row(ctx, s.scoreEditions(), scoreRulesName)
+func (s *Service) CorrectScores(ctx context.Context) error {
+	done, err := s.scoreEditions().GetOrNew(ctx, scoreRulesName)
 	if err != nil || done.Value >= scoreRules {
-		return false, err
+		return err
 	}
 
 	removed := 0
@@ -40,7 +40,7 @@ func (s *Service) CorrectScores(ctx context.Context) (more bool, err error) {
 		return err
 	})
 	if err != nil {
-		return false, err
+		return err
 	}
 
 	if removed > 0 {
@@ -49,34 +49,32 @@ func (s *Service) CorrectScores(ctx context.Context) (more bool, err error) {
 	}
 
 	done.Value = scoreRules
-	if err := s.scoreEditions().Save(ctx, done, core.Event{}); !raced(err) {
-		return false, err
+	if err := s.scoreEditions().Save(ctx, done, core.Event{}); !core.LostRace(err) {
+		return err
 	}
 
-	return false, nil
+	return nil
 }
 
 func (s *Service) scoreEditions() core.Table[int] {
 	return core.Table[int]{Store: s.Store, Kind: "score rules"}
 }
 
+// eachServer calls fn for all servers, including private ones. It ignores a server that disappears in the meantime.
 func (s *Service) eachServer(ctx context.Context, fn func(context.Context, *core.Server) error) error {
 	ctx = core.SeeingAll(ctx)
 
-	for query := (core.ServerQuery{Sort: core.SortName, Limit: 100}); ; {
-		page, err := s.Store.List(ctx, query)
-		if err != nil || len(page) == 0 {
+	for srv, err := range core.AllServers(ctx, s.Store, core.ServerQuery{}) {
+		if err != nil {
 			return err
 		}
 
-		for _, srv := range page {
-			if err := fn(ctx, srv); err != nil && core.KindOf(err) != core.NotFound {
-				return err
-			}
+		if err := fn(ctx, srv); err != nil && core.KindOf(err) != core.NotFound {
+			return err
 		}
-
-		query.After = &core.ServerAfter{Name: page[len(page)-1].Name}
 	}
+
+	return nil
 }
 
 func treeOf(packages []findings.Package) (tree []string) {
@@ -91,7 +89,7 @@ func treeOf(packages []findings.Package) (tree []string) {
 
 // compareAgain requests a scan of a server if new advisories change what its last report says.
 func (s *Service) compareAgain(ctx context.Context, srv *core.Server) error {
-	known, err := row(ctx, s.reports(), srv.Latest.VersionID)
+	known, err := s.reports().GetOrNew(ctx, srv.Latest.VersionID)
 	if err != nil || known.Value.Count == 0 {
 		return err
 	}

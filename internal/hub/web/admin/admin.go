@@ -2,11 +2,10 @@
 package admin
 
 import (
-	"cmp"
-	"slices"
 	"strings"
 
 	"github.com/a-h/templ"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/ownership"
 	"github.com/mcphub/mcphub/internal/hub/web/view"
@@ -76,37 +75,31 @@ func standingOf(a *core.Account) string {
 func (s *Pages) adminPeople(c *view.ConsoleRequest) (templ.Component, error) {
 	c.Titled("Administration", "")
 
-	all, err := s.Registry.Accounts(c.Ctx, c.Actor)
-	all = slices.DeleteFunc(all, func(a *core.Account) bool {
-		return !strings.Contains(a.Name+" "+a.Email+" "+standingOf(a), strings.ToLower(c.Filter()))
-	})
+	query := core.AccountQuery{Text: c.Filter(), Offset: view.OffsetOf(c.Request), Limit: view.PageRows}
+	rows, total, err := s.Registry.Accounts(c.Ctx, c.Actor, query)
 
-	rows, p := view.Paged(c.Request, all)
-
-	return adminPeoplePage(c, rows, p), err
+	return adminPeoplePage(c, rows, view.PagingOf(c.Request, query.Offset, total)), err
 }
 
 func (s *Pages) adminNamespaces(c *view.ConsoleRequest) (templ.Component, error) {
 	c.Titled("Administration", "")
 
-	accounts, err := s.Registry.Accounts(c.Ctx, c.Actor)
-	namespaces, other := s.Registry.AllNamespaces(c.Ctx, c.Actor, c.Filter(), core.NoLimit)
-	rows, p := view.Paged(c.Request, namespaces)
-
-	owners := map[string]string{}
-	for _, a := range accounts {
-		owners[a.ID] = a.Name
+	namespaces, err := s.Registry.AllNamespaces(c.Ctx, c.Actor, c.Filter(), core.NoLimit)
+	if err != nil {
+		return nil, err
 	}
 
-	return adminNamespacesPage(c, rows, p, owners), cmp.Or(err, other)
+	rows, p := view.Paged(c.Request, namespaces)
+	owners, err := s.Registry.OwnerNames(c.Ctx, c.Actor, rows)
+
+	return adminNamespacesPage(c, rows, p, owners), err
 }
 
 func (s *Pages) adminJobs(c *view.ConsoleRequest) (templ.Component, error) {
 	c.Titled("Administration", "")
 
-	jobs, err := s.Registry.Queue(c.Ctx, c.Actor, core.NoLimit)
-	failed := slices.DeleteFunc(slices.Clone(jobs), func(j core.QueuedJob) bool { return !j.Parked })
-	rows, p := view.Paged(c.Request, failed)
+	offset := view.OffsetOf(c.Request)
+	rows, sum, err := s.Registry.FailedJobs(c.Ctx, c.Actor, offset, view.PageRows)
 
-	return adminJobsPage(c, rows, p, len(jobs)-len(failed)), err
+	return adminJobsPage(c, rows, view.PagingOf(c.Request, offset, int(sum.Parked)), int(sum.Waiting+sum.Running)), err
 }

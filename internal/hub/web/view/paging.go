@@ -1,14 +1,15 @@
 package view
 
 import (
+	"context"
 	"net/http"
 	"strconv"
 
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// pageRows is how many rows a table shows at once.
-const pageRows = 100
+// PageRows is how many rows a table shows at once.
+const PageRows = 100
 
 // Paging is the place of a page in a list.
 type Paging struct {
@@ -19,32 +20,51 @@ type Paging struct {
 // Paged returns the rows on the page that a request asks for. Tables use it instead of a limit, so that every row can be
 // reached.
 func Paged[T any](r *http.Request, all []T) ([]T, Paging) {
-	query := r.URL.Query()
-	number, _ := strconv.Atoi(query.Get("page")) // anything else is the first page
-	number = max(1, min(number, (len(all)+pageRows-1)/pageRows))
+	p := PagingOf(r, min(OffsetOf(r), max(len(all)-1, 0)/PageRows*PageRows), len(all))
+	return all[p.From:p.To], p
+}
 
-	address := func(number int) string {
+// ReadPage is Paged for a list in the store. It reads only one page, and does not count the rows: Total is only a lower bound.
+func ReadPage[T any](r *http.Request, read func(ctx context.Context, offset, limit int) ([]T, error)) ([]T, Paging, error) {
+	offset := OffsetOf(r)
+
+	rows, err := read(r.Context(), offset, PageRows+1)
+	p := PagingOf(r, offset, offset+len(rows))
+
+	return rows[:p.To-p.From], p, err
+}
+
+// OffsetOf returns the number of rows before the page that a request asks for. An invalid number means the first page.
+func OffsetOf(r *http.Request) int {
+	number, _ := strconv.Atoi(r.URL.Query().Get("page"))
+	return (min(max(number, 1), core.NoLimit/PageRows) - 1) * PageRows
+}
+
+// PagingOf describes the page that starts at an offset in a list with total rows.
+func PagingOf(r *http.Request, offset, total int) Paging {
+	address := func(offset int) string {
+		query := r.URL.Query()
 		query.Del("saved")
-		query.Set("page", strconv.Itoa(number))
+		query.Set("page", strconv.Itoa(offset/PageRows+1))
 
 		return "?" + query.Encode()
 	}
 
-	p := Paging{From: (number - 1) * pageRows, To: min(number*pageRows, len(all)), Total: len(all)}
-	if p.From > 0 {
-		p.Previous = address(number - 1)
+	p := Paging{From: min(offset, total), To: min(offset+PageRows, total), Total: total}
+	if offset > 0 {
+		p.Previous = address(offset - PageRows)
 	}
 
-	if p.To < p.Total {
-		p.Next = address(number + 1)
+	if p.To < total {
+		p.Next = address(p.To)
 	}
 
-	return all[p.From:p.To], p
+	return p
 }
 
 // Count says how many rows there are, and which of them are shown: "101 to 200 of 250 servers".
 func (p Paging) Count(noun string) string {
-	if p.Total <= pageRows {
+	if p.Total <= PageRows {
 		return core.Plural(p.Total, noun)
 	}
 

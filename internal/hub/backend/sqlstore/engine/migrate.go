@@ -16,6 +16,10 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
+// recordColumns replaces {record} in a migration. They are the columns that every table of a core.Table starts with.
+const recordColumns = `key {text} NOT NULL PRIMARY KEY, owner {text} NOT NULL, revision BIGINT NOT NULL,
+	created_at BIGINT NOT NULL, expires_at BIGINT NOT NULL, data {text} NOT NULL`
+
 // errApplied stops a migration that another process applied while this one waited for its transaction.
 var errApplied = errors.New("sqlstore: the migration was applied by another process")
 
@@ -87,7 +91,7 @@ func (db *DB) migrations(files fs.FS) (steps []*goose.Migration, newest int64, e
 			return nil, 0, err
 		}
 
-		run := db.step(n, db.words.Replace(string(text)))
+		run := db.step(n, db.words.Replace(strings.ReplaceAll(string(text), "{record}", recordColumns)))
 		steps = append(steps, goose.NewGoMigration(n, &goose.GoFunc{RunTx: run}, nil))
 		newest = max(newest, n)
 	}
