@@ -230,6 +230,7 @@ var ownLoops = map[string]string{
 	"internal/hub/app/app.go":                          "it looks once for an earlier server",
 	"internal/hub/app/memory.go":                       "it starts before the store is open",
 	"internal/hub/backend/sqlstore/engine/failover.go": "a query waits for the database",
+	"internal/hub/backend/sqlstore/engine/sqlite.go":   "opening a file waits for another process",
 	"internal/hub/oci/uploads.go":                      "a request waits for another request",
 	"internal/hub/registry/publish.go":                 "a request waits for its job",
 	"internal/hub/search/follow.go":                    "a rebuild of an engine moves its cursor",

@@ -26,13 +26,13 @@ type Namespaces interface {
 
 // Member is a person in a group: an organization, or a team.
 type Member struct {
-	GroupID   string // ID of the organization, or see TeamID
+	GroupID   string // GroupID is the ID of an organization, or a TeamID.
 	AccountID string
-	Role      MemberRole // in an organization
-	Source    string     // the identity provider that added it; "" for a person
+	Role      MemberRole // Role only applies to organizations.
+	Source    string     // Source is the identity provider that added it; "" for a person.
 	Since     time.Time
 
-	Name, Organization string // of the account and of the organization; set by the store
+	Name, Organization string // The store sets these names.
 }
 
 // TeamID returns the ID of a team as a group and as the holder of shares.
@@ -76,10 +76,10 @@ type Members interface {
 
 // Share is the role of a person or team for a namespace or a server.
 type Share struct {
-	Target   string // a namespace, or the ID of a server
-	HolderID string // ID of an account, or see TeamID
+	Target   string // Target is a namespace, or the ID of a server.
+	HolderID string // HolderID is the ID of an account, or a TeamID.
 	Role     MemberRole
-	Holder   string // "ada" or "acme/backend"; set by the store
+	Holder   string // Holder is a name such as "ada" or "acme/backend". The store sets it.
 }
 
 // Ownership changes who has servers and names. Every method is one atomic step and appends ev.
@@ -113,13 +113,13 @@ type Ownership interface {
 
 // EventQuery asks for one page of the audit log, newest first.
 type EventQuery struct {
-	Text       string    // part of the action, the name, the actor, or the address
-	Since      time.Time // zero for no limit
+	Text       string // Text is a part of the action, the name, the actor, or the address.
+	Since      time.Time
 	Until      time.Time
-	Before     int64 // sequence number; 0 for the first page
+	Before     int64 // Before is a sequence number, or 0 for the first page.
 	Limit      int
-	OfAccount  string      // only events by or about the person or organization with this ID ...
-	Namespaces []Namespace // ... or about these namespaces and their servers, since they were assigned
+	OfAccount  string      // OfAccount selects the events by or about the person or organization with this ID.
+	Namespaces []Namespace // Namespaces adds the events about these namespaces and their servers, since they were assigned.
 }
 
 // Oversight has what administrators and auditors read.

@@ -300,3 +300,25 @@ func TestFollowerGetsEachEventOnceAndInOrder(t *testing.T) {
 		}
 	})
 }
+
+func TestTaskWithoutAnIntervalRunsUntilItSucceeds(t *testing.T) {
+	inCluster(t, func(c cluster) {
+		var runs, stops atomic.Int64
+
+		r := c.hub("a")
+		r.OnStop(func(context.Context) { stops.Add(1) })
+		r.AddTask(jobs.Task{Name: "once", Run: func(context.Context) error {
+			if runs.Add(1) == 1 {
+				return errDown
+			}
+
+			return nil
+		}})
+
+		stop := c.start(r)
+		c.after(24*time.Hour, "runs", &runs, 2)
+		c.after(0, "stops", &stops, 0)
+		stop()
+		c.after(0, "stops", &stops, 1)
+	})
+}

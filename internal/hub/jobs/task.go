@@ -29,7 +29,7 @@ type Task struct {
 	Name string
 	Run  func(ctx context.Context) error
 
-	Every time.Duration // Every is the pause between two runs. If it is zero, the task runs once at each start of each hub.
+	Every time.Duration // Every is the pause between two runs. If it is zero, each hub runs the task after its start until it succeeds.
 	Retry time.Duration // Retry is the pause after a failure. The default is Every, but at most 15 minutes.
 	Delay time.Duration // Delay is how long a hub waits after its start before it first runs the task.
 
@@ -58,7 +58,7 @@ func (r *Runner) Every(name string, interval time.Duration, run func(context.Con
 func (r *Runner) AddTask(t Task) { r.addTask(t) }
 
 func (r *Runner) addTask(t Task) *task {
-	t.Retry = cmp.Or(t.Retry, min(t.Every, defaultRetry))
+	t.Retry = cmp.Or(t.Retry, min(cmp.Or(t.Every, defaultRetry), defaultRetry))
 	added := &task{Task: t}
 
 	if !t.EachHub && t.Every > 0 {
@@ -106,7 +106,7 @@ func (r *Runner) runTask(ctx context.Context, t *task) {
 			r.Log.ErrorContext(ctx, "task failed", "task", t.Name, "error", err)
 		}
 
-		if t.Every == 0 {
+		if t.Every == 0 && err == nil {
 			<-ctx.Done()
 			break
 		}

@@ -6,13 +6,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/opencontainers/go-digest"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/auth"
 	"github.com/mcphub/mcphub/internal/hub/registry"
-	"github.com/opencontainers/go-digest"
 )
 
-// Actions of the token protocol.
+// These are the actions of the token protocol.
 const (
 	pull   = "pull"
 	push   = "push"
@@ -23,7 +24,7 @@ const (
 type caller struct {
 	core.Actor
 	access []auth.ImageAccess
-	token  bool // has a token, which may be anonymous
+	token  bool // token reports whether the caller has a token, which may be anonymous.
 }
 
 func (s *Service) caller(r *http.Request) (*caller, error) {
@@ -156,7 +157,7 @@ func (s *Service) authorize(r *http.Request, q *request, action string) (*caller
 		return nil, err
 	}
 
-	if !c.RolesAllow(core.MayRead, server) { // the refusal must not reveal the new name of a private server
+	if !c.RolesAllow(core.MayRead, server) { // The refusal must not reveal the new name of a private server.
 		server = q.namespace
 	}
 

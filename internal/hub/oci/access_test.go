@@ -95,7 +95,7 @@ func TestTokenGrantsNoMoreThanTheRight(t *testing.T) {
 }
 
 func TestTokenRefusals(t *testing.T) {
-	start := time.Now() // the limit must not recover while a slow machine works
+	start := time.Now() // The limit must not recover while a slow machine works.
 	f := newFixture(t, "", func(c *oci.Config) { c.Limiter = memcache.NewLimiter(100, func() time.Time { return start }) })
 	ask := func(user, secret, query string) answer {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, f.url+oci.TokenPath+query, nil)
@@ -108,7 +108,7 @@ func TestTokenRefusals(t *testing.T) {
 	f.want("too many scopes", ask("acme", password, "?"+strings.Repeat("&scope=repository:acme/db:pull", 21)), http.StatusForbidden, "DENIED")
 	f.want("an unknown key", ask("acme", "mcph_unknown", ""), http.StatusUnauthorized, "UNAUTHORIZED")
 
-	for range 10 { // only failures count
+	for range 10 { // Only failures count.
 		ask("acme", "wrong password", "")
 	}
 

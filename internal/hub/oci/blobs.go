@@ -33,7 +33,7 @@ func (s *Service) getBlob(w http.ResponseWriter, r *http.Request, q *request) er
 		}
 	}
 
-	if !asks { // allows pushing the version that fixes the quarantined one
+	if !asks { // This allows pushing the version that fixes the quarantined one.
 		if err := s.notInQuarantine(r.Context(), q, dgst); err != nil {
 			return err
 		}
@@ -80,7 +80,7 @@ func (s *Service) notInQuarantine(ctx context.Context, q *request, dgst digest.D
 		return err
 	}
 
-	for d := range bad { // blobs in both are blocked
+	for d := range bad { // A blob in both sets is blocked.
 		delete(good, d)
 	}
 
@@ -186,5 +186,5 @@ func (s *Service) mount(r *http.Request, q *request, c *caller, from, dgst strin
 		return "", false, err
 	}
 
-	return "", false, upload.Cancel(ctx) // the blob was removed in the meantime
+	return "", false, upload.Cancel(ctx) // The blob was removed in the meantime.
 }

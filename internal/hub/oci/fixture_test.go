@@ -191,7 +191,7 @@ func (f *fixture) want(what string, a answer, status int, code string) {
 	f.t.Helper()
 
 	got, _ := a.problem()
-	if a.status != status || code != "" && got != code {
+	if a.status != status || (code != "" && got != code) {
 		f.t.Errorf("%s: %d %s; want %d %s\n%s", what, a.status, got, status, code, a.body)
 	}
 }

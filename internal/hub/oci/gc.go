@@ -30,8 +30,8 @@ func (s *Service) collectGarbage(ctx context.Context) error {
 
 // SweepOptions are the options of Sweep.
 type SweepOptions struct {
-	Dry   bool          // count without removing anything
-	Grace time.Duration // minimum age of removed files; 0: sweep.Grace
+	Dry   bool          // Dry counts without removing anything.
+	Grace time.Duration // Grace is the minimum age of removed files. The default is gc.Grace.
 }
 
 // Sweep removes images that no tag or version needs, and unfinished uploads.

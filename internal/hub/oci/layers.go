@@ -20,7 +20,7 @@ import (
 func (s *Service) ReadLayers(ctx context.Context, image, namespace string, each func(io.Reader) error) (bool, error) {
 	named, err := reference.ParseNormalizedNamed(image)
 	if err != nil || !s.here(reference.Domain(named)) {
-		return false, nil //nolint:nilerr // whoever downloads it reports that
+		return false, nil //nolint:nilerr // The download reports this error.
 	}
 
 	if ok, err := s.has(ctx, named, namespace); err != nil || !ok {
@@ -47,7 +47,9 @@ func (s *Service) ReadLayers(ctx context.Context, image, namespace string, each 
 		}
 
 		err = each(r)
-		if r.Close(); err != nil {
+		r.Close()
+
+		if err != nil {
 			return true, err
 		}
 	}

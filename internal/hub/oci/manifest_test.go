@@ -65,7 +65,7 @@ func TestPublishedTagStays(t *testing.T) {
 	f.publish("acme", "acme/db", "1.0.0", f.host+"/acme/db:stable")
 
 	second := manifest(digest.FromString("{}"), f.pushBlob("acme/db", token, []byte("two")), "")
-	for _, tag := range []string{"stable", "1.0.0"} { // the tag in its reference, and the one with its version number
+	for _, tag := range []string{"stable", "1.0.0"} {
 		a := f.put("acme/db", tag, token, second)
 		f.want("push over "+tag, a, http.StatusForbidden, "DENIED")
 
@@ -121,7 +121,7 @@ func TestOthersHoldNothing(t *testing.T) {
 	f.want("pull by nobody", f.do(http.MethodGet, "/v2/acme/db/manifests/dev", "", nil), http.StatusUnauthorized, "UNAUTHORIZED")
 	f.pushImage("acme/db", "1.0.0", token, "one")
 	f.publish("acme", "acme/db", "1.0.0", f.host+"/acme/db:1.0.0")
-	f.publish("other", "other/db", "1.0.0", f.host+"/acme/db:dev") // public now
+	f.publish("other", "other/db", "1.0.0", f.host+"/acme/db:dev")
 	f.pushImage("acme/db", "dev", token, "two")
 }
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/distribution/distribution/v3"
-	_ "github.com/distribution/distribution/v3/manifest/manifestlist" // supported types of manifests
+	_ "github.com/distribution/distribution/v3/manifest/manifestlist" // These packages register the supported types of manifests.
 	_ "github.com/distribution/distribution/v3/manifest/ocischema"
 	_ "github.com/distribution/distribution/v3/manifest/schema2"
 	"github.com/distribution/reference"
@@ -27,7 +27,8 @@ func parseReference(q *request) (tag string, dgst digest.Digest, err error) {
 	}
 
 	if _, err := reference.WithTag(q.repository, q.ref); err != nil {
-		return "", "", problemf(tagInvalid, "invalid tag %q: use up to 128 letters, digits, '_', '.' and '-', starting with a letter, digit or '_'", short(q.ref))
+		return "", "", problemf(tagInvalid, "invalid tag %q: use up to 128 letters, digits, '_', '.' and '-', starting with a letter, digit or '_'",
+			short(q.ref))
 	}
 
 	return q.ref, "", nil
@@ -105,7 +106,7 @@ func (s *Service) getManifest(w http.ResponseWriter, r *http.Request, q *request
 		return nil
 	}
 
-	_, _ = w.Write(payload) // the client has disconnected
+	_, _ = w.Write(payload) // The client has disconnected.
 
 	return nil
 }
@@ -151,7 +152,7 @@ func (s *Service) putManifest(w http.ResponseWriter, r *http.Request, q *request
 	lock.Lock()
 	defer lock.Unlock()
 
-	ctx := context.WithoutCancel(r.Context()) // store manifest and tag together
+	ctx := context.WithoutCancel(r.Context()) // The manifest and its tag are stored together.
 	if tag != "" {
 		if err := s.mayTag(ctx, q, tag, dgst); err != nil {
 			return err
@@ -202,7 +203,8 @@ func unfitManifest(err error) error {
 	for _, e := range all {
 		var blob distribution.ErrManifestBlobUnknown
 		if errors.As(e, &blob) {
-			return &problem{code: manifestBlobUnknown, message: "the manifest names " + blob.Digest.String() + ", which was not pushed to this repository", cause: err}
+			return &problem{code: manifestBlobUnknown, message: "the manifest names " + blob.Digest.String() +
+				", which was not pushed to this repository", cause: err}
 		}
 	}
 
@@ -222,7 +224,7 @@ func (s *Service) mayTag(ctx context.Context, q *request, tag string, dgst diges
 	}
 
 	now, err := layout.ReadTag(ctx, s.Storage, q.name, tag)
-	if layout.Missing(err) || err == nil && now == dgst {
+	if layout.Missing(err) || (err == nil && now == dgst) {
 		return nil
 	}
 
@@ -230,7 +232,8 @@ func (s *Service) mayTag(ctx context.Context, q *request, tag string, dgst diges
 		return err
 	}
 
-	return problemf(denied, "the tag %s of %s is used by the published version %s and can't be changed (it points to %s); push the image with a new tag and publish a new version",
+	return problemf(denied, "the tag %s of %s is used by the published version %s and can't be changed (it points to %s); "+
+		"push the image with a new tag and publish a new version",
 		tag, q.name, by.label, now)
 }
 
@@ -328,5 +331,6 @@ func (s *Service) forgetManifest(ctx context.Context, u *uses, repo distribution
 }
 
 func stays(by use, what string) error {
-	return problemf(denied, "%s is used by the published version %s and can't be deleted; unpublish the version first, or yank it and keep the image", what, by.label)
+	return problemf(denied, "%s is used by the published version %s and can't be deleted; "+
+		"unpublish the version first, or yank it and keep the image", what, by.label)
 }

@@ -50,34 +50,34 @@ type Config struct {
 	Storage driver.StorageDriver
 	Catalog Catalog
 	Auth    *auth.Service
-	Limiter core.Limiter // limits wrong passwords
+	Limiter core.Limiter // Limiter limits wrong passwords.
 	Log     *slog.Logger
 	Now     func() time.Time
 
-	BaseURL string                     // public URL of the hub
-	Client  func(*http.Request) string // network address of a request for rate limits; nil: the peer
-	Quota   int64                      // storage limit per namespace in bytes; 0 for none
+	BaseURL string                     // BaseURL is the public URL of the hub.
+	Client  func(*http.Request) string // Client returns the address of a request for rate limits. The default is the peer.
+	Quota   int64                      // Quota is the storage limit of a namespace in bytes, or 0.
 }
 
-// Limits of requests.
+// These are the limits of requests.
 const (
-	maxBlob     = 16 << 30         // maximum size of a layer, if the quota is not lower
-	maxTagsPage = 1000             // maximum number of tags per response
-	idle        = time.Minute      // timeout for a body without any data
-	maxTransfer = 6 * time.Hour    // maximum duration of a request
-	idleRenewal = 10 * time.Second // how often the deadline of an active body is extended
+	maxBlob     = 16 << 30         // maxBlob is the maximum size of a layer, if the quota is not lower.
+	maxTagsPage = 1000             // maxTagsPage is the maximum number of tags per response.
+	idle        = time.Minute      // idle is the timeout for a body without any data.
+	maxTransfer = 6 * time.Hour    // maxTransfer is the maximum duration of a request.
+	idleRenewal = 10 * time.Second // idleRenewal is how often the deadline of an active body is extended.
 )
 
 // Service is the container registry.
 type Service struct {
 	Config
 	images distribution.Namespace
-	host   string // host of BaseURL, with a port unless it is the default; also the name of the token service
+	host   string // host is the host of BaseURL, with a port unless it is the default; also the name of the token service.
 	base   *url.URL
 	usage  usages
 	uses   useCache
 	locks  locks
-	busy   sync.Map // uploads that a request is writing to
+	busy   sync.Map // busy has the uploads that a request is writing to.
 }
 
 // New returns a Service.
@@ -90,7 +90,7 @@ func New(ctx context.Context, c Config) (*Service, error) {
 	logrus.SetOutput(io.Discard)
 
 	images, err := storage.NewRegistry(ctx, c.Storage, storage.EnableDelete, storage.EnableValidateImageIndexImagesExist,
-		storage.ManifestURLsDenyRegexp(regexp.MustCompile(""))) // accept no layers with external URLs
+		storage.ManifestURLsDenyRegexp(regexp.MustCompile(""))) // Layers with external URLs are refused.
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +115,7 @@ func hostOf(u *url.URL) string {
 type locks [64]sync.Mutex
 
 func (l *locks) of(name string) *sync.Mutex {
-	n := uint32(2166136261) // FNV-1a
+	n := uint32(2166136261) // The hash is FNV-1a.
 	for i := range len(name) {
 		n = (n ^ uint32(name[i])) * 16777619
 	}

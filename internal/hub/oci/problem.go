@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"github.com/distribution/distribution/v3"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/oci/layout"
 )
@@ -26,16 +27,17 @@ const (
 	manifestUnknown     code = "MANIFEST_UNKNOWN"
 	nameInvalid         code = "NAME_INVALID"
 	nameUnknown         code = "NAME_UNKNOWN"
-	notFound            code = "NOT_FOUND"     // unsupported by this registry; NAME_UNKNOWN would mean that the repository is missing
-	rangeInvalid        code = "RANGE_INVALID" // defined by the distribution project; the specification only has the status
-	sizeInvalid         code = "SIZE_INVALID"
-	tagInvalid          code = "TAG_INVALID" // as above
-	unauthorized        code = "UNAUTHORIZED"
-	denied              code = "DENIED"
-	unsupported         code = "UNSUPPORTED"
-	tooManyRequests     code = "TOOMANYREQUESTS"
-	unavailable         code = "UNAVAILABLE"
-	unknown             code = "UNKNOWN"
+	// This code is for unsupported routes, since NAME_UNKNOWN would mean that the repository is missing.
+	notFound        code = "NOT_FOUND"
+	rangeInvalid    code = "RANGE_INVALID" // The distribution project defines this code and the next one.
+	sizeInvalid     code = "SIZE_INVALID"
+	tagInvalid      code = "TAG_INVALID"
+	unauthorized    code = "UNAUTHORIZED"
+	denied          code = "DENIED"
+	unsupported     code = "UNSUPPORTED"
+	tooManyRequests code = "TOOMANYREQUESTS"
+	unavailable     code = "UNAVAILABLE"
+	unknown         code = "UNKNOWN"
 )
 
 var statusOf = map[code]int{
@@ -51,8 +53,8 @@ var statusOf = map[code]int{
 type problem struct {
 	code      code
 	message   string
-	challenge string // WWW-Authenticate
-	retry     int    // seconds; 0 if unknown
+	challenge string
+	retry     int // retry is the delay in seconds, or 0 if it is unknown.
 	cause     error
 }
 
@@ -130,7 +132,7 @@ func (s *Service) fail(w http.ResponseWriter, r *http.Request, err error) {
 	p := problemOf(err)
 	if p.code == unknown || p.code == unavailable {
 		if errors.Is(err, context.Canceled) || errors.Is(r.Context().Err(), context.Canceled) {
-			return // the client has disconnected
+			return // The client has disconnected.
 		}
 
 		s.Log.ErrorContext(r.Context(), "image request failed", "request_id", w.Header().Get("X-Request-Id"), "path", r.URL.Path, "error", err)
@@ -138,7 +140,7 @@ func (s *Service) fail(w http.ResponseWriter, r *http.Request, err error) {
 
 	h := w.Header()
 	for _, name := range []string{"Content-Length", "Etag", "Cache-Control", "Docker-Content-Digest", "Location", "Range"} {
-		h.Del(name) // headers of the failed response
+		h.Del(name) // These headers belong to the failed response.
 	}
 
 	if p.challenge != "" {
@@ -164,5 +166,5 @@ func (s *Service) fail(w http.ResponseWriter, r *http.Request, err error) {
 	}
 
 	w.WriteHeader(statusOf[p.code])
-	_, _ = w.Write(body) // the client has disconnected
+	_, _ = w.Write(body) // The client has disconnected.
 }

@@ -17,7 +17,7 @@ func (s *Service) CheckVersion(ctx context.Context, w *registry.Work) error {
 	for _, image := range registry.ImagesOfVersion(w.Version) {
 		named, err := reference.ParseNormalizedNamed(image.Reference)
 		if err != nil || !s.here(reference.Domain(named)) {
-			continue // on another registry, which is checked during the install
+			continue // An image on another registry is checked during the install.
 		}
 
 		ok, err := s.has(ctx, named, w.Version.Name.Scope())

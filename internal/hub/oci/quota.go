@@ -172,7 +172,7 @@ func (s *Service) uploading(ctx context.Context, name string) (int64, error) {
 
 	for _, id := range ids {
 		if received, ok := s.busy.Load(id); ok {
-			total += received.(*atomic.Int64).Load() // it has no other files
+			total += received.(*atomic.Int64).Load()
 			continue
 		}
 
@@ -186,7 +186,7 @@ func (s *Service) uploading(ctx context.Context, name string) (int64, error) {
 
 			return nil
 		})
-		if err != nil && !layout.Missing(err) { // it ended in the meantime
+		if err != nil && !layout.Missing(err) { // The upload may have ended in the meantime.
 			return 0, err
 		}
 	}
@@ -196,11 +196,11 @@ func (s *Service) uploading(ctx context.Context, name string) (int64, error) {
 
 // Usage is the storage usage of a namespace.
 type Usage struct {
-	Namespace    string // display form
+	Namespace    string
 	Repositories int
 	Tags         int
-	Bytes        int64 // shared blobs count once; includes unfinished uploads
-	Quota        int64 // 0 for no limit
+	Bytes        int64 // Bytes counts shared blobs once, and includes unfinished uploads.
+	Quota        int64 // Quota is 0 if there is no limit.
 }
 
 // UsageOf measures a namespace. It fails like MayPushImages, since the result includes private images.
@@ -210,7 +210,7 @@ func (s *Service) UsageOf(ctx context.Context, actor core.Actor, namespace strin
 		return nil, err
 	}
 
-	server, err := s.serverOf(ctx, namespace+"/-") // images stay under a former name
+	server, err := s.serverOf(ctx, namespace+"/-") // Images stay under a former name.
 	if err != nil {
 		return nil, err
 	}

@@ -17,10 +17,10 @@ const TokenPath = "/v2/token"
 // request is a parsed path.
 type request struct {
 	repository reference.Named
-	name       string // of the repository
+	name       string
 	namespace  string
-	kind       string // manifests, blobs, uploads, tags
-	ref        string // tag or digest, or the ID of an upload
+	kind       string // kind is manifests, blobs, uploads, or tags.
+	ref        string // ref is a tag, a digest, or the ID of an upload.
 }
 
 // ServeHTTP handles all requests under /v2.
@@ -153,7 +153,7 @@ func (s *Service) serve(w http.ResponseWriter, r *http.Request, q *request) erro
 	}
 
 	switch {
-	case q.kind == "referrers": // according to the specification, clients then use tags of the form sha256-...
+	case q.kind == "referrers": // Clients then use tags of the form sha256-DIGEST, as the specification says.
 		return problemf(notFound, "the referrers API is not supported; use the referrers tag schema")
 	case q.kind == "blobs" && r.Method == http.MethodDelete:
 		return problemf(unsupported, "blobs can't be deleted individually: delete the manifest, and unused blobs are removed automatically")

@@ -11,13 +11,13 @@ import (
 type moving struct {
 	control *http.ResponseController
 	now     func() time.Time
-	end     time.Time // hard deadline
-	next    time.Time // time of the next extension
+	end     time.Time
+	next    time.Time // next is the time of the next extension.
 	set     func(*http.ResponseController, time.Time) error
 }
 
 func (s *Service) moves(w http.ResponseWriter, set func(*http.ResponseController, time.Time) error) *moving {
-	now := time.Now() // connections use the system clock
+	now := time.Now() // Connections use the system clock.
 	m := &moving{control: http.NewResponseController(w), now: time.Now, end: now.Add(maxTransfer), set: set}
 	m.touch()
 
@@ -37,13 +37,13 @@ func (m *moving) touch() {
 		till = m.end
 	}
 
-	_ = m.set(m.control, till) // connections without deadlines, as in tests
+	_ = m.set(m.control, till) // Some connections have no deadlines, as in tests.
 }
 
 // body is the body of a request, limited to max bytes.
 func (s *Service) body(w http.ResponseWriter, r *http.Request, max int64) io.Reader {
 	m := s.moves(w, (*http.ResponseController).SetReadDeadline)
-	_ = m.control.SetWriteDeadline(m.end.Add(idle)) // the response follows the body
+	_ = m.control.SetWriteDeadline(m.end.Add(idle)) // The response follows the body.
 
 	return &movingReader{from: http.MaxBytesReader(w, r.Body, max), moving: m}
 }

@@ -134,7 +134,7 @@ func TestUploadGoesOnAfterACut(t *testing.T) {
 
 	var here int
 
-	for range 500 { // the other end notices it later
+	for range 500 { // The other end notices it later.
 		a := f.do(http.MethodGet, at, token, nil)
 		if a.status == http.StatusNoContent {
 			_, err := fmt.Sscanf(a.header.Get("Range"), "0-%d", &here)

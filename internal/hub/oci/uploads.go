@@ -206,7 +206,7 @@ func (s *Service) afterFailure(r *http.Request, q *request, err error) error {
 		p      *problem
 		digest distribution.ErrBlobInvalidDigest
 	)
-	if errors.As(err, &p) && p.code == denied || errors.As(err, &digest) || errors.Is(err, distribution.ErrBlobInvalidLength) {
+	if (errors.As(err, &p) && p.code == denied) || errors.As(err, &digest) || errors.Is(err, distribution.ErrBlobInvalidLength) {
 		if e := s.Storage.Delete(context.WithoutCancel(r.Context()), layout.Upload(q.name, q.ref)); e != nil && !layout.Missing(e) {
 			s.Log.ErrorContext(r.Context(), "could not remove an upload", "repository", q.name, "upload", q.ref, "error", e)
 		}
@@ -235,7 +235,7 @@ func (s *Service) receive(w http.ResponseWriter, r *http.Request, q *request, up
 		}
 
 		s.usage.grow(q.namespace, n)
-		received.(*atomic.Int64).Add(n) // set by occupy, which all callers use
+		received.(*atomic.Int64).Add(n) // All callers use occupy, which stores the counter.
 
 		return nil
 	}}

@@ -16,16 +16,16 @@ import (
 
 // use is a version that uses an image on this hub.
 type use struct {
-	label       string // "@acme/db 1.2.0", for messages
+	label       string // label names the version in messages, such as "@acme/db 1.2.0".
 	quarantined bool
 }
 
 // uses has the images that the versions of a namespace's servers use.
 type uses struct {
-	restricted map[string][]registry.ImageUse   // by repository
-	public     map[string]bool                  // public repositories
-	tags       map[string]map[string]use        // by repository and tag
-	exact      map[string]map[digest.Digest]use // by repository and digest
+	restricted map[string][]registry.ImageUse // The first key of these maps is the repository.
+	public     map[string]bool
+	tags       map[string]map[string]use
+	exact      map[string]map[digest.Digest]use
 }
 
 // fresh reads the uses from the catalog, for changes of images.
@@ -64,7 +64,8 @@ func portOf(host string) string {
 // usesOf groups the images of a namespace's versions. It ignores images in other namespaces: a version of another
 // account must not lock a tag or make a repository public.
 func usesOf(images []registry.ImageUse, namespace string, here func(host string) bool) *uses {
-	u := &uses{restricted: map[string][]registry.ImageUse{}, public: map[string]bool{}, tags: map[string]map[string]use{}, exact: map[string]map[digest.Digest]use{}}
+	u := &uses{restricted: map[string][]registry.ImageUse{}, public: map[string]bool{}, tags: map[string]map[string]use{},
+		exact: map[string]map[digest.Digest]use{}}
 
 	for _, image := range images {
 		named, err := reference.ParseNormalizedNamed(image.Reference)
@@ -92,7 +93,7 @@ func usesOf(images []registry.ImageUse, namespace string, here func(host string)
 
 		tags := []string{}
 		if _, err := reference.WithTag(named, image.Version); err == nil {
-			tags = append(tags, image.Version) // users assume that a tag with the number of a version belongs to it
+			tags = append(tags, image.Version) // Users assume that a tag with the number of a version belongs to it.
 		}
 
 		if t, ok := named.(reference.Tagged); ok {
@@ -104,7 +105,7 @@ func usesOf(images []registry.ImageUse, namespace string, here func(host string)
 		}
 
 		if reference.IsNameOnly(named) {
-			tags = append(tags, "latest") // an image without tag and digest
+			tags = append(tags, "latest") // The image has neither a tag nor a digest.
 		}
 
 		for _, tag := range tags {
@@ -208,7 +209,7 @@ func (s *Service) held(ctx context.Context, u *uses, repository string, only fun
 
 		refs, err := layout.LoadReferences(ctx, s.Storage, d)
 		if layout.Missing(err) {
-			continue // used by a version but never pushed
+			continue // A version uses this image, but it was never pushed.
 		}
 
 		if err != nil {

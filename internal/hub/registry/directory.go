@@ -19,30 +19,47 @@ import (
 type Category struct {
 	Slug    string
 	Label   string
-	Icon    string // icon name
+	Icon    string
 	Servers int
 	words   []string
 }
 
 // categories are all categories. Their words are in the form that fold returns.
 var categories = []Category{
-	{Slug: "data", Label: "Databases", Icon: "database", words: []string{"database", "databases", "data", "sql", "postgres", "postgresql", "mysql", "sqlite", "mongodb", "redis", "bigquery", "snowflake", "vectordatabase"}},
-	{Slug: "development", Label: "Developer tools", Icon: "code", words: []string{"development", "developertools", "devtools", "developer", "code", "git", "github", "gitlab", "testing", "debugging", "versioncontrol", "softwaredevelopment"}},
-	{Slug: "devops", Label: "Cloud and DevOps", Icon: "server", words: []string{"devops", "cloud", "aws", "azure", "gcp", "kubernetes", "docker", "terraform", "infrastructure", "systemtools", "iac"}},
-	{Slug: "productivity", Label: "Productivity", Icon: "list", words: []string{"productivity", "calendar", "tasks", "taskmanagement", "projectmanagement", "notes", "officetools", "professionalapps", "notion", "jira"}},
-	{Slug: "web", Label: "Web and browsers", Icon: "globe", words: []string{"web", "webservices", "browser", "browserautomation", "scraping", "webscraping", "crawler", "websearch", "fetch"}},
+	{Slug: "data", Label: "Databases", Icon: "database",
+		words: []string{"database", "databases", "data", "sql", "postgres", "postgresql", "mysql", "sqlite", "mongodb", "redis", "bigquery",
+			"snowflake", "vectordatabase"}},
+	{Slug: "development", Label: "Developer tools", Icon: "code",
+		words: []string{"development", "developertools", "devtools", "developer", "code", "git", "github", "gitlab", "testing", "debugging",
+			"versioncontrol", "softwaredevelopment"}},
+	{Slug: "devops", Label: "Cloud and DevOps", Icon: "server",
+		words: []string{"devops", "cloud", "aws", "azure", "gcp", "kubernetes", "docker", "terraform", "infrastructure", "systemtools", "iac"}},
+	{Slug: "productivity", Label: "Productivity", Icon: "list",
+		words: []string{"productivity", "calendar", "tasks", "taskmanagement", "projectmanagement", "notes", "officetools", "professionalapps",
+			"notion", "jira"}},
+	{Slug: "web", Label: "Web and browsers", Icon: "globe",
+		words: []string{"web", "webservices", "browser", "browserautomation", "scraping", "webscraping", "crawler", "websearch", "fetch"}},
 	{Slug: "search", Label: "Search", Icon: "search", words: []string{"search", "searchengine", "retrieval", "rag"}},
-	{Slug: "knowledge", Label: "Documents", Icon: "book-open", words: []string{"knowledge", "knowledgebase", "documentation", "docs", "documents", "markdown", "pdf", "research", "academic", "memory"}},
-	{Slug: "communication", Label: "Communication", Icon: "mail", words: []string{"communication", "messaging", "mail", "email", "chat", "slack", "discord", "telegram", "social", "socialmedia"}},
+	{Slug: "knowledge", Label: "Documents", Icon: "book-open",
+		words: []string{"knowledge", "knowledgebase", "documentation", "docs", "documents", "markdown", "pdf", "research", "academic", "memory"}},
+	{Slug: "communication", Label: "Communication", Icon: "mail",
+		words: []string{"communication", "messaging", "mail", "email", "chat", "slack", "discord", "telegram", "social", "socialmedia"}},
 	{Slug: "files", Label: "Files and storage", Icon: "folder", words: []string{"files", "filesystem", "storage", "filemanagement", "cloudstorage", "s3"}},
-	{Slug: "ai", Label: "AI and models", Icon: "bot", words: []string{"ai", "aiml", "aisystems", "llm", "machinelearning", "ml", "agents", "aiagents", "embeddings"}},
-	{Slug: "analytics", Label: "Analytics", Icon: "chart-line", words: []string{"analytics", "dataanalytics", "datavisualization", "visualization", "charts", "businessintelligence", "statistics"}},
-	{Slug: "monitoring", Label: "Monitoring", Icon: "activity", words: []string{"monitoring", "observability", "logging", "logs", "metrics", "tracing", "alerting"}},
-	{Slug: "security", Label: "Security", Icon: "lock", words: []string{"security", "vulnerability", "vulnerabilities", "secrets", "pentesting", "compliance", "authentication"}},
-	{Slug: "finance", Label: "Finance", Icon: "wallet", words: []string{"finance", "payments", "crypto", "cryptocurrency", "blockchain", "stocks", "trading", "accounting", "costmanagement"}},
+	{Slug: "ai", Label: "AI and models", Icon: "bot", words: []string{"ai", "aiml", "aisystems", "llm", "machinelearning", "ml", "agents",
+		"aiagents", "embeddings"}},
+	{Slug: "analytics", Label: "Analytics", Icon: "chart-line",
+		words: []string{"analytics", "dataanalytics", "datavisualization", "visualization", "charts", "businessintelligence", "statistics"}},
+	{Slug: "monitoring", Label: "Monitoring", Icon: "activity",
+		words: []string{"monitoring", "observability", "logging", "logs", "metrics", "tracing", "alerting"}},
+	{Slug: "security", Label: "Security", Icon: "lock",
+		words: []string{"security", "vulnerability", "vulnerabilities", "secrets", "pentesting", "compliance", "authentication"}},
+	{Slug: "finance", Label: "Finance", Icon: "wallet",
+		words: []string{"finance", "payments", "crypto", "cryptocurrency", "blockchain", "stocks", "trading", "accounting", "costmanagement"}},
 	{Slug: "commerce", Label: "Business", Icon: "shopping-cart", words: []string{"business", "commerce", "ecommerce", "crm", "marketing", "sales", "seo"}},
-	{Slug: "media", Label: "Media and design", Icon: "image", words: []string{"media", "mediacreation", "image", "images", "video", "audio", "music", "design", "figma", "imagegeneration"}},
-	{Slug: "places", Label: "Maps and travel", Icon: "compass", words: []string{"travel", "maps", "location", "geolocation", "weather", "geospatial", "transport"}},
+	{Slug: "media", Label: "Media and design", Icon: "image",
+		words: []string{"media", "mediacreation", "image", "images", "video", "audio", "music", "design", "figma", "imagegeneration"}},
+	{Slug: "places", Label: "Maps and travel", Icon: "compass",
+		words: []string{"travel", "maps", "location", "geolocation", "weather", "geospatial", "transport"}},
 	{Slug: "home", Label: "Smart home", Icon: "house", words: []string{"iot", "smarthome", "homeautomation", "homeassistant", "hardware", "robotics"}},
 }
 
@@ -78,8 +95,8 @@ type listing struct {
 	installs    int64
 	created     time.Time
 	updated     time.Time
-	categories  []int // indexes in categories
-	own         bool  // published on this hub, so it may have dependencies
+	categories  []int // categories has indexes into the list of all categories.
+	own         bool  // own reports whether the server was published on this hub, so that it may have dependencies.
 	dependsOn   []string
 }
 
@@ -89,7 +106,7 @@ type Directory struct {
 	s          *Service
 	mu         sync.Mutex
 	byID       map[string]*listing
-	newer      time.Time // includes all changes up to this time
+	newer      time.Time // The directory includes all changes up to newer.
 	local      uint64
 	seen       int64
 	built      time.Time
@@ -97,26 +114,26 @@ type Directory struct {
 	categories map[string]int
 	newest     []*listing
 	best       []*listing
-	restricted bool    // some servers are not public
-	public     outline // what everyone sees
+	restricted bool    // restricted reports whether some servers are not public.
+	public     outline // public is what everyone sees.
 	stale      map[string]bool
 
-	withdrawn []Withdrawal // oldest first
+	withdrawn []Withdrawal // The oldest withdrawal comes first.
 	tail      jobs.Tail
 }
 
 // outline is the part of a Directory that a viewer sees.
 type outline struct {
 	Overview
-	lists [][]string // IDs by category, best first
+	lists [][]string // lists has the IDs of each category, the best first.
 }
 
 // Overview has the figures of a Directory.
 type Overview struct {
 	Servers, Versions int64
 	NewThisWeek       int
-	Categories        []Category // non-empty ones, largest first
-	Newest            []string   // IDs
+	Categories        []Category // Categories has the categories that are not empty, the largest first.
+	Newest            []string   // Newest has server IDs.
 }
 
 // NewDirectory returns an empty directory.
@@ -187,7 +204,8 @@ func (d *Directory) refresh(ctx context.Context) error {
 }
 
 func (d *Directory) put(srv *core.Server) {
-	l := &listing{id: srv.ID, name: srv.Name, restriction: srv.Restriction, score: srv.Described(), installs: srv.Installs, created: srv.CreatedAt, updated: srv.UpdatedAt, own: !srv.Mirrored()}
+	l := &listing{id: srv.ID, name: srv.Name, restriction: srv.Restriction, score: srv.Described(), installs: srv.Installs, created: srv.CreatedAt,
+		updated: srv.UpdatedAt, own: !srv.Mirrored()}
 	for _, word := range slices.Concat(srv.Categories, srv.Keywords) {
 		if i, ok := d.categories[fold(word)]; ok && !slices.Contains(l.categories, i) {
 			l.categories = append(l.categories, i)
@@ -291,7 +309,7 @@ func (d *Directory) InCategory(ctx context.Context, slug string, limit int) (Cat
 	u, ids := categories[i], o.lists[i]
 	u.Servers = len(ids)
 
-	return u, append([]string{}, ids[:min(limit, len(ids))]...), nil // u.Servers tells about the others
+	return u, append([]string{}, ids[:min(limit, len(ids))]...), nil // The field Servers counts the others.
 }
 
 // Named is the name of a server and the time of its last change.
@@ -336,7 +354,9 @@ func (d *Directory) Dependents(ctx context.Context, name core.Name) (names []cor
 
 	read := 0
 	for id := range d.stale {
-		if read++; read > readAtOnce {
+		read++
+
+		if read > readAtOnce {
 			break
 		}
 
@@ -353,10 +373,10 @@ func (d *Directory) Dependents(ctx context.Context, name core.Name) (names []cor
 
 		m, _, err := manifest.Parse(v.Manifest)
 		if err != nil {
-			continue // stored before validation became stricter; its page still lists it
+			continue // The manifest was stored before validation became stricter.
 		}
 
-		deps, _ := core.ParseSpecs(m.Dependencies) // probably stored before validation became stricter
+		deps, _ := core.ParseSpecs(m.Dependencies) // Old manifests can have invalid dependencies.
 		for _, on := range deps {
 			d.byID[id].dependsOn = append(d.byID[id].dependsOn, on.Name.Claim())
 		}
@@ -375,14 +395,14 @@ func (d *Directory) Dependents(ctx context.Context, name core.Name) (names []cor
 
 // Withdrawal is a version that its owner or an administrator withdrew.
 type Withdrawal struct {
-	Name    string // "@acme/db"
+	Name    string // Name is a name such as "@acme/db".
 	Version string
 	State   core.State
 	Reason  string
 	At      time.Time
 }
 
-// Limits for withdrawals: how far back the event log is searched, and how many are kept.
+// These are the limits for withdrawals: how far back the event log is searched, and how many are kept.
 const (
 	recentEvents   = 5000
 	maxWithdrawals = 200
@@ -416,7 +436,7 @@ func (d *Directory) Withdrawals(ctx context.Context, limit int) ([]Withdrawal, e
 		_, err := d.s.store.Server(ctx, strings.TrimPrefix(w.Name, "@"))
 		if err == nil {
 			out = append(out, w)
-		} else if core.KindOf(err) != core.NotFound { // not for this viewer
+		} else if core.KindOf(err) != core.NotFound { // NotFound means that the viewer cannot see the server.
 			return nil, err
 		}
 	}

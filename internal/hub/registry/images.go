@@ -14,15 +14,15 @@ import (
 type ImageUse struct {
 	Name        core.Name
 	Version     string
-	Restriction core.Visibility // of the server
+	Restriction core.Visibility // Restriction is the restriction of the server.
 	State       core.State
-	Reference   string // as written by the publisher: "hub.example.com/acme/db:1.2.0"
+	Reference   string // Reference is as the publisher wrote it, such as "hub.example.com/acme/db:1.2.0".
 }
 
 // ImagesOf returns the images used by the visible versions of a namespace's servers. It excludes unpublished versions,
 // since their images may be deleted, and imported versions, which do not use images of this hub.
 func (s *Service) ImagesOf(ctx context.Context, namespace string) ([]ImageUse, error) {
-	ctx = core.SeeingAll(ctx) // they decide what must be kept
+	ctx = core.SeeingAll(ctx) // Private servers also decide which images are kept.
 
 	servers, err := s.everIn(ctx, namespace)
 	if err != nil {
@@ -118,7 +118,7 @@ func ImagesOfVersion(v *core.Version) []ImageUse {
 		} `json:"packages"`
 	}
 	if json.Unmarshal(v.ServerJSON, &official) != nil {
-		return nil // rendered by this hub, so it is valid JSON
+		return nil // This hub wrote the JSON, so it is valid.
 	}
 
 	var uses []ImageUse

@@ -169,7 +169,7 @@ func (s *Service) pageOfSearch(ctx context.Context, q core.CatalogQuery) ([]core
 	limit, text := q.Limit, strings.ToLower(q.Search)
 	q.Search = ""
 
-	for len(out) < limit { // more than once if some servers are hidden
+	for len(out) < limit { // The loop repeats if some servers are hidden.
 		q.Limit = limit - len(out)
 
 		if q.Names, names = firstMatches(names, text, min(q.Limit, maxNames)); len(q.Names) == 0 {

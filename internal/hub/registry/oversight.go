@@ -168,7 +168,11 @@ func (s *Service) SetStanding(ctx context.Context, actor core.Actor, name string
 		return err
 	}
 
-	state := map[bool]string{false: "has the role " + string(role), true: "is disabled"}[disabled]
+	state := "has the role " + string(role)
+	if disabled {
+		state = "is disabled"
+	}
+
 	if s.notifier != nil {
 		s.notifier.Notify(ctx, acc.ID, core.Notice{Subject: "An administrator changed your account", Text: actor.Name + " changed your account. It " + state + " now."})
 	}

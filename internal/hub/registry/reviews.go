@@ -14,7 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/bundle"
 )
 
-// Causes of errors for users who must first prove again who they are.
+// These are the causes of errors for users who must first prove again who they are.
 var (
 	ErrConfirm        = errors.New("confirmation needed")
 	ErrConfirmPasskey = errors.New("confirmation with a passkey needed")
@@ -133,7 +133,8 @@ func (s *Service) Confirmed(actor core.Actor, least core.Factor, path string) er
 	case actor.Confirmed(least, s.now()):
 		return nil
 	case least == core.PasskeyFactor:
-		return core.Errorf(core.Forbidden, "this action requires confirmation with a passkey").WithHint("open %s%s", s.baseURL, path).WithCause(ErrConfirmPasskey)
+		return core.Errorf(core.Forbidden, "this action requires confirmation with a passkey").WithHint("open %s%s", s.baseURL, path).
+			WithCause(ErrConfirmPasskey)
 	}
 
 	return core.Errorf(core.Forbidden, "this action requires a recent sign-in").WithHint("open %s%s", s.baseURL, path).WithCause(ErrConfirm)
@@ -207,7 +208,8 @@ func (s *Service) release(ctx context.Context, actor core.Actor, r *Review) (*co
 			return nil, err
 		}
 
-		return nil, core.Errorf(core.Conflict, "%s was %s", label(r.Version.Name, r.Version.Version), message).WithHint("%s", verdict.Hint).WithCause(errRejected)
+		return nil, core.Errorf(core.Conflict, "%s was %s", label(r.Version.Name, r.Version.Version), message).WithHint("%s", verdict.Hint).
+			WithCause(errRejected)
 	}
 
 	work := &Work{Version: r.Version}
@@ -264,7 +266,8 @@ func (s *Service) decide(ctx context.Context, actor core.Actor, r *Review, t cor
 
 	s.Changed()
 	s.afterChecks(ctx, v, r.Origin, &r.Hold)
-	s.Notify(ctx, core.MayMaintain, string(v.Name), core.Notice{Subject: fmt.Sprintf("%s was %s", what, v.State), Text: what + " was " + t.Steps[0].Reason + "."})
+	s.Notify(ctx, core.MayMaintain, string(v.Name), core.Notice{Subject: fmt.Sprintf("%s was %s", what, v.State),
+		Text: what + " was " + t.Steps[0].Reason + "."})
 
 	return v, nil
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// Actions in the event log.
+// These are the actions in the event log.
 const (
 	ActionStagingChanged = "namespace.staging_changed"
 	ActionHoldChanged    = "moderation.hold_changed"
@@ -25,12 +25,13 @@ const (
 // Hold is why a version waits for a person.
 type Hold struct {
 	Namespace string    `json:"namespace"`
-	By        string    `json:"by"`                  // name of the account or job that uploaded it
-	Staged    bool      `json:"staged,omitempty"`    // a maintainer must approve the version
-	Resembles core.Name `json:"resembles,omitempty"` // an administrator must approve the name
-	Flagged   string    `json:"flagged,omitempty"`   // why a scan or a moderator must let it pass
+	By        string    `json:"by"`                  // By is the name of the account or job that uploaded it.
+	Staged    bool      `json:"staged,omitempty"`    // Staged reports whether a maintainer must approve the version.
+	Resembles core.Name `json:"resembles,omitempty"` // Resembles reports whether an administrator must approve the name.
+	Flagged   string    `json:"flagged,omitempty"`   // Flagged is why a scan or a moderator must release the version.
 
-	ApprovedBy string `json:"approvedBy,omitempty"` // ID of the maintainer who approved it while it waited for something else
+	// ApprovedBy is the ID of the maintainer who approved it while it waited for something else.
+	ApprovedBy string `json:"approvedBy,omitempty"`
 }
 
 func (h Hold) waits() bool { return h.Staged || h.Resembles != "" || h.Flagged != "" }
@@ -158,7 +159,7 @@ func (s *Service) holdFor(ctx context.Context, actor core.Actor, name core.Name,
 		}
 	}
 
-	if !h.Staged { // conditions can differ between staging and publishing
+	if !h.Staged { // Conditions can differ between staging and publishing.
 		if err := s.Authorize(ctx, actor, core.MayPublish, string(name)); err != nil {
 			return nil, err
 		}

@@ -24,7 +24,7 @@ func audienceOf(srv *core.Server) []string {
 // audiences filters queries.
 type audiences struct {
 	store core.Matches
-	some  atomic.Bool // servers are or were restricted
+	some  atomic.Bool // some reports whether servers are or were restricted.
 }
 
 // matter reports whether the viewer of a request cannot see some servers. Otherwise, queries are faster without a filter.

@@ -18,7 +18,7 @@ type busyModel struct {
 	core.Embedder
 	mu    sync.Mutex
 	left  int
-	texts map[string]int // how often each text was embedded
+	texts map[string]int
 }
 
 const perMinute = 3

@@ -3,7 +3,7 @@ package search
 import (
 	"cmp"
 	"context"
-	_ "embed" // for concepts.txt
+	_ "embed" // The file concepts.txt is embedded.
 	"math"
 	"slices"
 	"strings"
@@ -24,12 +24,12 @@ var conceptText string
 // nearest concepts before it is compared with servers. The values were chosen by leaving out one example at a time and
 // checking that it still finds its concept.
 const (
-	minExampleSimilarity = 0.40 // cosine from which a query counts as similar to an example
-	conceptWeight        = 0.8  // weight of the topics that are added to the query
-	topicWeight          = 0.5  // weight of the similarity to the topic, compared with that to the nearest example
-	maxConcepts          = 3    // concepts that a query is moved toward, at most
-	sharpness            = 10   // how much more the nearer ones of them count
-	candidateConcepts    = 20   // concepts whose examples are compared: those with the nearest centroids
+	minExampleSimilarity = 0.40 // minExampleSimilarity is the cosine from which a query counts as similar to an example.
+	conceptWeight        = 0.8  // conceptWeight is the weight of the topics that are added to the query.
+	topicWeight          = 0.5  // topicWeight is the weight of the similarity to the topic, compared with that to the nearest example.
+	maxConcepts          = 3    // maxConcepts is the number of concepts that a query is moved toward, at most.
+	sharpness            = 10   // sharpness is how much more the nearer concepts count.
+	candidateConcepts    = 20   // candidateConcepts is the number of concepts whose examples are compared: those with the nearest centroids.
 )
 
 // conceptIndex holds all concepts, and their centroids in one list for a quick comparison.
@@ -56,15 +56,15 @@ func quantize(v []float32) ([]int8, float32) {
 type conceptLoader struct {
 	loading sync.Mutex
 	loaded  atomic.Pointer[conceptIndex]
-	partial [][]float32 // vectors of the first texts, kept if a later one fails; guarded by loading
-	retryAt time.Time   // until when the model accepts no requests; guarded by loading
+	partial [][]float32 // partial has the vectors of the first texts, kept if a later one fails; guarded by loading.
+	retryAt time.Time   // retryAt is when the model accepts requests again. It is guarded by loading.
 }
 
 // concept is something that people want. Its vectors have length 1.
 type concept struct {
 	topic    []float32
 	examples vec.List
-	centroid []float32 // of the topic and all examples
+	centroid []float32
 }
 
 func newConcept(about []float32, sayings [][]float32) concept {
@@ -158,7 +158,7 @@ func compareMatches(a, b conceptMatch) int { return cmp.Compare(b.score, a.score
 // addConcepts moves a query toward the concepts that are nearest to it, if it is similar to one of their examples. It
 // uses several concepts because people say the same when they want different things.
 func addConcepts(query []float32, index *conceptIndex) []float32 {
-	if index == nil || len(index.concepts) == 0 || len(index.concepts[0].topic) != len(query) { // vectors of another model
+	if index == nil || len(index.concepts) == 0 || len(index.concepts[0].topic) != len(query) { // The vectors may be from another model.
 		return query
 	}
 

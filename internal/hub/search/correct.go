@@ -17,7 +17,7 @@ func (s *Service) correct(ctx context.Context, text string) string {
 
 	for _, p := range analysis.Phrases(text, maxWords) {
 		for _, w := range p.Words {
-			if p.English == "" && !s.isWord(w.Lower) { // words known in another language are not typos
+			if p.English == "" && !s.isWord(w.Lower) { // Words known in another language are not typos.
 				unknown = append(unknown, w.Lower)
 			}
 		}
@@ -72,7 +72,7 @@ func (s *Service) correct(ctx context.Context, text string) string {
 
 // How similar a long word must be to one in a title to be taken for it.
 const (
-	minAlike = 6 // letters
+	minAlike = 6
 	maxEdits = 3
 )
 

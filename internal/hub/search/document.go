@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	maxReadme = 32 << 10 // bytes of a readme that are indexed
+	maxReadme = 32 << 10 // maxReadme is the number of bytes of a readme that are indexed.
 	// A server has a vector for its description, one for its readme, and one for each capability up to this number.
 	maxCapabilityVectors = 40
-	aboutServer          = 1.5 // weight of the description in the vector of a capability
+	aboutServer          = 1.5 // aboutServer is the weight of the description in the vector of a capability.
 	// Texts in one request to the embedder, so that a rejected request loses few of them.
 	embedBatch = 64
 )
@@ -24,7 +24,7 @@ const (
 func Document(srv *core.Server, v *core.Version) core.Document {
 	d := core.Document{ID: srv.ID, Name: srv.Name, Title: srv.Title, Description: srv.Description, Readme: v.Readme[:min(len(v.Readme), maxReadme)],
 		Keywords: srv.Keywords, Capabilities: v.Capabilities, Installs: srv.Installs, Score: srv.Described(), UpdatedAt: srv.UpdatedAt}
-	if srv.Latest.State == core.Deprecated { // deprecated servers come last when sorted by quality
+	if srv.Latest.State == core.Deprecated { // Deprecated servers come last when sorted by quality.
 		d.Score = 0
 	}
 
@@ -36,7 +36,8 @@ func Document(srv *core.Server, v *core.Version) core.Document {
 	d.Labels = core.Labels{
 		core.FacetCategory: srv.Categories, core.FacetPackage: srv.Latest.PackageTypes, core.FacetTransport: srv.Latest.Transports,
 		core.FacetRuntime: listOf(srv.Latest.Runtime), core.FacetLicense: listOf(srv.License), core.FacetPublisher: listOf(srv.Name.Scope()),
-		core.FacetOrigin: {origin}, core.FacetAudience: audienceOf(srv), core.FacetLanguage: languages(srv.Latest), core.FacetHost: {wildcardLabel}, core.FacetPlatform: {wildcardLabel},
+		core.FacetOrigin: {origin}, core.FacetAudience: audienceOf(srv), core.FacetLanguage: languages(srv.Latest),
+		core.FacetHost: {wildcardLabel}, core.FacetPlatform: {wildcardLabel},
 	}
 
 	for least := 10; srv.Security.Known && least <= srv.Security.Points; least += 10 {
@@ -54,7 +55,7 @@ func Document(srv *core.Server, v *core.Version) core.Document {
 		manifestLabels(d.Labels, m)
 	}
 
-	for _, f := range core.Facets { // filters are normalized, so other spellings would never be found
+	for _, f := range core.Facets { // Filters are normalized, so other spellings would never be found.
 		if values := d.Labels[f]; values != nil {
 			d.Labels[f] = normalizeValues(f, values)
 		}
@@ -216,7 +217,7 @@ func (s *Service) loadDocuments(ctx context.Context, servers []*core.Server) ([]
 
 	out := make([]core.Document, 0, len(servers))
 	for _, srv := range servers {
-		if v := versions[srv.Latest.VersionID]; v != nil { // nil if the version was replaced meanwhile; its event follows
+		if v := versions[srv.Latest.VersionID]; v != nil { // The version is missing if it was just replaced, and then its event follows.
 			out = append(out, Document(srv, v))
 		}
 	}

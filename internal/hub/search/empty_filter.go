@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	maxListable = 40 // facets with more values are not listed
-	maxListed   = 12 // values that are listed
-	maxChecked  = 10 // values of a filter that are checked
+	maxListable = 40 // Facets with more values are not listed.
+	maxListed   = 12 // maxListed is the number of values that are listed.
+	maxChecked  = 10 // maxChecked is the number of values of a filter that are checked.
 )
 
 // explainEmptyFilter says which value of a filter no server has, and which values exist, or returns "".
@@ -43,7 +43,7 @@ func (s *Service) suggestValues(ctx context.Context, f core.Facet, written strin
 	var values []string
 
 	if f == core.FacetPublisher {
-		found, _ := s.index.Search(ctx, suggestQuery("@"+written)) // without a result there is nothing to list
+		found, _ := s.index.Search(ctx, suggestQuery("@"+written)) // Without a result, there is nothing to list.
 
 		servers, _ := s.serversByID(ctx, idsOf(found.Hits))
 		for _, srv := range servers {

@@ -17,7 +17,7 @@ func (s *Service) Named(ctx context.Context, text string) (*core.Server, error) 
 	}
 
 	srv, err := s.store.Server(ctx, string(name))
-	if core.KindOf(err) == core.NotFound || err == nil && !srv.Latest.State.Resolvable() {
+	if core.KindOf(err) == core.NotFound || (err == nil && !srv.Latest.State.Resolvable()) {
 		return nil, nil
 	}
 
@@ -59,7 +59,7 @@ func (s *Service) withCurrentNames(ctx context.Context, filter core.Labels) (cor
 	}
 
 	for i, name := range publishers {
-		if !strings.Contains(name, "/") { // the new name of a server may be private
+		if !strings.Contains(name, "/") { // The new name of a server may be private.
 			publishers[i] = current[i]
 		}
 	}

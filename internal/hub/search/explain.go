@@ -13,10 +13,10 @@ import (
 
 const (
 	maxReasons     = 4
-	snippetLength  = 160  // characters of a text that are shown
-	maxHighlighted = 2000 // bytes of a text in which matches are highlighted
+	snippetLength  = 160  // snippetLength is the number of characters of a text that are shown.
+	maxHighlighted = 2000 // maxHighlighted is the number of bytes of a text in which matches are highlighted.
 
-	maxPieceWords = 100 // words that are checked in a sequence of letters without spaces
+	maxPieceWords = 100 // maxPieceWords is the number of words that are checked in a sequence of letters without spaces.
 )
 
 // matcher finds the words of a query and their synonyms in texts.
@@ -24,10 +24,10 @@ const (
 // Words have to be compared without their endings, and removing endings is slow. So it first looks for roots, which
 // every matching word contains, and only then compares the words around them.
 type matcher struct {
-	terms     map[string]bool // of the query and its synonyms
-	roots     []string        // see root
-	checked   map[string]bool // words that were compared before, and whether they match: results have many words in common
-	positions []int           // next position of each root in the current text, see nextCandidate
+	terms     map[string]bool // terms has the terms of the query and its synonyms.
+	roots     []string
+	checked   map[string]bool // checked remembers whether words match, because results have many words in common.
+	positions []int           // positions has the next position of each root in the current text; see nextCandidate.
 }
 
 func newMatcher(text string) matcher {
@@ -177,8 +177,8 @@ func (m matcher) highlight(text string) []core.Fragment {
 		return nil
 	}
 
-	out := make([]core.Fragment, 0, 8) // enough for most texts
-	from := 0                          // start of the last fragment
+	out := make([]core.Fragment, 0, 8)
+	from := 0
 	add := func(start, end int, hit bool) {
 		if n := len(out); n > 0 && out[n-1].Hit == hit {
 			out[n-1].Text = text[from:end]
@@ -276,7 +276,7 @@ func lowerAligned(text string) string {
 
 		return r
 	}, text)
-	if len(lower) != len(text) { // it is not UTF-8
+	if len(lower) != len(text) { // The text is not UTF-8.
 		return text
 	}
 

@@ -16,16 +16,16 @@ import (
 
 // How results are ranked. The values were chosen with the evaluation in bench/search.
 const (
-	fusionConstant     = 4    // k of reciprocal rank fusion: the higher, the less the first ranks differ
-	textWeight         = 0.5  // weight of a rank in the text index
-	vectorWeight       = 2.0  // weight of a rank among the vectors
-	minSimilarity      = 0.30 // similarity below which two servers are unrelated
-	minQuerySimilarity = 0.02 // similarity below which a query and a server are unrelated, see hubness
-	vectorLimit        = 60   // nearest servers that are ranked
-	textLimit          = 100  // text matches that are ranked, at least
-	rerankLimit        = 60   // best results that are ranked by quality, too
-	maxWords           = 32   // words of a text that are read
-	maxQualityBonus    = 0.05 // share of the highest score that quality can add
+	fusionConstant     = 4    // fusionConstant is k in reciprocal rank fusion. The higher it is, the less the first ranks differ.
+	textWeight         = 0.5  // textWeight is the weight of a rank in the text index.
+	vectorWeight       = 2.0  // vectorWeight is the weight of a rank among the vectors.
+	minSimilarity      = 0.30 // minSimilarity is the similarity below which two servers are unrelated.
+	minQuerySimilarity = 0.02 // minQuerySimilarity is the similarity below which a query and a server are unrelated, see hubness.
+	vectorLimit        = 60   // vectorLimit is the number of nearest servers that are ranked.
+	textLimit          = 100  // textLimit is the number of text matches that are ranked, at least.
+	rerankLimit        = 60   // rerankLimit is the number of best results that are ranked by quality, too.
+	maxWords           = 32   // maxWords is the number of words of a text that are read.
+	maxQualityBonus    = 0.05 // maxQualityBonus is the share of the highest score that quality can add.
 )
 
 // MaxValues is how many values of each facet a page of results has.
@@ -34,22 +34,22 @@ const MaxValues = 12
 // Result is one server that matches.
 type Result struct {
 	Server *core.Server
-	Why    []core.Reason  // best first; none if the query has no text
-	Also   []*core.Server // other entries for the same package
+	Why    []core.Reason  // Why has the best reason first, and is empty if the query has no text.
+	Also   []*core.Server // Also has the other entries for the same package.
 }
 
 // Page is one page of results.
 type Page struct {
-	Text      string      // the query without its filters
-	Filter    core.Labels // the filters of the query
-	Corrected string      // the corrected text, if it was searched for instead of Text
+	Text      string // Text is the query without its filters.
+	Filter    core.Labels
+	Corrected string // Corrected is the corrected text, if it was searched for instead of Text.
 	Results   []Result
 	Total     int64
-	Facets    map[core.Facet][]core.FacetCount // each facet is counted without its own filter
-	Next      bool                             // there are more results
-	Notice    string                           // why the results may be incomplete
+	Facets    map[core.Facet][]core.FacetCount // Each facet is counted without its own filter.
+	Next      bool                             // Next reports whether there are more results.
+	Notice    string                           // Notice is why the results may be incomplete.
 
-	named *core.Server // whose full name is Text; nil for none
+	named *core.Server // named is the server whose full name is Text, or nil.
 }
 
 // Find answers a query. If the text index is down, it searches names in the store; if the vectors are down, it searches
@@ -106,7 +106,7 @@ func (s *Service) Find(ctx context.Context, q Query) (*Page, error) {
 
 		return s.searchVectors(ctx, text, s.withWildcard(p.Filter), vectorLimit, true)
 	})
-	if !s.limiter.Busy() { // a processor is free to search both indexes at the same time
+	if !s.limiter.Busy() { // A processor is free to search both indexes at the same time.
 		nearest = async(nearest)
 	}
 
@@ -162,7 +162,7 @@ func async[T any](f func() (T, error)) func() (T, error) {
 	go func() {
 		defer close(done)
 		defer func() {
-			if panicked := recover(); panicked != nil { // a panic in this goroutine would end the hub
+			if panicked := recover(); panicked != nil { // A panic in this goroutine would end the hub.
 				err = fmt.Errorf("panic: %v\n%s", panicked, debug.Stack())
 			}
 		}()
@@ -190,7 +190,7 @@ func (s *Service) searchVectors(ctx context.Context, text string, filter core.La
 
 	english := analysis.Translate(text, maxWords)
 	if byUser && !s.hasKnownWord(english) {
-		return nil, nil // the vector of unknown words is near to arbitrary servers
+		return nil, nil // The vector of unknown words is near to arbitrary servers.
 	}
 
 	vectors, err := s.embedder.Embed(ctx, []string{english})
@@ -225,13 +225,14 @@ func (s *Service) searchVectors(ctx context.Context, text string, filter core.La
 // rank returns the hits of both indexes, best first, and sets the total and the facets of the page. nearest returns the
 // hits of the vectors; if it fails, only the text index counts.
 func (s *Service) rank(ctx context.Context, q Query, p *Page, text string, hinted core.Labels, nearest func() ([]core.Hit, error)) ([]core.Hit, error) {
-	textQuery := core.SearchQuery{Text: text, Filter: s.withWildcard(p.Filter), Among: q.Among, Sort: q.Sort, Facets: q.Facets, Limit: min(core.MaxSearch, max(textLimit, q.Offset+q.Limit+1))}
+	textQuery := core.SearchQuery{Text: text, Filter: s.withWildcard(p.Filter), Among: q.Among, Sort: q.Sort, Facets: q.Facets,
+		Limit: min(core.MaxSearch, max(textLimit, q.Offset+q.Limit+1))}
 	if q.Sort != core.ByRelevance || strings.TrimSpace(text) == "" {
 		textQuery.Limit = min(core.MaxSearch, q.Offset+q.Limit+1)
 	}
 
 	textQuery.Also = func() []string {
-		hits, _ := nearest() // Find reports the error
+		hits, _ := nearest() // Find reports the error.
 		return idsOf(hits)
 	}
 
@@ -287,7 +288,7 @@ func (s *Service) searchText(ctx context.Context, q core.SearchQuery) (core.Sear
 	minScore := 0.0
 
 	for _, h := range best.Hits {
-		if h.Tier == core.TierWords { // matches of the name score many times higher
+		if h.Tier == core.TierWords { // Matches of the name score many times higher.
 			minScore = max(minScore, minScoreShare*h.Score)
 		}
 	}
@@ -360,10 +361,10 @@ func (s *Service) fillPage(ctx context.Context, p *Page, q Query, text string, h
 
 		words := p.Text
 		if q.Sort != core.ByRelevance {
-			words = "" // the order is given
+			words = "" // The query sets the order.
 		}
 
-		if p.named != nil { // so that no other entry for its package takes its place
+		if p.named != nil { // No other entry for the same package may take its place.
 			words = string(p.named.Name)
 		}
 

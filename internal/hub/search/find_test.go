@@ -277,7 +277,7 @@ func TestPages(t *testing.T) {
 		}
 
 		if q.Offset == 0 {
-			f.add("@acme/notes", "notes notes notes", nil) // would be first
+			f.add("@acme/notes", "notes notes notes", nil)
 			must(t, f.Reindex(t.Context()))
 		}
 

@@ -14,10 +14,10 @@ import (
 )
 
 const (
-	pollInterval = 250 * time.Millisecond // how often a follower checks for events
-	maxDebounce  = 5 * time.Second        // longest delay while more events arrive
+	pollInterval = 250 * time.Millisecond // pollInterval is how often a follower checks for events.
+	maxDebounce  = 5 * time.Second        // maxDebounce is the longest delay while more events arrive.
 	eventBatch   = 500
-	fillBatch    = 100 // servers that are read at once
+	fillBatch    = 100 // fillBatch is the number of servers that are read at once.
 	retryAfter   = 5 * time.Second
 	startDelay   = 250 * time.Millisecond
 )
@@ -26,7 +26,7 @@ const (
 type follower struct {
 	s      *Service
 	name   string
-	cursor string // name of its cursor in the event log
+	cursor string // cursor is the name of its cursor in the event log.
 
 	// Only the hub with the lock updates a shared engine. Two at once could overwrite newer documents with older ones, and
 	// would both rebuild the index.
@@ -41,10 +41,10 @@ type follower struct {
 	prepareUpdate func(ctx context.Context, found []*core.Server, gone []string) (write func(context.Context) error, err error)
 	rebuildEngine func(ctx context.Context, each func(put func([]*core.Server) error) error) error
 
-	burstStart   time.Time    // when the events started that debounce waits for; zero for none
-	lastEvent    atomic.Int64 // newest event in the store
-	indexedEvent atomic.Int64 // newest event that the engine has indexed
-	filled       atomic.Bool  // the engine was filled at least once
+	burstStart   time.Time    // burstStart is when the events began that debounce waits for, or zero.
+	lastEvent    atomic.Int64 // lastEvent is the newest event in the store.
+	indexedEvent atomic.Int64 // indexedEvent is the newest event that the engine has indexed.
+	filled       atomic.Bool  // filled reports whether the engine was filled at least once.
 }
 
 // lag returns how many events the engine has not indexed: at least one until it is known to be filled.
@@ -213,7 +213,7 @@ func (f *follower) applyEvents(ctx context.Context, events []core.Event) error {
 		}
 
 		for _, id := range part {
-			add(cmp.Or(owners[id], id)) // imports name the server instead of the version
+			add(cmp.Or(owners[id], id)) // Imports name the server instead of the version.
 		}
 	}
 
@@ -225,7 +225,7 @@ func (f *follower) applyEvents(ctx context.Context, events []core.Event) error {
 			return err
 		}
 
-		f.s.invalidate(found, slices.Clip(gone)) // before the update, which may fail: a quarantined server must disappear at once
+		f.s.invalidate(found, slices.Clip(gone)) // A quarantined server must disappear at once, even if the update fails.
 
 		if err := f.applyChange(ctx, found, gone); err != nil {
 			return err
@@ -278,7 +278,7 @@ func (s *Service) splitByState(ctx context.Context, ids []string) (found []*core
 
 // rebuildIndex fills the engine from the store.
 func (f *follower) rebuildIndex(ctx context.Context) error {
-	last, err := f.s.store.LastEvent(ctx) // read first, so that events during the rebuild are applied afterwards
+	last, err := f.s.store.LastEvent(ctx) // This is read first, so that events during the rebuild are applied afterwards.
 	if err != nil {
 		return err
 	}
@@ -311,7 +311,7 @@ func (f *follower) rebuildIndex(ctx context.Context) error {
 
 			servers += len(found)
 			if len(page) < q.Limit {
-				return jobs.CheckLease(ctx) // the engine switches to the new index next
+				return jobs.CheckLease(ctx) // The engine switches to the new index next.
 			}
 
 			q.After = &core.ServerAfter{Name: page[len(page)-1].Name}

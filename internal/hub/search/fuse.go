@@ -13,11 +13,11 @@ import (
 // either list. Exact and prefix matches of the name stay first. Equal scores are sorted by ID.
 func Fuse(textHits, vectorHits []core.Hit) []core.Hit {
 	out := make([]core.Hit, 0, len(textHits)+len(vectorHits))
-	position := make(map[string]int, len(vectorHits)) // index of each vector hit in out
+	position := make(map[string]int, len(vectorHits))
 	rank := 0
 
 	for i, h := range vectorHits {
-		if i == 0 || h.Score != vectorHits[i-1].Score { // equal scores have the same rank
+		if i == 0 || h.Score != vectorHits[i-1].Score { // Equal scores have the same rank.
 			rank = i + 1
 		}
 

@@ -18,17 +18,22 @@ var hints = []struct {
 	phrase string
 	facet  core.Facet
 	value  string
-	strip  bool // remove the phrase from the query, since it has no other meaning
+	strip  bool // strip removes the phrase from the query, since it has no other meaning.
 }{
 	{"in a docker container", core.FacetPackage, "oci", true}, {"in docker", core.FacetPackage, "oci", true}, {"with docker", core.FacetPackage, "oci", true},
-	{"in a container", core.FacetPackage, "oci", true}, {"as a container", core.FacetPackage, "oci", true}, {"as a docker image", core.FacetPackage, "oci", true},
+	{"in a container", core.FacetPackage, "oci", true}, {"as a container", core.FacetPackage, "oci", true}, {"as a docker image", core.FacetPackage,
+		"oci", true},
 	{"docker image", core.FacetPackage, "oci", false}, {"dockerized", core.FacetPackage, "oci", true}, {"containerized", core.FacetPackage, "oci", true},
-	{"from npm", core.FacetPackage, "npm", true}, {"on npm", core.FacetPackage, "npm", true}, {"npm package", core.FacetPackage, "npm", false}, {"with npx", core.FacetPackage, "npm", true},
-	{"from pypi", core.FacetPackage, "pypi", true}, {"on pypi", core.FacetPackage, "pypi", true}, {"with uvx", core.FacetPackage, "pypi", true}, {"with pip", core.FacetPackage, "pypi", true},
+	{"from npm", core.FacetPackage, "npm", true}, {"on npm", core.FacetPackage, "npm", true}, {"npm package", core.FacetPackage, "npm",
+		false}, {"with npx", core.FacetPackage, "npm", true},
+	{"from pypi", core.FacetPackage, "pypi", true}, {"on pypi", core.FacetPackage, "pypi", true}, {"with uvx", core.FacetPackage, "pypi",
+		true}, {"with pip", core.FacetPackage, "pypi", true},
 	{"written in python", core.FacetLanguage, "python", true}, {"in python", core.FacetLanguage, "python", true},
 	{"in typescript", core.FacetLanguage, "javascript", true}, {"in javascript", core.FacetLanguage, "javascript", true},
-	{"written in go", core.FacetLanguage, "go", true}, {"in golang", core.FacetLanguage, "go", true}, {"written in rust", core.FacetLanguage, "rust", true}, {"in java", core.FacetLanguage, "java", true},
-	{"nothing to install", core.FacetPackage, "remote", true}, {"without installing anything", core.FacetPackage, "remote", true}, {"without installing", core.FacetPackage, "remote", true},
+	{"written in go", core.FacetLanguage, "go", true}, {"in golang", core.FacetLanguage, "go", true}, {"written in rust", core.FacetLanguage, "rust",
+		true}, {"in java", core.FacetLanguage, "java", true},
+	{"nothing to install", core.FacetPackage, "remote", true}, {"without installing anything", core.FacetPackage, "remote",
+		true}, {"without installing", core.FacetPackage, "remote", true},
 	{"no installation", core.FacetPackage, "remote", true}, {"remote", core.FacetPackage, "remote", false}, {"hosted", core.FacetPackage, "remote", false},
 }
 
@@ -38,7 +43,7 @@ func extractHints(text string) (remaining string, hinted core.Labels) {
 	padded := " " + strings.Join(strings.Fields(text), " ") + " "
 
 	lower := strings.ToLower(padded)
-	if len(lower) != len(padded) { // offsets in lower would not fit padded
+	if len(lower) != len(padded) { // Offsets in lower would not fit padded.
 		return text, nil
 	}
 

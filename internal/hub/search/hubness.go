@@ -14,9 +14,9 @@ import (
 // dimensions: adjustDocument stores the penalty in the first one, and adjustQuery selects it. The values were chosen
 // with bench/search.
 const (
-	hubnessConcepts = 5   // nearest concepts that count
-	hubnessParts    = 8   // vectors of a server that are compared with the concepts
-	hubnessWeight   = 0.6 // weight of their similarity
+	hubnessConcepts = 5   // hubnessConcepts is the number of nearest concepts that count.
+	hubnessParts    = 8   // hubnessParts is the number of vectors of a server that are compared with the concepts.
+	hubnessWeight   = 0.6 // hubnessWeight is the weight of their similarity.
 )
 
 // vectorFormat is part of the cursor's name. Change it whenever vectors are computed differently, so that the index is

@@ -104,9 +104,9 @@ func pageOf(servers []*core.Server, q core.ServerQuery) []*core.Server {
 	}
 
 	servers = slices.DeleteFunc(servers, func(srv *core.Server) bool {
-		return q.Keyword != "" && !slices.Contains(srv.Keywords, q.Keyword) ||
-			q.Sort == core.SortUpdated && !q.AsOf.IsZero() && srv.UpdatedAt.After(q.AsOf) ||
-			q.After != nil && compare(Position(srv, q.Sort), *q.After) <= 0
+		return (q.Keyword != "" && !slices.Contains(srv.Keywords, q.Keyword)) ||
+			(q.Sort == core.SortUpdated && !q.AsOf.IsZero() && srv.UpdatedAt.After(q.AsOf)) ||
+			(q.After != nil && compare(Position(srv, q.Sort), *q.After) <= 0)
 	})
 	slices.SortFunc(servers, func(a, b *core.Server) int { return compare(Position(a, q.Sort), Position(b, q.Sort)) })
 

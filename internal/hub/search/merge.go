@@ -16,7 +16,7 @@ const mergeBatch = 40
 // the first need results stay as they are. also has the other entries of a package by the ID of the one that is left.
 func (s *Service) merge(ctx context.Context, hits []core.Hit, text string, need int) (merged []core.Hit, also map[string][]*core.Server, err error) {
 	also = map[string][]*core.Server{}
-	matches := map[string]int{} // positions in hits
+	matches := map[string]int{}
 
 	for i, h := range hits {
 		matches[h.ID] = i
@@ -68,7 +68,7 @@ func (s *Service) merge(ctx context.Context, hits []core.Hit, text string, need 
 	return merged, also, s.makersFirst(ctx, merged[:min(mergeBatch, len(merged))], text)
 }
 
-// makersFirst moves the servers of an organization to the front if the text is its name: whoever searches for stripe wants
+// makersFirst moves the servers of an organization to the front if the text is its name: a user who searches for stripe wants
 // that of Stripe, and not one that is only named so.
 func (s *Service) makersFirst(ctx context.Context, hits []core.Hit, text string) error {
 	wanted := strings.NewReplacer(" ", "", "-", "").Replace(strings.ToLower(text))
@@ -109,7 +109,7 @@ func (s *Service) makersFirst(ctx context.Context, hits []core.Hit, text string)
 // Subdomains do not count, because their owner can choose any name.
 func ownsDomain(srv *core.Server) bool {
 	scope := srv.Name.Scope()
-	return !srv.Mirrored() && (strings.Count(scope, ".") == 1 || strings.Count(scope, ".") == 2 && strings.HasPrefix(scope, "io.github."))
+	return !srv.Mirrored() && (strings.Count(scope, ".") == 1 || (strings.Count(scope, ".") == 2 && strings.HasPrefix(scope, "io.github.")))
 }
 
 // named reports whether a text has the full name of a server.

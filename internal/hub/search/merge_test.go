@@ -32,7 +32,7 @@ func TestMerge(t *testing.T) {
 	}
 
 	for text, want := range map[string]string{
-		"stripe publisher:sh.mcpm": "sh.mcpm/stripe", // the others do not match the filter
+		"stripe publisher:sh.mcpm": "sh.mcpm/stripe", // The others do not match the filter.
 		"sh.mcpm/stripe":           "sh.mcpm/stripe",
 	} {
 		if p := f.page(search.Query{Text: text}); first(p) != want {

@@ -11,7 +11,8 @@ import (
 var wellKnown = []string{
 	"https://github.com/microsoft/playwright-mcp", "https://github.com/github/github-mcp-server", "https://github.com/makenotion/notion-mcp-server",
 	"https://github.com/upstash/context7", "https://github.com/getsentry/sentry-mcp", "https://github.com/stripe/agent-toolkit",
-	"https://github.com/supabase-community/supabase-mcp", "https://github.com/firecrawl/firecrawl-mcp-server", "https://github.com/brave/brave-search-mcp-server",
+	"https://github.com/supabase-community/supabase-mcp", "https://github.com/firecrawl/firecrawl-mcp-server",
+	"https://github.com/brave/brave-search-mcp-server",
 	"https://github.com/mongodb-js/mongodb-mcp-server", "https://github.com/elevenlabs/elevenlabs-mcp", "https://github.com/tavily-ai/tavily-mcp",
 }
 

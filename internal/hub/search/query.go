@@ -4,51 +4,59 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/text/unicode/norm"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest"
-	"golang.org/x/text/unicode/norm"
 )
 
 // Query is a search and the page of its results to return. Its JSON is the cursor of the next page.
 type Query struct {
-	Text   string          `json:"q,omitempty"` // words, with filters among them: see ParseFilters
-	Filter core.Labels     `json:"f,omitempty"` // further filters
+	Text   string          `json:"q,omitempty"` // Text can contain filters; see ParseFilters.
+	Filter core.Labels     `json:"f,omitempty"`
 	Sort   core.SearchSort `json:"o,omitempty"`
-	Exact  bool            `json:"e,omitempty"` // do not correct the words
-	Offset int             `json:"k"`           // number of results before this page
-	After  string          `json:"a"`           // server ID of the last result of the previous page; this page starts after it, even if it moved
-	Limit  int             `json:"-"`           // 1 to 100
-	Facets []core.Facet    `json:"-"`
+	Exact  bool            `json:"e,omitempty"` // Exact turns off the correction of words.
+	Offset int             `json:"k"`
+	// After is the server ID of the last result of the previous page; this page starts after it, even if it moved.
+	After  string       `json:"a"`
+	Limit  int          `json:"-"` // Limit is between 1 and 100.
+	Facets []core.Facet `json:"-"`
 
-	Among       []string `json:"-"` // only servers with these IDs (at most core.MaxSearch); nil for all
-	Unexplained bool     `json:"-"` // leave out why results match
-	Unmerged    bool     `json:"-"` // keep all entries for the same package
+	Among       []string `json:"-"` // Among limits the search to at most core.MaxSearch server IDs, unless it is nil.
+	Unexplained bool     `json:"-"` // Unexplained leaves out why results match.
+	Unmerged    bool     `json:"-"` // Unmerged keeps all entries for the same package.
 }
 
 // facetAliases are other names of facets.
 var facetAliases = map[string]core.Facet{"language": core.FacetLanguage, "licence": core.FacetLicense, "scope": core.FacetPublisher, "type": core.FacetPackage,
-	"pkg": core.FacetPackage, "registry": core.FacetPackage, "os": core.FacetPlatform, "system": core.FacetPlatform, "author": core.FacetPublisher, "topic": core.FacetCategory}
+	"pkg": core.FacetPackage, "registry": core.FacetPackage, "os": core.FacetPlatform, "system": core.FacetPlatform,
+	"author": core.FacetPublisher, "topic": core.FacetCategory}
 
 // valueAliases are other spellings of facet values.
 var valueAliases = map[core.Facet]map[string]string{
-	core.FacetLanguage:  {"js": "javascript", "ts": "javascript", "typescript": "javascript", "node": "javascript", "py": "python", "golang": "go", "c#": "csharp", "dotnet": "csharp"},
-	core.FacetHost:      {"claude": "claude-desktop", "code": "vscode", "vs-code": "vscode", "gemini": "gemini-cli", "copilot": "copilot-cli", "lmstudio": "lm-studio", "roo": "roo-code", "kimi": "kimi-cli"},
+	core.FacetLanguage: {"js": "javascript", "ts": "javascript", "typescript": "javascript", "node": "javascript", "py": "python", "golang": "go",
+		"c#": "csharp", "dotnet": "csharp"},
+	core.FacetHost: {"claude": "claude-desktop", "code": "vscode", "vs-code": "vscode", "gemini": "gemini-cli", "copilot": "copilot-cli",
+		"lmstudio": "lm-studio", "roo": "roo-code", "kimi": "kimi-cli"},
 	core.FacetPlatform:  {"mac": "darwin", "macos": "darwin", "osx": "darwin", "win": "windows", "win32": "windows"},
 	core.FacetSecurity:  {"high": "90", "medium": "70"},
 	core.FacetTransport: {"http": "streamable-http", "streamable": "streamable-http"},
 	core.FacetPackage:   {"docker": "oci", "python": "pypi", "node": "npm"},
 	core.FacetCategory: {
-		"database": "databases", "db": "databases", "dev tools": "developer tools", "devtools": "developer tools", "development": "developer tools", "developer": "developer tools",
+		"database": "databases", "db": "databases", "dev tools": "developer tools", "devtools": "developer tools",
+		"development": "developer tools", "developer": "developer tools",
 		"dev ops": "devops", "ai ml": "ai", "ai systems": "ai", "artificial intelligence": "ai", "e commerce": "ecommerce", "commerce": "ecommerce",
-		"data analytics": "analytics", "payment": "payments", "file": "files", "file system": "files", "filesystem": "files", "games": "gaming", "game": "gaming",
-		"docs": "documentation", "observability": "monitoring", "messages": "messaging", "web service": "web services", "tool": "tools", "knowledge": "knowledge base",
+		"data analytics": "analytics", "payment": "payments", "file": "files", "file system": "files", "filesystem": "files",
+		"games": "gaming", "game": "gaming",
+		"docs": "documentation", "observability": "monitoring", "messages": "messaging", "web service": "web services",
+		"tool": "tools", "knowledge": "knowledge base",
 	},
 }
 
 // ParseFilters splits a query into its words and its filters, such as tool:query, lang:python or license:mit. The part
 // before the colon is a facet; a value with spaces is in double quotes. An unknown facet is part of the words.
 func ParseFilters(text string) (rest string, filter core.Labels) {
-	text, filter = norm.NFKC.String(text), core.Labels{} // keyboards for Japanese also write spaces and colons in full width
+	text, filter = norm.NFKC.String(text), core.Labels{} // Keyboards for Japanese also write spaces and colons in full width.
 
 	var words []string
 
@@ -167,7 +175,7 @@ func NormalizeValue(facet core.Facet, v string) string {
 	}
 
 	v = strings.ToLower(v)
-	if facet == core.FacetHost { // manifests write "Claude Desktop"
+	if facet == core.FacetHost { // Manifests write "Claude Desktop".
 		v = strings.NewReplacer(" ", "-", "_", "-").Replace(v)
 	}
 

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	recordTTL      = 5 * time.Minute // records expire after one to two times this, since installs are counted without an event
-	recordBatch    = 100             // records that are read at once
-	maxRecordBytes = 32 << 20        // approximate size of each cache
+	recordTTL      = 5 * time.Minute // Records expire after one to two times recordTTL, since installs are counted without an event.
+	recordBatch    = 100             // recordBatch is the number of records that are read at once.
+	maxRecordBytes = 32 << 20        // maxRecordBytes is the approximate size of each cache.
 	recordTimeout  = 10 * time.Second
 )
 
@@ -30,7 +30,8 @@ type recordCache[T any] struct {
 func newRecordCache[T any](load func(ctx context.Context, ids []string) (map[string]T, error), size func(T) int) recordCache[T] {
 	return recordCache[T]{
 		load: func(ctx context.Context, ids []string) (map[string]T, error) {
-			ctx, stop := context.WithTimeout(core.SeeingPublic(context.WithoutCancel(ctx)), recordTimeout) // other searches get the same record
+			// Other searches get the same record.
+			ctx, stop := context.WithTimeout(core.SeeingPublic(context.WithoutCancel(ctx)), recordTimeout)
 			defer stop()
 
 			out := make(map[string]T, len(ids))
@@ -49,7 +50,7 @@ func newRecordCache[T any](load func(ctx context.Context, ids []string) (map[str
 			Max:  maxRecordBytes,
 			Size: func(_ string, it T) uint32 { return uint32(size(it)) },
 			TTL: func(T) time.Duration {
-				return recordTTL + rand.N(recordTTL) // otherwise all preloaded records would expire at the same time
+				return recordTTL + rand.N(recordTTL) // Otherwise all preloaded records would expire at the same time.
 			},
 		}),
 	}
@@ -137,7 +138,7 @@ func (s *Service) preloadRecords(ctx context.Context) error {
 	}
 }
 
-// The approximate size of records without their texts, in bytes.
+// These are the approximate sizes of records without their texts, in bytes.
 const (
 	standingSize   = 100
 	serverSize     = 800

@@ -281,7 +281,7 @@ func TestEnginesDown(t *testing.T) {
 		}
 	}
 
-	f.add("@acme/letters", "Writes", nil) // storing does not wait for the engine
+	f.add("@acme/letters", "Writes", nil) // Storing does not wait for the engine.
 	f.index.down.Store(false)
 	f.run(f.Service)
 	f.await("it catches up", func() bool { return finds(t, f.Service, "letters") == "@acme/letters" })
@@ -349,7 +349,7 @@ func TestLostEngine(t *testing.T) {
 	f.await("it is found", func() bool { return finds(t, f.Service, "notes") == "@acme/notes" })
 	stop()
 
-	again, _, vectors := f.another("test") // the same name and cursor, but empty engines
+	again, _, vectors := f.another("test")
 	f.run(again)
 	f.await("it is found again", func() bool { return finds(t, again, "notes") == "@acme/notes" })
 	f.await("and its vectors", func() bool { n, err := vectors.Count(t.Context()); return err == nil && n == 1 })

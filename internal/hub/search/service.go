@@ -36,15 +36,15 @@ type Store interface {
 type Config struct {
 	Store      Store
 	Index      core.Index
-	Vectors    core.Vectors           // nil: search the text index only
-	Embedder   core.Embedder          // nil if Vectors is
-	Hosts      []string               // IDs of the host applications that can use every server, through mcpm
-	IsWord     func(word string) bool // reports words of the language, which are not corrected however rare they are; nil: none
-	HasMeaning func(word string) bool // reports words that the embedder knows; nil: all of them
+	Vectors    core.Vectors           // Without Vectors, only the text index is searched.
+	Embedder   core.Embedder          // Embedder is nil if Vectors is nil.
+	Hosts      []string               // Hosts has the IDs of the host applications that can use every server, through mcpm.
+	IsWord     func(word string) bool // IsWord reports whether a word is in the language, so that it is never corrected. It may be nil.
+	HasMeaning func(word string) bool // HasMeaning reports whether the embedder knows a word. If it is nil, all words are known.
 	Log        *slog.Logger
-	Worker     string           // name of this process, unique among the hubs on one database
-	OnChange   func()           // called when results may have changed
-	Limiter    *limiter.Limiter // bounds how many searches run at once; nil: no limit
+	Worker     string           // Worker is the name of this process, unique among the hubs on one database.
+	OnChange   func()           // OnChange is called when results may have changed.
+	Limiter    *limiter.Limiter // Limiter bounds how many searches run at once. It may be nil.
 
 	// Sleep waits until d has passed or ctx is done, in which case it returns an error. The default uses the clock.
 	Sleep func(ctx context.Context, d time.Duration) error
@@ -63,27 +63,28 @@ type Service struct {
 	embedder       core.Embedder
 	hosts          []string
 	isWord         func(string) bool
-	hasMeaning     func(string) bool // nil: every word has one
+	hasMeaning     func(string) bool // If hasMeaning is nil, every word has a meaning.
 	log            *slog.Logger
 	onChange       func()
 	limiter        *limiter.Limiter
 	sleep          func(context.Context, time.Duration) error
-	markUsed       func()        // closes inUse
-	inUse          chan struct{} // closed at the first search
+	markUsed       func()        // markUsed closes inUse.
+	inUse          chan struct{} // inUse is closed at the first search.
 	concepts       conceptLoader
 	standings      recordCache[core.Standing]
 	servers        recordCache[*core.Server]
-	texts          recordCache[versionTexts]           // by version ID
-	capabilities   recordCache[[]core.CapabilityCount] // by prefix
-	alikes         recordCache[string]                 // by misspelled word, see readAlikes
-	repositories   recordCache[[]*core.Server]         // listable servers of repositories with several, see merge
+	texts          recordCache[versionTexts]           // The key is a version ID.
+	capabilities   recordCache[[]core.CapabilityCount] // The key is a prefix.
+	alikes         recordCache[string]                 // The key is a misspelled word; see readAlikes.
+	repositories   recordCache[[]*core.Server]         // repositories has the listable servers of repositories with several, see merge.
 	textFollower   *follower
-	vectorFollower *follower // nil without vectors
+	vectorFollower *follower // vectorFollower is nil without vectors.
 }
 
 // New returns a Service. It does not update the indexes without AddJobs.
 func New(c Config) *Service {
-	s := &Service{store: c.Store, vectors: c.Vectors, embedder: c.Embedder, hosts: c.Hosts, isWord: c.IsWord, hasMeaning: c.HasMeaning, log: c.Log, limiter: c.Limiter}
+	s := &Service{store: c.Store, vectors: c.Vectors, embedder: c.Embedder, hosts: c.Hosts, isWord: c.IsWord, hasMeaning: c.HasMeaning, log: c.Log,
+		limiter: c.Limiter}
 	s.audiences = &audiences{store: c.Store}
 	s.index = audienceIndex{c.Index, s.audiences}
 
@@ -132,7 +133,7 @@ func (s *Service) invalidate(found []*core.Server, gone []string) {
 	}
 
 	for _, id := range gone {
-		if srv, ok := s.servers.cache.Get(id); ok && srv != nil { // as it was before the change
+		if srv, ok := s.servers.cache.Get(id); ok && srv != nil { // The cache has the server from before the change.
 			s.repositories.invalidate(core.RepositoryKey(srv.Repository))
 		}
 
@@ -165,7 +166,7 @@ func (s *Service) readServers(ctx context.Context, ids []string) (map[string]*co
 // lower has all texts in lower case.
 type versionTexts struct {
 	core.VersionTexts
-	inputs [][]string // by capability
+	inputs [][]string
 	lower  string
 }
 

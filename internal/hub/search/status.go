@@ -10,16 +10,16 @@ import (
 )
 
 const (
-	maxLagTime  = time.Minute // how long an engine may be behind before it is reported as degraded
-	logInterval = time.Minute // how often errors are logged
+	maxLagTime  = time.Minute // maxLagTime is how long an engine may be behind before it is reported as degraded.
+	logInterval = time.Minute // logInterval is how often errors are logged.
 
 )
 
 // Status says how far an engine is behind the store.
 type Status struct {
-	Behind int64     // events that it has not indexed
-	Since  time.Time // when it fell behind or failed; zero if it is up to date
-	Err    error     // the last error, if there was one
+	Behind int64     // Behind is the number of events that it has not indexed.
+	Since  time.Time // Since is when the engine fell behind or failed, or zero.
+	Err    error
 }
 
 // followerState records since when an engine is behind, and why.
@@ -40,7 +40,7 @@ func (s *Service) Degraded() map[string]Status {
 		since, err := f.state.since, f.state.err
 		f.state.mu.Unlock()
 
-		if err != nil || !since.IsZero() && time.Since(since) > maxLagTime {
+		if err != nil || (!since.IsZero() && time.Since(since) > maxLagTime) {
 			out[f.name] = Status{Behind: f.lag(), Since: since, Err: err}
 		}
 	}

@@ -6,8 +6,9 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/mcphub/mcphub/internal/core"
 	"golang.org/x/text/unicode/norm"
+
+	"github.com/mcphub/mcphub/internal/core"
 )
 
 const (
@@ -108,7 +109,7 @@ func suggestQuery(text string) core.SearchQuery {
 
 // Related returns at most limit similar servers, best first.
 func (s *Service) Related(ctx context.Context, srv *core.Server, limit int) ([]*core.Server, error) {
-	text := describe(Document(srv, new(core.Version))) // without the version, whose capabilities would dominate
+	text := describe(Document(srv, new(core.Version))) // The capabilities of the version would dominate the text.
 
 	near, err := s.searchVectors(ctx, text, nil, limit+extraRelated, false)
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	topicLimit = 10   // best results that are compared with the topic
-	topicBonus = 1.25 // moves a result up by one or two ranks, so that false keywords gain little
+	topicLimit = 10   // topicLimit is the number of best results that are compared with the topic.
+	topicBonus = 1.25 // topicBonus moves a result up by one or two ranks, so that false keywords gain little.
 )
 
 // preferTopic puts servers that have the query as a keyword before those that only mention it. Many tools for a database

@@ -233,7 +233,7 @@ func TestLarge(t *testing.T) {
 		}
 
 		for text, want := range map[string]struct {
-			total int64 // the index counts as large
+			total int64 // The index counts as large.
 			first string
 		}{"quickly zebra database": {2, "008"}, "database quickly": {100, ""}, "zebra nobodyhasit": {2, ""}, "database": {200, ""}} {
 			res, err := x.Search(t.Context(), core.SearchQuery{Text: text, Limit: 5})
@@ -241,7 +241,7 @@ func TestLarge(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			if large && res.Total != want.total || want.first != "" && res.Hits[0].ID != want.first {
+			if (large && res.Total != want.total) || (want.first != "" && res.Hits[0].ID != want.first) {
 				t.Errorf("large %v: %q finds %d, first %s", large, text, res.Total, res.Hits[0].ID)
 			}
 		}
@@ -284,7 +284,7 @@ func TestLargeNarrows(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		if res.Total != want || text == "database" && res.Hits[0].ID != docs[77].ID {
+		if res.Total != want || (text == "database" && res.Hits[0].ID != docs[77].ID) {
 			t.Errorf("%q finds %d, first %s; want %d", text, res.Total, res.Hits[0].ID, want)
 		}
 	}
@@ -334,7 +334,7 @@ func TestFacetsFollow(t *testing.T) {
 
 		counted("removed", "[{files 1} {maps 1}]")
 
-		for i := range 40 { // triggers a merge
+		for i := range 40 {
 			put(doc(100+i, "many"))
 		}
 

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	maxCorrect = 24   // words that are corrected
-	maxSimilar = 2000 // similar words that are compared
+	maxCorrect = 24   // maxCorrect is the number of words that are corrected.
+	maxSimilar = 2000 // maxSimilar is the number of similar words that are compared.
 )
 
 // Correct implements core.Index.

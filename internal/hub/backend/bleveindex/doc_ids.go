@@ -20,17 +20,17 @@ import (
 type docIDs struct {
 	mu       sync.Mutex
 	seed     maphash.Seed
-	segments map[uint64]*segmentIDs // by segment ID
+	segments map[uint64]*segmentIDs
 }
 
 // segmentIDs has the IDs of one segment by document, and the documents sorted by the hash of their ID.
 type segmentIDs struct {
 	hashes []uint64
 	docs   []uint32
-	ids    string   // all IDs joined
-	ends   []uint32 // end of each ID in ids
-	keys   []key    // by document
-	starts []uint32 // index of the first hash with each prefix; a prefix is hash>>shift
+	ids    string   // ids has all IDs, joined.
+	ends   []uint32 // ends has the end of each ID in ids.
+	keys   []key    // keys has the key of each document.
+	starts []uint32 // starts has the index of the first hash with each prefix, which is hash>>shift.
 	shift  int
 }
 
@@ -58,7 +58,7 @@ func (n *segmentIDs) firstIndex(hash uint64) int {
 
 // indexPrefixes fills starts.
 func (n *segmentIDs) indexPrefixes() {
-	width := bits.Len(uint(len(n.hashes) / hashesPerPrefix)) // of a prefix, in bits
+	width := bits.Len(uint(len(n.hashes) / hashesPerPrefix))
 	n.shift = 64 - width
 	n.starts = make([]uint32, 1<<width)
 
@@ -120,7 +120,7 @@ type candidate struct {
 type collector struct {
 	snapshotIDs
 	top     *topk.Heap[candidate]
-	segment int // of the last document
+	segment int
 }
 
 func (r *collector) add(doc uint32, score float64) {
@@ -138,7 +138,7 @@ func (n snapshotIDs) best(a *textMatches, k int) []candidate {
 	scores := a.newScorer()
 	for doc := range a.nameOrAlso.each() {
 		if a.all.has(doc) {
-			if score := scores.score(doc); score > 0 || a.also == nil { // only the IDs of also have the score 0
+			if score := scores.score(doc); score > 0 || a.also == nil { // Only the IDs of also have the score 0.
 				r.add(doc, score)
 			}
 		}
@@ -148,7 +148,7 @@ func (n snapshotIDs) best(a *textMatches, k int) []candidate {
 
 	minScore := a.minScore(k)
 	for _, m := range a.words {
-		if m.score >= minScore && a.all.has(m.doc) && !a.nameOrAlso.has(m.doc) { // few are
+		if m.score >= minScore && a.all.has(m.doc) && !a.nameOrAlso.has(m.doc) { // Few documents pass this test.
 			r.add(m.doc, wordsScore(m.score))
 		}
 	}
@@ -160,7 +160,7 @@ func (n snapshotIDs) best(a *textMatches, k int) []candidate {
 const (
 	scoreSteps = 1024
 	stepBits   = 18
-	firstStep  = (127 - 12) << 23 >> stepBits // the bits of positive floats sort like the floats
+	firstStep  = (127 - 12) << 23 >> stepBits // The bits of positive floats sort like the floats.
 )
 
 // minScore returns a score that at least k of the documents reach that match only by words, and few more.
@@ -201,7 +201,7 @@ type key struct {
 
 func keyOfID(id []byte) key {
 	u, err := uuid.ParseBytes(id)
-	if err != nil || u.String() != string(id) { // other spellings of a UUID sort differently
+	if err != nil || u.String() != string(id) { // Other spellings of a UUID sort differently.
 		return key{}
 	}
 
@@ -219,7 +219,7 @@ func (n *docIDs) add(r *reader, ids []string, set docSet) error {
 		return err
 	}
 
-	order := make([]int, len(r.parts)) // search large segments first, since they have most documents
+	order := make([]int, len(r.parts)) // Large segments are searched first, since they have most documents.
 	for i := range order {
 		order[i] = i
 	}
@@ -231,7 +231,7 @@ func (n *docIDs) add(r *reader, ids []string, set docSet) error {
 		for _, i := range order {
 			if doc, ok := all.segments[i].find(id, hash, &r.parts[i]); ok {
 				set.add(r.parts[i].base + doc)
-				break // other documents with this ID are deleted
+				break // Other documents with this ID are deleted.
 			}
 		}
 	}
@@ -260,13 +260,14 @@ func (n *docIDs) load(r *reader, p *segmentReader) (*segmentIDs, error) {
 		return have, nil
 	}
 
-	for id := range n.segments { // remove segments that were merged
+	for id := range n.segments { // Segments that were merged are removed.
 		if !slices.ContainsFunc(r.parts, func(p segmentReader) bool { return p.Id() == id }) {
 			delete(n.segments, id)
 		}
 	}
 
-	hashes, ids := make([]uint64, count), &segmentIDs{hashes: make([]uint64, count), docs: make([]uint32, count), ends: make([]uint32, count), keys: make([]key, count)}
+	hashes, ids := make([]uint64, count), &segmentIDs{hashes: make([]uint64, count), docs: make([]uint32, count), ends: make([]uint32, count),
+		keys: make([]key, count)}
 
 	var text strings.Builder
 

@@ -86,16 +86,16 @@ func (s docSet) each() iter.Seq[uint32] {
 
 // scratch is memory that searches reuse. sums, counts, seen and labels are zero between two uses.
 type scratch struct {
-	sums    []float32 // scores by document
-	counts  []uint16  // matching lists by document
+	sums    []float32 // sums has the score of each document.
+	counts  []uint16  // counts has the number of matching lists of each document.
 	seen    docSet
-	labels  []int32         // count of each label
-	counted []int32         // labels whose count is not zero
-	parts   []segmentReader // segments of the index
-	buffer  []match         // memory for the lists of one search
-	used    int             // matches of buffer that are in use
+	labels  []int32 // labels has the count of each label.
+	counted []int32 // counted has the labels whose count is not zero.
+	parts   []segmentReader
+	buffer  []match // buffer is the memory for the lists of one search.
+	used    int     // used is the number of matches of buffer that are in use.
 	sets    []docSet
-	inUse   int // number of sets in use
+	inUse   int // inUse is the number of sets in use.
 }
 
 // maxBuffer is the size of the buffer that is kept between searches, in matches of 8 bytes. Larger searches allocate
@@ -109,7 +109,7 @@ func (s *scratch) newList(n int) []match {
 			return make([]match, 0, n)
 		}
 
-		s.buffer, s.used = make([]match, min(max(2*len(s.buffer), n, 1024), maxBuffer)), 0 // the lists before keep theirs
+		s.buffer, s.used = make([]match, min(max(2*len(s.buffer), n, 1024), maxBuffer)), 0 // Earlier lists keep the old buffer.
 	}
 
 	s.used += n
@@ -147,12 +147,12 @@ func (s *scratch) position() bufferPosition { return bufferPosition{s.used, len(
 // list at its new place.
 func (s *scratch) release(since bufferPosition, list []match) []match {
 	if len(s.buffer) != since.room || s.used < since.used {
-		return list // the buffer was replaced since then
+		return list // The buffer was replaced after the list was made.
 	}
 
 	s.used = since.used
 
-	return append(s.newList(len(list)), list...) // copies forward, over the released lists
+	return append(s.newList(len(list)), list...) // The copy moves forward, over the released lists.
 }
 
 // scratchPool has one scratch for each processor, since more concurrent searches would only use more memory.

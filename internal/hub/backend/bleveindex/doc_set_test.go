@@ -14,7 +14,7 @@ func TestPart(t *testing.T) {
 		all, to := newSet(size), newSet(size)
 		for range size / 2 {
 			all.add(r.Uint32N(size))
-			to.add(r.Uint32N(size)) // removes the previous content
+			to.add(r.Uint32N(size))
 		}
 
 		base := r.Uint32N(size)

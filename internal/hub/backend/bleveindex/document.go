@@ -12,7 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/search/analysis"
 )
 
-// Fields for sorting. The others are those of package analysis.
+// These are the fields for sorting. The others are those of package analysis.
 const (
 	fieldRank     = "rank"
 	fieldInstalls = "by.installs"
@@ -21,9 +21,9 @@ const (
 )
 
 const (
-	plain = index.IndexField | index.SkipFreqNorm // present or not; has no score, so it can only be a filter
-	freq  = index.IndexField                      // scored by frequency and length of the text
-	order = plain | index.DocValues               // can be sorted by and counted, which Bleve allows only for indexed fields
+	plain = index.IndexField | index.SkipFreqNorm // A plain field has no score, so it can only be a filter.
+	freq  = index.IndexField                      // A freq field is scored by the frequency of a term and the length of the text.
+	order = plain | index.DocValues               // An order field can be sorted and counted, which Bleve allows only for indexed fields.
 )
 
 // terms is an analyzer for text that already consists of terms, separated by zero bytes.

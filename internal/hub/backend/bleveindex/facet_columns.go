@@ -25,9 +25,9 @@ type facetColumns struct {
 // labelTable has the values and facets of all labels, by number.
 type labelTable struct {
 	values  []string
-	facetOf []uint8      // index in facets
-	ranks   []int32      // position of each value in alphabetical order; may lack the latest labels
-	facets  []core.Facet // in the order of their first occurrence
+	facetOf []uint8 // facetOf has the index in facets for each label.
+	ranks   []int32 // ranks has the alphabetical position of each value, and may lack the latest labels.
+	facets  []core.Facet
 }
 
 // compare sorts labels by value. Thousands of publishers have one server each, so it is called often.
@@ -49,7 +49,7 @@ type segmentLabels struct {
 
 type commonLabel struct {
 	number uint32
-	docs   docSet // numbered within the segment
+	docs   docSet // The documents are numbered within the segment.
 }
 
 // commonFraction: a label is common if more than one in so many documents has it.

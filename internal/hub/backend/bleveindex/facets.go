@@ -59,24 +59,26 @@ func (x *Index) countFacets(r *reader, docs docSet, facets []core.Facet) (map[co
 		return all.compare(int(a), int(b))
 	}
 
-	heaps := make([]*topk.Heap[int32], len(all.facets)) // nil for facets that are not needed
+	heaps := make([]*topk.Heap[int32], len(all.facets)) // Facets that are not needed have no heap.
 	for i, f := range all.facets {
 		if slices.Contains(facets, f) {
 			heaps[i] = topk.New(core.MaxFacetValues, order)
 		}
 	}
 
-	worst := make([]int32, len(heaps)) // worst value of each full heap
+	worst := make([]int32, len(heaps))
 
 	for _, i := range r.counted {
 		facet, n := all.facetOf[i], counts[i]
 
 		heap := heaps[facet]
-		if heap == nil || heap.Full() && (n < counts[worst[facet]] || n == counts[worst[facet]] && all.compare(int(i), int(worst[facet])) > 0) {
-			continue // most values have only one server
+		if heap == nil || (heap.Full() && (n < counts[worst[facet]] || (n == counts[worst[facet]] && all.compare(int(i), int(worst[facet])) > 0))) {
+			continue // Most values have only one server.
 		}
 
-		if heap.Add(i); heap.Full() {
+		heap.Add(i)
+
+		if heap.Full() {
 			worst[facet] = heap.Worst()
 		}
 	}

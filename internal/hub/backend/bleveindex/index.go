@@ -25,20 +25,20 @@ const (
 	// schema changes whenever documents are made differently. An index with another schema is rebuilt.
 	schema    = "12"
 	schemaKey = "mcphub-schema"
-	folder    = "bleve" // inside the given directory, so that nothing else in it is ever removed
+	folder    = "bleve" // The index has its own folder, so that nothing else in the directory is ever removed.
 	batchSize = 1000
 )
 
 // Index is a core.Index.
 type Index struct {
-	mu           sync.RWMutex // write lock: Rebuild and Close
+	mu           sync.RWMutex // Rebuild and Close hold mu for writing.
 	index        bleve.Index
-	facetColumns *facetColumns // of index, like the next three fields
+	facetColumns *facetColumns
 	sortOrders   *sortOrders
 	docIDs       *docIDs
 	phraseCache  *phraseCache
 	scratch      scratchPool
-	dir          string // "" for an index in memory
+	dir          string // dir is "" for an index in memory.
 	rebuilt      bool
 	// largeThreshold is the number of documents from which the index counts as large.
 	largeThreshold uint64
@@ -88,7 +88,7 @@ func Open(dir string) (*Index, error) {
 // openExisting opens the index on disk. After an error, the index has to be replaced.
 func (x *Index) openExisting() (err error) {
 	defer func() {
-		if r := recover(); r != nil { // Bleve panics on some broken files
+		if r := recover(); r != nil { // Bleve panics on some broken files.
 			err = fmt.Errorf("bleveindex: open: %v", r)
 		}
 	}()
@@ -143,7 +143,7 @@ func (x *Index) warmUp() {
 func (x *Index) create() error {
 	m := mapping.NewIndexMapping()
 	m.ScoringModel = index.BM25Scoring
-	m.DefaultMapping = mapping.NewDocumentDisabledMapping() // newDocument provides all fields
+	m.DefaultMapping = mapping.NewDocumentDisabledMapping()
 
 	idx, err := bleve.NewUsing(x.dir, m, scorch.Name, scorch.Name, engineConfig())
 	if err != nil {
@@ -171,7 +171,7 @@ func (x *Index) Close() error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 
-	if x.closed { // Bleve would panic
+	if x.closed { // Bleve would panic.
 		return nil
 	}
 
@@ -263,9 +263,9 @@ func (x *Index) Rebuild(ctx context.Context, fill func(put func(context.Context,
 
 // discard closes and deletes an index.
 func (x *Index) discard() {
-	_ = x.Close() // the files are deleted next
+	_ = x.Close() // The files are deleted next.
 	if x.dir != "" {
-		_ = os.RemoveAll(x.dir) // the next Rebuild tries again
+		_ = os.RemoveAll(x.dir) // The next Rebuild tries again.
 	}
 }
 
@@ -315,7 +315,7 @@ func failed(what string, err error) error {
 		return err
 	}
 
-	if strings.Contains(err.Error(), syscall.ENOSPC.Error()) { // Bleve keeps only the text of the cause
+	if strings.Contains(err.Error(), syscall.ENOSPC.Error()) { // Bleve keeps only the text of the cause.
 		return core.Errorf(core.Unavailable, "the search index cannot be %s: the disk is full", what).WithCause(err)
 	}
 

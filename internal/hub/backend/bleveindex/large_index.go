@@ -14,11 +14,11 @@ import (
 // match too many documents, they are searched for in the fields with the highest weight first, and the other fields
 // only add to the scores.
 const (
-	largeIndexDocs = 100_000 // documents from which an index is large
-	rareFraction   = 50      // a phrase is rare if at most one in so many documents matches
-	manyFraction   = 500     // more matches than one in so many documents are too many
-	minCandidates  = 1000    // documents to find before the search stops looking in further fields
-	maxRescored    = 500     // documents whose scores are completed with the common phrases
+	largeIndexDocs = 100_000 // largeIndexDocs is the number of documents from which an index is large.
+	rareFraction   = 50      // A phrase is rare if at most one in rareFraction documents matches.
+	manyFraction   = 500     // A phrase is too common if more than one in manyFraction documents matches.
+	minCandidates  = 1000    // minCandidates is the number of documents to find before the search stops looking in further fields.
+	maxRescored    = 500     // maxRescored is the number of documents whose scores are completed with the common phrases.
 )
 
 // strongFields select the fields in which a word weighs most, in the order of how few documents they match.
@@ -116,7 +116,7 @@ func (x *Index) splitByFrequency(r *reader, phrases []analysis.Query) (required,
 
 	for i, p := range phrases {
 		switch {
-		case counts[i] == 0: // no document matches
+		case counts[i] == 0: // No document matches.
 		case counts[i] <= max(r.docs/rareFraction, rarest):
 			required = append(required, p)
 			total += counts[i]

@@ -81,7 +81,7 @@ func TestAsBleve(t *testing.T) {
 		return d
 	}
 
-	for from := 0; from < 600; from += 150 { // more than one segment
+	for from := 0; from < 600; from += 150 {
 		var docs []core.Document
 		for i := from; i < from+150; i++ {
 			docs = append(docs, doc(i))

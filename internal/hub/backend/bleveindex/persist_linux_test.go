@@ -42,7 +42,7 @@ func TestFullDisk(t *testing.T) {
 	}
 
 	ballast := filepath.Join(dir, "ballast")
-	_ = os.WriteFile(ballast, make([]byte, 4<<20), 0o600) // writes what fits
+	_ = os.WriteFile(ballast, make([]byte, 4<<20), 0o600)
 
 	for i := range 2 {
 		if err := put(i); core.KindOf(err) != core.Unavailable || !strings.Contains(err.Error(), "the disk is full") {
@@ -54,7 +54,7 @@ func TestFullDisk(t *testing.T) {
 
 	os.Remove(ballast)
 
-	if err := put(2); err != nil && put(2) != nil { // the first may still get the error of an earlier attempt
+	if err := put(2); err != nil && put(2) != nil { // The first may still get the error of an earlier attempt.
 		t.Fatal(err)
 	}
 

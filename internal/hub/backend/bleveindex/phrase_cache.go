@@ -12,14 +12,14 @@ import (
 // ever new sentences.
 type phraseCache struct {
 	matches     resultCache[[]match]
-	docFreqs    resultCache[uint64] // approximate number of documents per phrase
-	corrections resultCache[string] // corrected words; "" for those that are correct
+	docFreqs    resultCache[uint64] // docFreqs has the approximate number of documents per phrase.
+	corrections resultCache[string] // corrections has corrected words, and "" for correct ones.
 }
 
 const (
-	minCachedMatches    = 2 << 20 // matches that are cached at least, 8 bytes each
-	cachedMatchesPerDoc = 24      // additional matches for each document
-	maxCachedWords      = 1 << 20 // entries in docFreqs and in corrections
+	minCachedMatches    = 2 << 20 // minCachedMatches is the minimum number of cached matches, each of 8 bytes.
+	cachedMatchesPerDoc = 24      // cachedMatchesPerDoc is the number of additional cached matches for each document.
+	maxCachedWords      = 1 << 20 // maxCachedWords is the number of entries in docFreqs and in corrections.
 )
 
 func newPhraseCache(documents uint64) *phraseCache {
@@ -46,7 +46,7 @@ func (c *phraseCache) find(r *reader, phrases []analysis.Query) ([][]match, erro
 			return nil, err
 		}
 
-		lists[i] = slices.Clone(list) // the buffer of the reader is reused
+		lists[i] = slices.Clone(list) // The buffer of the reader is reused.
 
 		r.release(before, nil)
 		c.matches.set(r.state, key, lists[i])

@@ -13,8 +13,8 @@ import (
 type reader struct {
 	ctx      context.Context
 	snapshot *scorch.IndexSnapshot
-	docs     uint64 // documents in the index
-	size     uint32 // document numbers, including those of deleted documents
+	docs     uint64 // docs is the number of documents in the index.
+	size     uint32 // size counts the document numbers, including those of deleted documents.
 	state    state
 	*scratch
 }
@@ -24,7 +24,7 @@ type segmentReader struct {
 	*scorch.SegmentSnapshot
 	base, end uint32
 	terms     map[string]segment.TermDictionary
-	list      segment.PostingsList // postings of the last term
+	list      segment.PostingsList // list is the postings of the last term.
 	iter      segment.PostingsIterator
 }
 
@@ -101,7 +101,7 @@ func (s *scratch) setSegments(segments []*scorch.SegmentSnapshot) {
 
 func (x *Index) close(r *reader) {
 	x.scratch.give(r.scratch)
-	_ = r.snapshot.Close() // read only
+	_ = r.snapshot.Close()
 }
 
 // lookUp finds the postings of a term for readPostings, and returns how many documents have it.
@@ -153,7 +153,9 @@ func (r *reader) readPostings(n uint64, freqs bool, only []match, each func(doc 
 
 		each(p.base+uint32(posting.Number()), freq, length)
 
-		if seen++; seen%ctxCheckInterval == 0 {
+		seen++
+
+		if seen%ctxCheckInterval == 0 {
 			return r.ctx.Err()
 		}
 

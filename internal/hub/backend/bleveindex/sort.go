@@ -37,7 +37,7 @@ func (o *sortOrders) load(r *reader, p *segmentReader, field string) ([]uint32, 
 		o.segments = map[orderKey][]uint32{}
 	}
 
-	for k := range o.segments { // remove segments that were merged
+	for k := range o.segments { // Segments that were merged are removed.
 		if !slices.ContainsFunc(r.parts, func(p segmentReader) bool { return p.Id() == k.segment }) {
 			delete(o.segments, k)
 		}
@@ -76,7 +76,7 @@ func valueOf(values index.DocValueReader, doc uint32) (value string, err error) 
 type segmentCursor struct {
 	base      uint32
 	remaining []uint32
-	key       string // sort key of the first one
+	key       string // key is the sort key of the first one.
 }
 
 // pageByField returns a page of documents in the order of a field. It merges the sorted segments.

@@ -7,7 +7,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/search/analysis"
 )
 
-// Boosts of name matches, so far apart that no sum of lower scores reaches the next level.
+// The boosts of name matches are so far apart that no sum of lower scores reaches the next level.
 const (
 	boostExact  = 1e11
 	boostPrefix = 1e6
@@ -15,10 +15,10 @@ const (
 
 // textMatches are the documents that match a text.
 type textMatches struct {
-	exact, prefix []match // by name
-	words         []match // by the words of the text
-	also          docSet  // IDs that the query adds; nil if it adds none
-	nameOrAlso    docSet  // all documents that match in another way than by words
+	exact, prefix []match
+	words         []match
+	also          docSet // also has the IDs that the query adds, or is nil.
+	nameOrAlso    docSet // nameOrAlso has the documents that match in another way than by words.
 	all           docSet
 }
 

@@ -25,7 +25,7 @@ import (
 const (
 	digestPrefix = "sha256:"
 	keyPrefix    = "sha256/"
-	checkKey     = "check" // written and removed by Check
+	checkKey     = "check" // Check writes and removes this key.
 )
 
 // keyOf returns the key of a digest. Its first two characters are a directory, so that no directory becomes too large.
@@ -140,7 +140,7 @@ func (s *Store) Open(ctx context.Context, digest string, offset, length int64) (
 
 	r, err := s.bucket.NewRangeReader(ctx, key, offset, length, nil)
 	if err != nil {
-		if size, e := s.Size(ctx, digest); e == nil && offset >= size { // S3 rejects a range that starts at the end
+		if size, e := s.Size(ctx, digest); e == nil && offset >= size { // S3 rejects a range that starts at the end.
 			return io.NopCloser(strings.NewReader("")), nil
 		}
 
@@ -194,7 +194,7 @@ func (s *Store) List(ctx context.Context, fn func(digest string) error) error {
 
 		digest := digestPrefix + path.Base(obj.Key)
 		if key, err := keyOf(digest); err != nil || key != obj.Key {
-			continue // not ours
+			continue
 		}
 
 		if err := fn(digest); err != nil {
@@ -206,7 +206,7 @@ func (s *Store) List(ctx context.Context, fn func(digest string) error) error {
 // Ping fails with Unavailable if blobs cannot be read. Unlike Check, it passes on a full disk.
 func (s *Store) Ping(ctx context.Context) error {
 	if s.dir != "" {
-		if _, err := os.Stat(s.stage); err != nil { // a volume that is no longer mounted looks like an empty one otherwise
+		if _, err := os.Stat(s.stage); err != nil { // A volume that is no longer mounted looks like an empty one otherwise.
 			return failed("read", err)
 		}
 	}
@@ -228,7 +228,7 @@ func (s *Store) Check(ctx context.Context) error {
 	}
 
 	if _, err := s.bucket.ReadAll(ctx, checkKey); err != nil && gcerrors.Code(err) != gcerrors.NotFound {
-		return failed("read", err) // not found: another hub checked at the same time
+		return failed("read", err) // The key is missing if another hub checked at the same time.
 	}
 
 	if err := s.bucket.Delete(ctx, checkKey); err != nil && gcerrors.Code(err) != gcerrors.NotFound {
@@ -240,7 +240,7 @@ func (s *Store) Check(ctx context.Context) error {
 		return failed("written", err)
 	}
 
-	_ = atomicfile.Discard(f) // the next start removes leftovers
+	_ = atomicfile.Discard(f) // The next start removes leftovers.
 
 	return nil
 }

@@ -12,20 +12,21 @@ import (
 	"gocloud.dev/blob/memblob"
 
 	"github.com/distribution/distribution/v3/registry/storage/driver"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/backend/blobstore/images"
 )
 
 const (
 	stagingDir   = "staging"
-	stagingStale = 24 * time.Hour // after it, a staged file is left from a crash
+	stagingStale = 24 * time.Hour // A staged file of this age was left by a crash.
 )
 
 // Store is a core.Blobs.
 type Store struct {
 	bucket *blob.Bucket
-	dir    string // where finished files are renamed to, or "" if they are uploaded
-	stage  string // where files are staged
+	dir    string // dir is where finished files are moved, or "" if they are uploaded.
+	stage  string
 }
 
 var _ core.Blobs = (*Store)(nil)
@@ -88,7 +89,7 @@ func dirFailed(dir string, err error) error {
 func (s *Store) sweep(before time.Time) {
 	entries, err := os.ReadDir(s.stage)
 	if err != nil {
-		return // Check reports the error
+		return // Check reports the error.
 	}
 
 	for _, e := range entries {

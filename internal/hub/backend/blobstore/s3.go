@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"gocloud.dev/blob"
-	_ "gocloud.dev/blob/s3blob" // registers s3://
+	_ "gocloud.dev/blob/s3blob" // This package registers s3://.
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lib/neterr"

@@ -18,15 +18,15 @@ import (
 )
 
 const (
-	readTimeout  = 10 * time.Second // for searches
+	readTimeout  = 10 * time.Second
 	writeTimeout = 60 * time.Second
-	failureTime  = 10 * time.Second // how long a failed node is tried last
+	failureTime  = 10 * time.Second // failureTime is how long a failed node is tried last.
 	maxAnswer    = 64 << 20
-	maxMessage   = 300 // characters of an error message that are kept
+	maxMessage   = 300 // maxMessage is the number of characters of an error message that are kept.
 
-	writeTries  = 5                      // attempts for a change that a busy engine rejects
-	firstPause  = 250 * time.Millisecond // before the second attempt; doubles each time
-	longestWait = 10 * time.Second       // longest Retry-After that is waited for here; also the default for callers
+	writeTries  = 5                      // writeTries is the number of attempts for a change that a busy engine rejects.
+	firstPause  = 250 * time.Millisecond // firstPause is the pause before the second attempt, and doubles each time.
+	longestWait = 10 * time.Second       // The caller waits for a longer Retry-After than longestWait.
 )
 
 // Lines is a request body of JSON lines.
@@ -35,7 +35,7 @@ type Lines []byte
 // node is one address of the cluster.
 type node struct {
 	base   string
-	failed atomic.Int64 // time of the last failure, in nanoseconds since 1970
+	failed atomic.Int64 // failed is the time of the last failure, in nanoseconds since 1970.
 }
 
 // Client sends requests to the nodes of a cluster in turn. Every request may be sent twice.
@@ -78,10 +78,10 @@ func (c *Client) Close() error {
 // ResponseError is a response with an error status.
 type ResponseError struct {
 	Status int
-	Kind   string // type of the error, such as index_not_found_exception
+	Kind   string // Kind is the type of the error, such as index_not_found_exception.
 	Text   string
 
-	RetryAfter time.Duration // as requested by the engine; 0 for none
+	RetryAfter time.Duration // RetryAfter is the delay that the engine requested, or 0.
 }
 
 func (e *ResponseError) Error() string {
@@ -148,7 +148,7 @@ func (c *Client) Retry(ctx context.Context, change func() error) error {
 		errors.As(err, &e)
 
 		if e.RetryAfter > longestWait {
-			return err // the caller waits
+			return err
 		}
 
 		if err := c.Wait(ctx, max(pause, e.RetryAfter)); err != nil {

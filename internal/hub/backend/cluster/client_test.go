@@ -136,7 +136,7 @@ func TestRejected(t *testing.T) {
 		ok         bool
 		asked      int64
 		waits      string
-		rest       time.Duration // the delay that the client requests
+		rest       time.Duration
 	}{
 		"once":          {1, "", true, 2, "[250ms]", 0},
 		"says how long": {2, "3", true, 3, "[3s 3s]", 0},
@@ -182,7 +182,7 @@ func TestCaller(t *testing.T) {
 	defer cancel()
 
 	c := stand(t, func(_ http.ResponseWriter, r *http.Request) {
-		_, _ = io.Copy(io.Discard, r.Body) // otherwise the closed connection is not noticed
+		_, _ = io.Copy(io.Discard, r.Body) // Otherwise the closed connection is not noticed.
 		<-r.Context().Done()
 	})
 

@@ -11,10 +11,10 @@ import (
 
 // Target is the address of a search engine, such as opensearch://user:password@10.0.0.1:9200,10.0.0.2:9200/mcphub.
 type Target struct {
-	Hosts []string // each with its port
-	TLS   bool     // true if the scheme ends with "s"
+	Hosts []string // Each host has its port.
+	TLS   bool
 	User  *url.Userinfo
-	Name  string // name of the hub's index
+	Name  string
 	Query url.Values
 }
 

@@ -94,36 +94,6 @@ func accounts(t *testing.T, open func(t *testing.T) Backend) {
 		f.ok(err)
 		equal(f, "accounts", len(all), 1)
 	})
-	each(t, open, "Accounts has pages and filters", func(f *fixture) {
-		for _, name := range []string{"ada", "bob", "carl", "dora"} {
-			a := account(name)
-			a.Role, a.Disabled = core.RoleAdmin, name == "bob"
-
-			if name == "dora" {
-				a.Role = core.RoleUser
-			}
-
-			f.ok(f.CreateAccount(f.ctx, a, event("")))
-		}
-
-		for want, q := range map[string]core.AccountQuery{
-			"ada carl of 2": {Role: core.RoleAdmin, Enabled: true}, "bob of 1": {Text: "DISABLED"}, "of 0": {Text: "%"},
-			"carl dora of 4": {After: "bob"}, "bob carl of 4": {Offset: 1},
-		} {
-			q.Limit = 2
-			page, err := f.Accounts(f.ctx, q)
-			f.ok(err)
-			total, err := f.CountAccounts(f.ctx, q)
-			f.ok(err)
-
-			got := ""
-			for _, a := range page {
-				got += a.Name + " "
-			}
-
-			equal(f, "accounts", fmt.Sprint(got, "of ", total), want)
-		}
-	})
 	each(t, open, "CreateAccount: of many with one name exactly one wins", func(f *fixture) {
 		got := Together(10, func(int) error { return f.CreateAccount(f.ctx, account("ada"), event("")) })
 		equal(f, "results", got, map[core.Kind]int{"": 1, core.Exists: 9})
@@ -165,7 +135,7 @@ func accountChanges(t *testing.T, open func(t *testing.T) Backend) {
 		a.Role = core.RoleAdmin
 		f.ok(f.UpdateAccount(f.ctx, a, event("")))
 		_, err := f.TokenByHash(f.ctx, "h-login", time.Now())
-		f.ok(err) // the hash is the same
+		f.ok(err) // The hash is the same.
 
 		a.PasswordHash = "another"
 		f.ok(f.UpdateAccount(f.ctx, a, event("")))
@@ -214,5 +184,38 @@ func namespaces(t *testing.T, open func(t *testing.T) Backend) {
 		})
 		equal(f, "results", got, map[core.Kind]int{"": 1, core.Exists: 9})
 		equal(f, "events", len(f.all()), 1)
+	})
+}
+
+func accountPages(t *testing.T, open func(t *testing.T) Backend) {
+	each(t, open, "Accounts has pages and filters", func(f *fixture) {
+		for _, name := range []string{"ada", "bob", "carl", "dora"} {
+			a := account(name)
+			a.Role, a.Disabled = core.RoleAdmin, name == "bob"
+
+			if name == "dora" {
+				a.Role = core.RoleUser
+			}
+
+			f.ok(f.CreateAccount(f.ctx, a, event("")))
+		}
+
+		for want, q := range map[string]core.AccountQuery{
+			"ada carl of 2": {Role: core.RoleAdmin, Enabled: true}, "bob of 1": {Text: "DISABLED"}, "of 0": {Text: "%"},
+			"carl dora of 4": {After: "bob"}, "bob carl of 4": {Offset: 1},
+		} {
+			q.Limit = 2
+			page, err := f.Accounts(f.ctx, q)
+			f.ok(err)
+			total, err := f.CountAccounts(f.ctx, q)
+			f.ok(err)
+
+			got := ""
+			for _, a := range page {
+				got += a.Name + " "
+			}
+
+			equal(f, "accounts", fmt.Sprint(got, "of ", total), want)
+		}
 	})
 }

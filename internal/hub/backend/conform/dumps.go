@@ -61,7 +61,7 @@ func dumps(t *testing.T, open func(t *testing.T) Backend) {
 		}
 
 		equal(f, "events", to.all(), f.all())
-		to.publish(s, "3.0.0") // the sequence of events goes on
+		to.publish(s, "3.0.0") // The sequence of events goes on.
 		to.latestIs(s, "3.0.0")
 	})
 	each(t, open, "Load: Conflict when the store is not empty", func(f *fixture) {

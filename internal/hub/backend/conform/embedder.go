@@ -97,13 +97,13 @@ func Embedder(t *testing.T, open func(t *testing.T) core.Embedder) {
 		all := f.embed(texts...)
 		for _, i := range []int{0, 7, 8, 63, 64, 65, 128, 198, 199} {
 			alone := f.embed(texts[i])[0]
-			if len(alone) != len(all[i]) || length(alone) > 0 && cosine(alone, all[i]) < 0.999 || length(alone) == 0 && length(all[i]) > 0 {
+			if len(alone) != len(all[i]) || (length(alone) > 0 && cosine(alone, all[i]) < 0.999) || (length(alone) == 0 && length(all[i]) > 0) {
 				f.Errorf("%d: cosine %f", i, cosine(alone, all[i]))
 			}
 		}
 	})
 	run("the cosine is how alike they mean", func(f *embedderFixture) {
-		for _, c := range [][3]string{ // the first is nearer to the second than to the third
+		for _, c := range [][3]string{ // The first is nearer to the second than to the third.
 			{"query a postgres database", "run SQL on PostgreSQL tables", "forecast of the weather"},
 			{"send an email", "mail client that writes messages", "render a 3D model"},
 			{"open a pull request", "GitHub repositories and issues", "play songs from a playlist"},

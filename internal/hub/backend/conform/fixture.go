@@ -61,7 +61,8 @@ func Store(t *testing.T, open func(t *testing.T) Backend) {
 		"servers": servers, "list": lists, "versions": versions, "transition": transitions, "latest": latest,
 		"import": imports, "removals": removals, "bundles": bundles, "catalog": catalog, "capabilities": capabilities, "accounts": accounts,
 		"tokens": tokens, "settings": settings, "events": events, "jobs": jobs, "replays": replays, "dump": dumps,
-		"feedback": feedback, "records": records, "tables": tables, "members": members, "moves": moves, "visibility": visibility,
+		"feedback": feedback, "records": records, "tables": tables,
+		"account pages": accountPages, "members": members, "moves": moves, "visibility": visibility,
 	} {
 		t.Run(name, func(t *testing.T) { suite(t, open) })
 	}

@@ -54,7 +54,7 @@ func imports(t *testing.T, open func(t *testing.T) Backend) {
 		s, v := mirror("io.github.x/tool", "1.0.0")
 		f.imports(s, v, core.Imported)
 
-		again, w := mirror("io.github.x/tool", "1.0.0") // with new IDs
+		again, w := mirror("io.github.x/tool", "1.0.0")
 		before, n := f.stored(s).UpdatedAt, len(f.all())
 		f.imports(again, w, core.Unchanged)
 		equal(f, "updated", f.stored(s).UpdatedAt, before)
@@ -142,7 +142,7 @@ func importRefusals(t *testing.T, open func(t *testing.T) Backend) {
 	each(t, open, "Import: many at once of one server lose nothing", func(f *fixture) {
 		got := Together(12, func(i int) error {
 			m, v := mirror("io.github.x/tool", fmt.Sprintf("1.%d.0", i))
-			for { // the first may lose the race for the new name: the caller tries again
+			for { // The first may lose the race for the new name: the caller tries again.
 				_, err := f.Import(f.ctx, m, v, event(""))
 				if core.KindOf(err) != core.Exists {
 					return err

@@ -196,7 +196,7 @@ func indexPages(run func(string, func(f *indexFixture))) {
 			want = append(want, fmt.Sprintf("%03d", i))
 		}
 
-		for part := range slices.Chunk(docs, 40) { // several batches, so that inner numbers are not in order
+		for part := range slices.Chunk(docs, 40) { // Several batches keep the internal numbers out of order.
 			f.put(part...)
 		}
 

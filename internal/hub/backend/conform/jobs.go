@@ -102,7 +102,7 @@ func jobs(t *testing.T, open func(t *testing.T) Backend) {
 						return err
 					}
 
-					continue // another held the row for a moment
+					continue // Another worker locked the row for a moment.
 				}
 
 				if err != nil {

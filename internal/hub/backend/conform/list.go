@@ -93,7 +93,7 @@ func listPages(t *testing.T, open func(t *testing.T) Backend) {
 
 				q.After = after(sort, page[len(page)-1])
 
-				if i < 4 { // between two pages, versions are published before and after the cursor
+				if i < 4 { // Between two pages, versions are published before and after the cursor.
 					f.publish(server(fmt.Sprintf("acme/a%02d", i)), "1.0.0")
 					f.publish(server(fmt.Sprintf("acme/z%02d", i)), "1.0.0")
 				}

@@ -189,7 +189,7 @@ func moves(t *testing.T, open func(t *testing.T) Backend) {
 		all, err := f.AllNamespaces(f.ctx, "acme", 10)
 		f.ok(err)
 
-		for text, want := range map[string]int{"": 2, "192.0.2": 1, "MOVED": 1, "%": 0} { // the other one created the account
+		for text, want := range map[string]int{"": 2, "192.0.2": 1, "MOVED": 1, "%": 0} {
 			events, err := f.SearchEvents(f.ctx, core.EventQuery{Text: text, Limit: 10, OfAccount: bob.ID, Namespaces: all})
 			f.ok(err)
 			equal(f, "events with "+text, len(events), want)

@@ -68,7 +68,7 @@ func removals(t *testing.T, open func(t *testing.T) Backend) {
 		f.decide(s, "1.0.0", core.Yanked, "not allowed")
 		f.says(name, "1.1.0", core.Published, core.Kept)
 		f.says(name, "1.1.0", core.Published, core.Kept)
-		f.says(name, "1.2.0", core.Yanked, core.Updated) // its source withdrew it
+		f.says(name, "1.2.0", core.Yanked, core.Updated)
 		equal(f, "states", f.states(s, "1.0.0", "1.1.0"), []string{"1.0.0 yanked: not allowed", "1.1.0 yanked: not allowed"})
 		f.metaIsTrue(s)
 	})
@@ -76,7 +76,7 @@ func removals(t *testing.T, open func(t *testing.T) Backend) {
 		s := imported(f, name, "1.0.0")
 		f.says(name, "1.1.0", core.Published, core.Updated)
 		f.decide(s, "1.0.0", core.Yanked, "has a hole")
-		f.says(name, "1.1.0", core.Yanked, core.Updated) // now nothing is offered, but the server was not removed here
+		f.says(name, "1.1.0", core.Yanked, core.Updated)
 		f.says(name, "1.2.0", core.Published, core.Updated)
 		f.says(name, "1.0.0", core.Published, core.Kept)
 		equal(f, "states", f.states(s, "1.0.0", "1.2.0"), []string{"1.0.0 yanked: has a hole", "1.2.0 published: "})
@@ -118,7 +118,7 @@ func allowed(t *testing.T, open func(t *testing.T) Backend, name string) {
 		f.kind(err, core.NotFound)
 	})
 	each(t, open, "Removals tells what an import brought back", func(f *fixture) {
-		old := func(number string) { // what an import did before it kept decisions: its events are about the server
+		old := func(number string) {
 			v, err := f.Version(f.ctx, f.named(name).ID, number, false)
 			f.ok(err)
 			f.move(v, core.Published, "")
@@ -161,7 +161,7 @@ func (f *fixture) named(name string) *core.Server {
 func bundles(t *testing.T, open func(t *testing.T) Backend) {
 	each(t, open, "Bundles lists what has to be stored, the last version first", func(f *fixture) {
 		s := server("acme/db")
-		f.publish(s, "0.9.0") // without a bundle
+		f.publish(s, "0.9.0")
 
 		var want []core.BundleUse
 

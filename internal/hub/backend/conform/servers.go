@@ -113,7 +113,7 @@ func serverSaves(t *testing.T, open func(t *testing.T) Backend) {
 		s := server("acme/db")
 		v := f.publish(s, "1.0.0")
 
-		for _, n := range []int{99, 100} { // the last one is there, so that none before it may be lost
+		for _, n := range []int{99, 100} {
 			servers, versions := make([]string, n), make([]string, n)
 			for i := range n {
 				servers[i], versions[i] = id(), id()
@@ -245,7 +245,7 @@ func serverCounts(t *testing.T, open func(t *testing.T) Backend) {
 		f.ok(err)
 
 		var sum int64
-		for _, d := range days { // two, when midnight came between
+		for _, d := range days { // There are two days if midnight passed during the test.
 			if sum += d.Count; d.Day.Before(since.Add(-24*time.Hour)) || d.Day.Truncate(24*time.Hour) != d.Day {
 				f.Errorf("day %s", d.Day)
 			}

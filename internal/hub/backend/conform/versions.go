@@ -173,7 +173,7 @@ func submissions(t *testing.T, open func(t *testing.T) Backend) {
 		v := f.submit(s, version(s, "1.0.0"))
 		o := server("acme/other")
 		w := version(o, "1.0.0")
-		w.ID = v.ID // cannot be stored
+		w.ID = v.ID
 
 		err := f.Submit(f.ctx, core.Submission{Server: o, Version: w, Event: event(""), Job: core.Job{Kind: "publish"}})
 		if err == nil {

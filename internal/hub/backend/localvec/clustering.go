@@ -13,11 +13,11 @@ import (
 )
 
 const (
-	minGroupedParts = 4096 // with fewer vectors there is only one cluster
-	groupSize       = 200  // approximate number of vectors in a cluster
+	minGroupedParts = 4096 // An index with fewer vectors has only one cluster.
+	groupSize       = 200  // groupSize is the approximate number of vectors in a cluster.
 	maxGroups       = 512
-	kmeansRounds    = 4  // iterations of k-means
-	samplesPerGroup = 32 // vectors per cluster from which the centroids are computed
+	kmeansRounds    = 4  // kmeansRounds is the number of iterations of k-means.
+	samplesPerGroup = 32 // samplesPerGroup is the number of vectors per cluster from which the centroids are computed.
 )
 
 // clustering divides vectors into clusters with k-means over a sample, by cosine. The result depends only on the
@@ -25,9 +25,9 @@ const (
 type clustering struct {
 	dims      int
 	places    []partRef
-	groups    []group // current clusters
+	groups    []group
 	centroids vec.List
-	assigned  []int32 // new cluster of each vector
+	assigned  []int32 // assigned is the new cluster of each vector.
 }
 
 // needsRegrouping reports whether the number of vectors has doubled since the last clustering.
@@ -113,7 +113,7 @@ func (g *clustering) moveCentroids(ctx context.Context, sample []partRef) {
 	}
 
 	for i := range g.centroids.Scales {
-		if b, scale := vec.Quantize(sums[i*g.dims : (i+1)*g.dims]); scale != 0 { // keep a centroid without vectors
+		if b, scale := vec.Quantize(sums[i*g.dims : (i+1)*g.dims]); scale != 0 { // A centroid without vectors is kept.
 			copy(g.centroids.Bytes[i*g.dims:], b)
 			g.centroids.Scales[i] = scale
 		}
@@ -124,11 +124,11 @@ func (g *clustering) moveCentroids(ctx context.Context, sample []partRef) {
 // centroids themselves.
 type centroidTree struct {
 	centroids vec.List
-	children  []vec.List // centroids of the clusters in each branch
-	groups    [][]int32  // numbers of these clusters
+	children  []vec.List // children has the centroids of the clusters in each branch.
+	groups    [][]int32  // groups has the numbers of the clusters in each branch.
 }
 
-const searchedBranches = 3 // branches of the tree that are searched
+const searchedBranches = 3 // searchedBranches is the number of branches of the tree that are searched.
 
 func (g *clustering) newCentroidTree(ctx context.Context) *centroidTree {
 	above := &clustering{dims: g.dims, groups: []group{{List: g.centroids}}, places: make([]partRef, len(g.centroids.Scales))}

@@ -53,7 +53,7 @@ func openLog(path string, into *set) (*logFile, error) {
 
 	for {
 		e, n, ok := readRecord(r)
-		if !ok || e.dims != 0 && into.dims != 0 && e.dims != into.dims {
+		if !ok || (e.dims != 0 && into.dims != 0 && e.dims != into.dims) {
 			break
 		}
 
@@ -81,19 +81,19 @@ func (l *logFile) rewrite(s *set) error {
 	defer atomicfile.Discard(f)
 
 	w := bufio.NewWriterSize(f, 1<<20)
-	w.WriteString(magic) //nolint:errcheck // Flush tells
+	w.WriteString(magic) //nolint:errcheck // Flush returns the error.
 
 	var b []byte
 	for e := range s.entries() {
 		b = appendRecord(b[:0], e)
-		w.Write(b) //nolint:errcheck // Flush tells
+		w.Write(b) //nolint:errcheck // Flush returns the error.
 	}
 
 	if err := w.Flush(); err != nil {
 		return failed("written", err)
 	}
 
-	_ = l.close() // Windows does not replace an open file; all its changes are on disk
+	_ = l.close() // Windows does not replace an open file; all its changes are on disk.
 
 	if err := errors.Join(atomicfile.Commit(f, path, filepath.Dir(path)), l.reopen(path)); err != nil {
 		return failed("written", err)

@@ -11,17 +11,17 @@ import (
 
 // Index is a core.Vectors.
 type Index struct {
-	dir          string // "" for an index in memory
-	startLoading func() // starts to read the file, once
+	dir          string // dir is "" for an index in memory.
+	startLoading func() // startLoading starts to read the file, once.
 	loaded       chan struct{}
 
 	mu     sync.RWMutex
-	err    error // why the index cannot be used
+	err    error // err is why the index cannot be used.
 	data   *set
-	file   *logFile // nil for an index in memory
+	file   *logFile // file is nil for an index in memory.
 	closed bool
 
-	regrouping     bool // new clusters are being computed
+	regrouping     bool // regrouping reports whether new clusters are being computed.
 	stopRegrouping context.CancelFunc
 	background     sync.WaitGroup
 }
@@ -92,7 +92,7 @@ func (x *Index) Close() error {
 	x.startLoading()
 	<-x.loaded
 	x.mu.Lock()
-	defer x.background.Wait() // after mu is unlocked
+	defer x.background.Wait() // This runs after mu is unlocked.
 	defer x.mu.Unlock()
 
 	if x.closed {
@@ -244,7 +244,7 @@ func (x *Index) Rebuild(ctx context.Context, fill func(put func(context.Context,
 		return err
 	}
 
-	fresh.regrouping = true // not before everything is loaded
+	fresh.regrouping = true // Clustering waits until everything is loaded.
 	if err := fill(fresh.Put); err != nil {
 		return err
 	}

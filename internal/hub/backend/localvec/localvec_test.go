@@ -327,7 +327,7 @@ func TestGroups(t *testing.T) {
 
 			for i, h := range hits {
 				v, ok := have[h.ID]
-				if !ok || math.Abs(cosine(q, v)-h.Score) > .02 || i > 0 && h.Score > hits[i-1].Score {
+				if !ok || math.Abs(cosine(q, v)-h.Score) > .02 || (i > 0 && h.Score > hits[i-1].Score) {
 					t.Fatalf("%v after %v, whose cosine is %f", h, hits[:i], cosine(q, v))
 				}
 

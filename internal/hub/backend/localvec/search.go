@@ -17,7 +17,7 @@ const probeFactor = 20
 func (s *set) nearest(q core.VectorQuery) []core.Hit {
 	query, scale := vec.Quantize(q.Vector)
 	if scale == 0 {
-		return nil // a zero vector is similar to nothing
+		return nil // A zero vector is similar to nothing.
 	}
 
 	allowed := s.filter(q.Filter)
@@ -47,9 +47,9 @@ func (s *set) nearestGroups(question []int8, scale float32) []int {
 		return out
 	}
 
-	keys := make([]uint64, len(out)) // integers are sorted faster than with a comparison function
+	keys := make([]uint64, len(out)) // Integers are sorted faster than with a comparison function.
 	for i, near := range s.centroids.Similarities(make([]float32, 0, maxGroups), question, 0, len(out)) {
-		far := 2 - near*scale // positive floats sort like their bits
+		far := 2 - near*scale // Positive floats sort like their bits.
 		keys[i] = uint64(math.Float32bits(far))<<32 | uint64(i)
 	}
 
@@ -105,7 +105,7 @@ type candidate struct {
 type topServers struct {
 	k             int
 	list          []candidate
-	minSimilarity float32 // less similar servers can be skipped
+	minSimilarity float32 // Servers below minSimilarity can be skipped.
 }
 
 func (t *topServers) add(it candidate) {
@@ -113,7 +113,7 @@ func (t *topServers) add(it candidate) {
 		return
 	}
 
-	at := len(t.list) // index of the server, or a new one
+	at := len(t.list)
 	for i := range t.list {
 		if t.list[i].n == it.n {
 			at = i
@@ -143,5 +143,5 @@ func (t *topServers) add(it candidate) {
 }
 
 func ranksBefore(a, b candidate) bool {
-	return a.near > b.near || a.near == b.near && a.n < b.n
+	return a.near > b.near || (a.near == b.near && a.n < b.n)
 }

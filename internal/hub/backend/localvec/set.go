@@ -13,16 +13,16 @@ import (
 type entry struct {
 	id      string
 	removed bool
-	labels  []string // "facet:value"
+	labels  []string // A label has the form "facet:value".
 	dims    int
-	bytes   []int8    // all vectors, one after the other
-	scales  []float32 // value of a byte of 1, by vector
+	bytes   []int8    // bytes has all vectors, one after the other.
+	scales  []float32 // scales has the value of a byte of 1 in each vector.
 }
 
-// Limits of an entry.
+// These are the limits of an entry.
 const (
-	maxLabel = 200 // bytes of a label
-	maxParts = 256 // vectors of one server
+	maxLabel = 200
+	maxParts = 256 // maxParts is the number of vectors of one server.
 )
 
 // newEntry quantizes the vectors of a server. The first vector of an index sets dims.
@@ -45,7 +45,8 @@ func newEntry(d core.VectorDoc, dims *int) (entry, error) {
 		}
 
 		if len(p) != *dims || len(p) == 0 {
-			return e, core.Errorf(core.Invalid, "a vector has %d dimensions, the index has %d", len(p), *dims).WithHint("rebuild the index: mcphub admin reindex")
+			return e, core.Errorf(core.Invalid, "a vector has %d dimensions, the index has %d", len(p), *dims).
+				WithHint("rebuild the index: mcphub admin reindex")
 		}
 
 		b, scale := vec.Quantize(p)
@@ -60,16 +61,16 @@ func newEntry(d core.VectorDoc, dims *int) (entry, error) {
 // set is the index in memory. Servers have numbers.
 type set struct {
 	dims         int
-	byID         map[string]int32   // number by server ID
-	ids          []string           // server ID by number; "" if it was removed
-	byLabel      map[string][]int32 // numbers by label, ascending; may include removed servers
-	firstPart    []int32            // index in places of the first vector of each server
-	removedCount int                // number of removed servers
+	byID         map[string]int32   // byID maps server IDs to numbers.
+	ids          []string           // ids maps numbers to server IDs, and has "" for removed servers.
+	byLabel      map[string][]int32 // byLabel has ascending numbers, and may include removed servers.
+	firstPart    []int32            // firstPart has the index in places of the first vector of each server.
+	removedCount int                // removedCount is the number of removed servers.
 
-	places       []partRef // location of each vector
+	places       []partRef // places has the location of each vector.
 	groups       []group
-	centroids    vec.List // of the clusters, if there are several
-	groupedParts int      // number of vectors at the last clustering
+	centroids    vec.List
+	groupedParts int // groupedParts is the number of vectors at the last clustering.
 	strings      stringPool
 }
 
@@ -79,7 +80,7 @@ type partRef struct{ group, index int32 }
 // group is a cluster of similar vectors.
 type group struct {
 	vec.List
-	owner []int32 // server number by vector; -1 if it was removed
+	owner []int32 // owner has the server number of each vector, or -1 if it was removed.
 }
 
 func (g *group) add(owner int32, bytes []int8, scale float32) {
@@ -90,7 +91,7 @@ func (g *group) add(owner int32, bytes []int8, scale float32) {
 // stringPool stores IDs and labels in a few large strings, since fewer pointers make garbage collection faster.
 type stringPool struct{ last *strings.Builder }
 
-const poolChunk = 64 << 10 // bytes
+const poolChunk = 64 << 10
 
 func (t *stringPool) add(s string) string {
 	if t.last == nil || t.last.Len()+len(s) > t.last.Cap() {

@@ -36,7 +36,7 @@ func NewCache(maxBytes int64, now func() time.Time) *Cache {
 	return &Cache{now: now, max: maxBytes, entries: cache.New(cache.Options[entry]{
 		Max: uint64(maxBytes),
 		TTL: func(e entry) time.Duration {
-			return max(e.until.Sub(now()), 1) // expired entries are removed at once
+			return max(e.until.Sub(now()), 1) // Expired entries are removed at once.
 		},
 		Size: func(key string, e entry) uint32 {
 			return uint32(min(int64(len(key)+len(e.value)+entryOverhead), 1<<31))

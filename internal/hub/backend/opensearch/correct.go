@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	maxCorrect = 24  // words that are corrected
-	maxSimilar = 100 // similar words for each
+	maxCorrect = 24  // maxCorrect is the number of words that are corrected.
+	maxSimilar = 100 // maxSimilar is the number of similar words for each.
 )
 
 // Correct implements core.Index. The engine suggests words with up to two edits; this function selects the most similar
@@ -22,7 +22,7 @@ func (x *Index) Correct(ctx context.Context, list []string) (map[string]string, 
 		return nil, failed("read", err)
 	}
 
-	asked := map[string]string{} // by the name of the question
+	asked := map[string]string{}
 	suggest := object{}
 
 	for i, w := range list[:min(len(list), maxCorrect)] {
@@ -63,7 +63,7 @@ func (x *Index) Correct(ctx context.Context, list []string) (map[string]string, 
 		for _, e := range entries {
 			for _, o := range e.Options {
 				slip := analysis.TypoCost(strings.ToLower(w), o.Text)
-				if slip < bestSlip || slip == bestSlip && best != "" && o.Freq > bestCount {
+				if slip < bestSlip || (slip == bestSlip && best != "" && o.Freq > bestCount) {
 					best, bestSlip, bestCount = o.Text, slip, o.Freq
 				}
 			}

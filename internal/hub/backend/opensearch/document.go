@@ -16,7 +16,7 @@ import (
 type object = map[string]any
 
 const (
-	bulkBytes = 4 << 20 // of one request
+	bulkBytes = 4 << 20
 	bulkItems = 1000
 )
 
@@ -32,7 +32,8 @@ func mappings() object {
 
 	return object{"dynamic": "strict", "_source": object{"enabled": false}, "properties": object{
 		analysis.ExactName: object{"type": "keyword", "doc_values": false}, analysis.NamePrefix: object{"type": "keyword", "doc_values": false},
-		analysis.WordPrefix: text, analysis.Publisher: text, analysis.Name: text, analysis.Tools: text, analysis.Input: text, analysis.Text: text, analysis.Readme: text, analysis.Spell: text,
+		analysis.WordPrefix: text, analysis.Publisher: text, analysis.Name: text, analysis.Tools: text, analysis.Input: text,
+		analysis.Text: text, analysis.Readme: text, analysis.Spell: text,
 		"f":  object{"properties": facets},
 		"id": keyword, "score": object{"type": "integer"}, "installs": object{"type": "long"}, "updated": object{"type": "long"}, "order": keyword,
 	}}
@@ -45,7 +46,8 @@ var sorts = map[core.SearchSort][]string{core.ByRelevance: {"score", "installs"}
 func newDocument(d core.Document) object {
 	labels := object{}
 
-	out := object{"f": labels, "id": d.ID, "score": d.Score, "installs": max(0, d.Installs), "updated": d.UpdatedAt.UnixMicro(), "order": analysis.Label(string(d.Name))}
+	out := object{"f": labels, "id": d.ID, "score": d.Score, "installs": max(0, d.Installs), "updated": d.UpdatedAt.UnixMicro(),
+		"order": analysis.Label(string(d.Name))}
 	for _, f := range analysis.Fields(d) {
 		switch facet := f.Facet(); {
 		case facet != "":
@@ -65,11 +67,11 @@ func newDocument(d core.Document) object {
 // bulk collects changes for one request.
 type bulk struct {
 	b    bytes.Buffer
-	ends []int // of each change in b
+	ends []int
 }
 
 func (b *bulk) line(v any) error {
-	enc := json.NewEncoder(&b.b) // which ends with the end of line that the engine wants
+	enc := json.NewEncoder(&b.b) // The encoder adds the newline that the engine needs.
 	enc.SetEscapeHTML(false)
 
 	return enc.Encode(v)
@@ -87,7 +89,7 @@ func (b *bulk) index(d core.Document) error {
 }
 
 func (b *bulk) remove(id string) {
-	_ = b.line(object{"delete": object{"_id": id}}) // cannot fail: it is a string
+	_ = b.line(object{"delete": object{"_id": id}}) // Encoding a string cannot fail.
 	b.ends = append(b.ends, b.b.Len())
 }
 
@@ -126,7 +128,8 @@ func (b *bulk) sendOnce(ctx context.Context, c *cluster.Client, alias, options s
 		Errors bool
 		Items  []map[string]item
 	}
-	if err := c.WriteOnce(ctx, http.MethodPost, "/"+alias+"/_bulk?require_alias=true&filter_path=errors,items.*.error,items.*.status&"+options, cluster.Lines(b.b.Bytes()), &out); err != nil {
+	if err := c.WriteOnce(ctx, http.MethodPost, "/"+alias+"/_bulk?require_alias=true&filter_path=errors,items.*.error,items.*.status&"+options,
+		cluster.Lines(b.b.Bytes()), &out); err != nil {
 		return err
 	}
 

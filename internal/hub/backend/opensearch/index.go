@@ -26,7 +26,7 @@ type Index struct {
 	alias  string
 	shards int
 
-	mu    sync.Mutex // held while checking whether the index exists
+	mu    sync.Mutex // mu is held while checking whether the index exists.
 	there bool
 }
 
@@ -235,7 +235,7 @@ func (x *Index) Rebuild(ctx context.Context, fill func(put func(context.Context,
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 		defer cancel()
 
-		_ = x.c.Write(ctx, http.MethodDelete, "/"+fresh, nil, nil) // else the next Rebuild removes it
+		_ = x.c.Write(ctx, http.MethodDelete, "/"+fresh, nil, nil) // If this fails, the next Rebuild removes the index.
 	}
 
 	return err

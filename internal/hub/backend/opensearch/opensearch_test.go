@@ -119,7 +119,7 @@ func TestIntroduction(t *testing.T) {
 		})
 
 		n, err := x.Count(t.Context())
-		if want == "" && (err != nil || n != 7) || want != "" && (core.KindOf(err) != core.Unavailable || !strings.Contains(err.Error(), want)) {
+		if (want == "" && (err != nil || n != 7)) || (want != "" && (core.KindOf(err) != core.Unavailable || !strings.Contains(err.Error(), want))) {
 			t.Errorf("%s: %d, %v, want %q", about, n, err, want)
 		}
 	}
@@ -153,7 +153,7 @@ func TestShare(t *testing.T) {
 	name := alias[:strings.LastIndex(alias, "-v")]
 	first, others, _ := strings.Cut(hosts, ",")
 
-	two, err := opensearch.Open("opensearch://127.0.0.1:1," + others + "," + first + "/" + name) // its first node is down
+	two, err := opensearch.Open("opensearch://127.0.0.1:1," + others + "," + first + "/" + name) // The first node is down.
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -60,7 +60,7 @@ func (x *Index) Search(ctx context.Context, q core.SearchQuery) (core.SearchResu
 	for _, h := range out.Hits.Hits {
 		hit := core.Hit{ID: h.ID, Score: h.Score}
 		switch {
-		case ranked && h.Score == 0: // the text does not find it
+		case ranked && h.Score == 0: // The text does not match this hit.
 			continue
 		case ranked && slices.Contains(h.Matched, analysis.ExactName):
 			hit.Tier = core.TierExact

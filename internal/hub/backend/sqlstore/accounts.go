@@ -173,7 +173,7 @@ func (s *Store) UpdateAccount(ctx context.Context, a *core.Account, ev core.Even
 		b := engine.NewBatch(tx)
 		if a.Disabled {
 			b.Addf("DELETE FROM tokens WHERE account_id = ?", a.ID)
-		} else if old != a.PasswordHash { // the old password must not work any more
+		} else if old != a.PasswordHash { // The old password must not work any more.
 			b.Addf("DELETE FROM tokens WHERE account_id = ? AND kind = ?", a.ID, string(core.TokenRefresh))
 		}
 

@@ -78,7 +78,8 @@ func (s *Store) LatestOf(ctx context.Context, serverIDs []string) ([]core.Catalo
 	in, args := anyOf(serverIDs)
 	cond, more := seen(ctx, "name", "name")
 
-	rows, err := s.db.Query(ctx, "SELECT server_id, name, version, server_json, meta_json FROM versions WHERE latest AND shown = 2 AND server_id IN "+in+" AND "+cond,
+	rows, err := s.db.Query(ctx, "SELECT server_id, name, version, server_json, meta_json FROM versions "+
+		"WHERE latest AND shown = 2 AND server_id IN "+in+" AND "+cond,
 		append(args, more...)...)
 	if err != nil {
 		return nil, err
@@ -158,7 +159,7 @@ func (s *Store) pageQuery(q core.CatalogQuery) *pageQuery {
 	default:
 		p.add("v.shown >= 1")
 
-		if q.Search != "" && q.Name == "" { // each name is looked at once instead of once a version
+		if q.Search != "" && q.Name == "" { // Each name is compared once, instead of once for each version.
 			p.from, p.order, searched = " FROM servers l CROSS JOIN versions v", "l.name, v.version", "l.name"
 			p.add("v.name = l.name")
 		}

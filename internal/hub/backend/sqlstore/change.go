@@ -87,7 +87,7 @@ func (c *change) findLatest(ctx context.Context, v *versionRow, before core.Stat
 	}
 
 	if before.Resolvable() == core.State(v.State).Resolvable() {
-		return old, old, nil // its rank among the others is the same
+		return old, old, nil
 	}
 
 	keys, err := c.keys(ctx, v)
@@ -110,7 +110,8 @@ func (c *change) findLatest(ctx context.Context, v *versionRow, before core.Stat
 func (c *change) keys(ctx context.Context, v *versionRow) ([]core.VersionKey, error) {
 	var rows []versionRow
 
-	err := c.tx.NewRaw("SELECT id, version, state, published_at, mirrored FROM versions WHERE server_id = ? AND shown >= 1 AND id <> ? ORDER BY published_at, id",
+	err := c.tx.NewRaw("SELECT id, version, state, published_at, mirrored FROM versions "+
+		"WHERE server_id = ? AND shown >= 1 AND id <> ? ORDER BY published_at, id",
 		c.srv.ID, v.ID).Scan(ctx, &rows)
 	if err != nil {
 		return nil, err
@@ -174,7 +175,7 @@ func (c *change) facts(next *versionRow, before string) error {
 			rows[i] = capabilityRow{Type: string(d.Type), Name: d.Name, ServerID: c.srv.ID}
 		}
 
-		c.b.Add(c.tx.NewInsert().Model(&rows).On("CONFLICT DO NOTHING")) // a name may be declared twice
+		c.b.Add(c.tx.NewInsert().Model(&rows).On("CONFLICT DO NOTHING")) // A name may be declared twice.
 	}
 
 	return nil
@@ -187,7 +188,7 @@ var latestColumns = []string{"latest_id", "latest_version", "latest_state", "lat
 // storeServer stores the server after apply: all columns of a new one, and otherwise the facts of its latest version.
 func (c *change) storeServer(isNew, latest bool, display *core.Server) {
 	if isNew {
-		c.b.InsertFirst(c.srv) // the version's row points at it
+		c.b.InsertFirst(c.srv) // The row of the version refers to the server.
 		return
 	}
 

@@ -31,7 +31,7 @@ func (l *list) Scan(src any) error {
 func element(s string) string {
 	b, err := json.Marshal(s)
 	if err != nil {
-		panic("sqlstore: element: " + err.Error()) // strings always marshal
+		panic("sqlstore: element: " + err.Error()) // Strings always marshal.
 	}
 
 	return string(b)

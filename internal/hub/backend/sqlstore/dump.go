@@ -164,7 +164,7 @@ func (s *Store) Backup(ctx context.Context, path string) (err error) {
 		return core.Errorf(core.Exists, "the file %q already exists", path).WithHint("choose another name")
 	}
 
-	f, err := os.CreateTemp(filepath.Dir(path), ".mcphub-backup-*") // made with mode 0600
+	f, err := os.CreateTemp(filepath.Dir(path), ".mcphub-backup-*") // The file has the mode 0600.
 	if err != nil {
 		return core.Errorf(core.Unavailable, "cannot write the backup %q", path).WithCause(err)
 	}

@@ -90,7 +90,7 @@ type versionEvent struct {
 func (v versionEvent) json() json.RawMessage {
 	b, err := json.Marshal(v)
 	if err != nil {
-		panic("sqlstore: versionEvent: " + err.Error()) // strings always marshal
+		panic("sqlstore: versionEvent: " + err.Error()) // Strings always marshal.
 	}
 
 	return b

@@ -16,7 +16,7 @@ type downloadRow struct {
 	bun.BaseModel `bun:"table:downloads_by_day"`
 
 	ServerID  string `bun:"server_id,pk"`
-	Day       int64  `bun:"day,pk"` // days since 1970, UTC
+	Day       int64  `bun:"day,pk"` // Day counts the days since 1970 in UTC.
 	Downloads int64  `bun:"downloads"`
 }
 
@@ -42,7 +42,7 @@ func (s *Store) AddDownloads(ctx context.Context, counts map[string]int64) error
 
 	return s.db.Tx(ctx, func(tx bun.Tx) error {
 		b := engine.NewBatch(tx)
-		for _, id := range slices.Sorted(maps.Keys(counts)) { // a fixed order prevents deadlocks
+		for _, id := range slices.Sorted(maps.Keys(counts)) { // A fixed order prevents deadlocks.
 			b.Addf("INSERT INTO downloads_by_day (server_id, day, downloads) SELECT id, ?, ? FROM servers WHERE id = ? "+
 				"ON CONFLICT (server_id, day) DO UPDATE SET downloads = downloads_by_day.downloads + excluded.downloads", today, counts[id], id)
 		}
@@ -63,7 +63,8 @@ func (s *Store) AddReport(ctx context.Context, r core.Report, keep int) error {
 		b.Addf("INSERT INTO reports (id, server_id, kind, version, platform, message, at) VALUES (?, ?, ?, ?, ?, ?, ?)",
 			r.ID, r.ServerID, string(r.Kind), r.Version, r.Platform, r.Message, micros(r.At))
 		b.Addf("DELETE FROM reports WHERE server_id = ? AND kind = ? AND id NOT IN "+
-			"(SELECT id FROM reports WHERE server_id = ? AND kind = ? ORDER BY at DESC, id DESC LIMIT ?)", r.ServerID, string(r.Kind), r.ServerID, string(r.Kind), keep)
+			"(SELECT id FROM reports WHERE server_id = ? AND kind = ? ORDER BY at DESC, id DESC LIMIT ?)",
+			r.ServerID, string(r.Kind), r.ServerID, string(r.Kind), keep)
 
 		return b.Exec(ctx)
 	})

@@ -65,7 +65,8 @@ func (s *Store) importInto(ctx context.Context, tx bun.Tx, srv *core.Server, v *
 
 	completed := !insert && completes(v, old)
 	if !insert && !completed && old.ManifestDigest != v.ManifestDigest {
-		return "", core.Errorf(core.Exists, "%s %s already exists with different content: %s, not %s", core.Name(row.Name), v.Version, old.ManifestDigest, v.ManifestDigest).
+		return "", core.Errorf(core.Exists, "%s %s already exists with different content: %s, not %s", core.Name(row.Name), v.Version,
+			old.ManifestDigest, v.ManifestDigest).
 			WithHint("published versions cannot change; the source catalog must use a new version number")
 	}
 
@@ -143,7 +144,7 @@ func (c *change) complete(stored, v *versionRow) error {
 		return nil
 	}
 
-	return c.facts(stored, "") // adds its capabilities; it had none
+	return c.facts(stored, "") // The server had no capabilities before.
 }
 
 // keptResult returns Kept for a version that stays removed, or else the result.
@@ -159,7 +160,7 @@ func keptResult(result core.ImportResult, kept bool, v *versionRow) core.ImportR
 // whether it did. id is the ID of the stored version, or "" for a new one.
 func (s *Store) keepDecision(ctx context.Context, tx bun.Tx, row *serverRow, id string, v *versionRow, isNew bool) (bool, error) {
 	offered := core.State(row.LatestState).Resolvable()
-	if isNew || id == "" && offered {
+	if isNew || (id == "" && offered) {
 		return false, nil
 	}
 
@@ -188,7 +189,7 @@ func importEvent(ev core.Event, c *change, v *versionRow, prior json.RawMessage,
 
 	out := newEvent(ev, core.ActionOf(state), c.srv.ID, core.Name(c.srv.Name).String()+" "+v.Version, c.now)
 
-	out.Subject = c.srv.ID // the caller does not know the stored ID
+	out.Subject = c.srv.ID // The caller does not know the stored ID.
 	if kept {
 		out.Subject = v.ID
 	}

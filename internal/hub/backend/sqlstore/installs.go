@@ -15,7 +15,7 @@ type dayRow struct {
 	bun.BaseModel `bun:"table:installs_by_day"`
 
 	ServerID string `bun:"server_id,pk"`
-	Day      int64  `bun:"day,pk"` // days since 1970, UTC
+	Day      int64  `bun:"day,pk"` // Day counts the days since 1970 in UTC.
 	Installs int64  `bun:"installs"`
 }
 
@@ -34,7 +34,7 @@ func (s *Store) AddInstalls(ctx context.Context, counts map[string]int64) error 
 		ids = append(ids, id)
 	}
 
-	slices.Sort(ids) // a fixed order prevents deadlocks
+	slices.Sort(ids) // A fixed order prevents deadlocks.
 
 	today := dayOf(s.now())
 

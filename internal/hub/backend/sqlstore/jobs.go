@@ -147,7 +147,8 @@ func (s *Store) ReleaseJobs(ctx context.Context, worker string) error {
 		return nil
 	}
 
-	_, err := s.db.Write.NewRaw("UPDATE jobs SET lease_by = '', lease_till = 0, attempts = attempts - 1 WHERE lease_by = ? AND lease_by <> ''", worker).Exec(ctx)
+	_, err := s.db.Write.NewRaw("UPDATE jobs SET lease_by = '', lease_till = 0, attempts = attempts - 1 WHERE lease_by = ? AND lease_by <> ''",
+		worker).Exec(ctx)
 
 	return s.db.Fail(err)
 }

@@ -119,7 +119,7 @@ func (s *Store) keepOwner(ctx context.Context, tx bun.Tx, groupID, accountID str
 	var names, owners []string
 
 	if err := tx.NewRaw("SELECT name FROM accounts WHERE id = ?"+s.db.RowLock, groupID).Scan(ctx, &names); err != nil || len(names) == 0 {
-		return err // a team
+		return err // The group is a team.
 	}
 
 	err := tx.NewRaw("SELECT account_id FROM members WHERE group_id = ? AND role = ? LIMIT 2", groupID, string(core.Owner)).Scan(ctx, &owners)
@@ -186,7 +186,8 @@ func (s *Store) SetShare(ctx context.Context, h core.Share, ev core.Event) error
 			b.Addf("DELETE FROM shares WHERE target = ? AND holder_id = ?", h.Target, h.HolderID)
 		} else {
 			b.Addf(`INSERT INTO shares (target, holder_id, role, given_by, created_at) VALUES (?, ?, ?, ?, ?)
-				ON CONFLICT (target, holder_id) DO UPDATE SET role = excluded.role, given_by = excluded.given_by`, h.Target, h.HolderID, string(h.Role), ev.Actor, s.stamp(0))
+				ON CONFLICT (target, holder_id) DO UPDATE SET role = excluded.role, given_by = excluded.given_by`,
+				h.Target, h.HolderID, string(h.Role), ev.Actor, s.stamp(0))
 		}
 
 		return s.finish(ctx, b, ev)

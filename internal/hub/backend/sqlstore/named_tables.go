@@ -36,16 +36,26 @@ type namedTable string
 
 func (t namedTable) name() string { return string(t) }
 
-func (t namedTable) dump(ctx context.Context, db *bun.DB, tx bun.Tx, put func([]byte) error) error {
+func (t namedTable) dump(ctx context.Context, _ *bun.DB, tx bun.Tx, put func([]byte) error) error {
 	rows, err := tx.QueryContext(ctx, "SELECT * FROM ? ORDER BY key", bun.Ident(t))
 	if err != nil {
 		return err
 	}
 	defer rows.Close()
 
+	columns, err := rows.Columns()
+	if err != nil {
+		return err
+	}
+
 	for rows.Next() {
-		var row map[string]any
-		if err := db.ScanRow(ctx, rows, &row); err != nil {
+		row, values := map[string]any{}, make([]any, len(columns))
+		for i, column := range columns {
+			values[i] = new(any)
+			row[column] = values[i]
+		}
+
+		if err := rows.Scan(values...); err != nil {
 			return err
 		}
 

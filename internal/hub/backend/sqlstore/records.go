@@ -276,7 +276,8 @@ func recordQuery(tx bun.Tx, table string, c core.RecordChange, now int64) *bun.R
 	}
 
 	if c.Revision > 0 {
-		return tx.NewRaw("UPDATE "+table+" SET (?) = (?) WHERE (?) = (?) AND revision = ?", bun.List(names), bun.List(values), primary, bun.List(key), c.Revision)
+		return tx.NewRaw("UPDATE "+table+" SET (?) = (?) WHERE (?) = (?) AND revision = ?", bun.List(names), bun.List(values), primary,
+			bun.List(key), c.Revision)
 	}
 
 	// A new record replaces an expired one.

@@ -14,8 +14,8 @@ import (
 // decisions are the decisions of this hub about a mirrored server. They are read from the event log: events about a
 // version are changes made here, and events about the server are imports.
 type decisions struct {
-	byVersion map[string]decision // latest decision by version ID
-	removed   *decision           // the decision that removed the whole server; nil if there is none or it was reversed
+	byVersion map[string]decision // byVersion has the latest decision for each version ID.
+	removed   *decision           // removed is the decision that removed the whole server; nil if there is none or it was reversed.
 }
 
 // decision is a state that was set in this hub.
@@ -50,7 +50,7 @@ func (s *Store) decisionsOn(ctx context.Context, db bun.IDB, serverID string) (d
 	for _, e := range events {
 		var after versionEvent
 		if e.After == "" || json.Unmarshal([]byte(e.After), &after) != nil || after.VersionID == "" {
-			continue // about something else, such as tags
+			continue // The event is about something else, such as tags.
 		}
 
 		states[after.VersionID] = after.State
@@ -95,7 +95,7 @@ func (d decisions) overriding(id string, said core.State, offered bool) *decisio
 	}
 
 	all := *d.removed
-	if all.State == core.Unpublished { // a decision about a single version
+	if all.State == core.Unpublished { // Unpublishing only applies to a single version.
 		all.State = core.Yanked
 	}
 
@@ -138,7 +138,8 @@ func (s *Store) removal(ctx context.Context, srv *serverRow) (core.Removal, erro
 	}
 
 	var versions []struct{ ID, Version, State string }
-	if err := s.db.Read.NewRaw("SELECT id, version, state FROM versions WHERE server_id = ? AND shown >= 1 ORDER BY published_at, id", srv.ID).Scan(ctx, &versions); err != nil {
+	if err := s.db.Read.NewRaw("SELECT id, version, state FROM versions WHERE server_id = ? AND shown >= 1 ORDER BY published_at, id",
+		srv.ID).Scan(ctx, &versions); err != nil {
 		return r, err
 	}
 
@@ -198,7 +199,7 @@ func (s *Store) Allow(ctx context.Context, serverID string, ev core.Event) (allo
 		for i := range versions {
 			v := &versions[i]
 			if made, ok := d.byVersion[v.ID]; !ok || !withdrawn(made.State) {
-				continue // withdrawn by its source
+				continue // The source withdrew this version.
 			}
 
 			e, err := s.offerAgain(ctx, tx, srv, v, ev)

@@ -83,7 +83,8 @@ func (r *serverRow) hub() *core.Server {
 
 	return &core.Server{ID: r.ID, Name: core.Name(r.Name), Title: r.Title, Description: r.Description, License: r.License,
 		Homepage: r.Homepage, Repository: r.Repository, Keywords: r.Keywords, Categories: r.Categories, Icon: r.Icon,
-		Origin: r.Origin, Restriction: core.Visibility(r.Restriction), Latest: latest, Installs: r.Installs, Score: r.Score, Security: ratingOf(r.Security), DistTags: r.DistTags,
+		Origin: r.Origin, Restriction: core.Visibility(r.Restriction), Latest: latest, Installs: r.Installs, Score: r.Score,
+		Security: ratingOf(r.Security), DistTags: r.DistTags,
 		CreatedAt: instant(r.CreatedAt), UpdatedAt: instant(r.UpdatedAt)}
 }
 
@@ -217,7 +218,7 @@ func (r *versionRow) render(origin string) error {
 	}
 
 	plain := *r
-	plain.Capabilities = nil // not in the API
+	plain.Capabilities = nil
 
 	v, err := plain.hub()
 	if err != nil {

@@ -24,7 +24,7 @@ func (s *Store) Server(ctx context.Context, ref string) (*core.Server, error) {
 	var err error
 	if _, bad := uuid.Parse(ref); bad == nil {
 		err = find("id = ?", ref)
-	} else if err = find("name = ?", ref); errors.Is(err, sql.ErrNoRows) { // most callers use the stored spelling
+	} else if err = find("name = ?", ref); errors.Is(err, sql.ErrNoRows) { // Most callers use the stored spelling.
 		err = find("claim = ? AND holds_claim", core.Name(ref).Claim())
 		if errors.Is(err, sql.ErrNoRows) {
 			err = find("id = (SELECT server_id FROM redirects WHERE claim = ?)", core.Name(ref).Claim())
@@ -97,7 +97,8 @@ func (s *Store) InRepositories(ctx context.Context, keys []string) ([]*core.Serv
 
 	in, args := anyOf(keys)
 
-	return s.servers(ctx, "SELECT * FROM servers WHERE repository <> '' AND lower(repository) IN "+in+" ORDER BY name LIMIT ?", append(args, core.MaxInRepositories))
+	return s.servers(ctx, "SELECT * FROM servers WHERE repository <> '' AND lower(repository) IN "+in+" ORDER BY name LIMIT ?",
+		append(args, core.MaxInRepositories))
 }
 
 func (s *Store) servers(ctx context.Context, query string, args []any) ([]*core.Server, error) {

@@ -14,8 +14,8 @@ import (
 
 // Options are optional settings of a Store.
 type Options struct {
-	Now func() time.Time // clock for times that the store sets; default time.Now
-	Log *slog.Logger     // default slog.Default()
+	Now func() time.Time // Now is the clock for times that the store sets. The default is time.Now.
+	Log *slog.Logger
 
 	// Relaxed does not wait for the disk at each commit. A crash of the program loses nothing, but after a power
 	// failure the latest commits may be missing. Use it for repeatable work such as imports.

@@ -86,7 +86,7 @@ func TestSQLite(t *testing.T) {
 }
 
 func TestPostgres(t *testing.T) {
-	postgresURL(t) // skips here, not in every subtest
+	postgresURL(t)
 	conform.Store(t, func(t *testing.T) conform.Backend { return openAt(t, postgresURL(t)) })
 }
 

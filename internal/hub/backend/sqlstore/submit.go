@@ -44,7 +44,7 @@ func (s *Store) Submit(ctx context.Context, sub core.Submission) error {
 		// The caller has not read the server from the store, so it is probably new and has no row to lock.
 		fresh := sub.Server.UpdatedAt.IsZero()
 		store = func(replaces string) error {
-			*v = submitted // the second try starts from the same data
+			*v = submitted // The second try starts from the same data.
 
 			err := s.submitThrough(ctx, sub, v, ev, replaces, fresh)
 			if fresh && core.KindOf(err) == core.Exists {
@@ -64,7 +64,7 @@ func (s *Store) Submit(ctx context.Context, sub core.Submission) error {
 		}
 
 		if err = store(replaces); core.KindOf(err) == core.Exists {
-			_, err = s.explainRefusal(ctx, srv, v, err) // a concurrent submission was faster
+			_, err = s.explainRefusal(ctx, srv, v, err) // A concurrent submission was faster.
 		}
 	}
 
@@ -130,7 +130,7 @@ func (s *Store) addSubmission(ctx context.Context, c *change, sub core.Submissio
 		}
 
 		c.storeServer(isNew, v.Latest, sub.Server)
-	} else { // as in Transition: invisible changes do not update the server
+	} else { // As in Transition, invisible changes do not update the server.
 		if isNew {
 			c.b.Insert(c.srv)
 		}

@@ -14,7 +14,8 @@ const (
 	namespaceOfShare = `sn.scope = coalesce(lower(s.scope), h.target)`
 
 	// heldInside is true for a team or a member of the owner.
-	heldInside = `(length(h.holder_id) > ` + idLength + ` OR EXISTS (SELECT 1 FROM members hm WHERE hm.group_id = sn.account_id AND hm.account_id = h.holder_id))`
+	heldInside = `(length(h.holder_id) > ` + idLength +
+		` OR EXISTS (SELECT 1 FROM members hm WHERE hm.group_id = sn.account_id AND hm.account_id = h.holder_id))`
 
 	// inForce is true if the share gives access. One with an outsider lasts only while its giver could give it again.
 	inForce = `(h.given_by IN ('', 'system') OR EXISTS (SELECT 1 FROM namespaces sn WHERE ` + namespaceOfShare + ` AND (` + heldInside + `

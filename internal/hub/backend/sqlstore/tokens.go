@@ -48,7 +48,7 @@ func (r *tokenRow) hub() *core.Token {
 	}
 
 	if r.Details != "" && json.Unmarshal([]byte(r.Details), &t.TokenDetails) != nil {
-		t.Scopes = nil // its limits are unknown
+		t.Scopes = nil // The limits of the token are unknown.
 	}
 
 	return t
@@ -127,7 +127,7 @@ func (s *Store) Spend(ctx context.Context, hash string, now time.Time) (*core.To
 
 	err := s.db.Tx(ctx, func(tx bun.Tx) error {
 		err := tx.NewRaw("SELECT * FROM tokens WHERE hash = ?"+s.db.RowLock, hash).Scan(ctx, row)
-		if errors.Is(err, sql.ErrNoRows) || err == nil && (row.Kind == string(core.TokenAPIKey) || row.Kind == string(core.TokenGuest)) {
+		if errors.Is(err, sql.ErrNoRows) || (err == nil && (row.Kind == string(core.TokenAPIKey) || row.Kind == string(core.TokenGuest))) {
 			return tokenNotFound()
 		}
 

@@ -55,7 +55,7 @@ func (s *Store) TransitionAll(ctx context.Context, ts []core.Transition) ([]*cor
 			return err
 		}
 
-		for i, v := range rows { // a later transition may have changed which version is the latest
+		for i, v := range rows { // A later transition may have changed which version is the latest.
 			rows[i] = new(versionRow)
 			if err := tx.NewRaw(withTexts+"v.id = ?", v.ID).Scan(ctx, rows[i]); err != nil {
 				return err

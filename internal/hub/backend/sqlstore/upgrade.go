@@ -120,7 +120,8 @@ func (m move) run(ctx context.Context, tx bun.Tx) error {
 	for {
 		var rows []recordRow
 
-		err := tx.NewRaw("DELETE FROM records WHERE kind = ?0 AND key IN (SELECT key FROM records WHERE kind = ?0 LIMIT 200) RETURNING *", m.kind).Scan(ctx, &rows)
+		err := tx.NewRaw("DELETE FROM records WHERE kind = ?0 AND key IN (SELECT key FROM records WHERE kind = ?0 LIMIT 200) RETURNING *",
+			m.kind).Scan(ctx, &rows)
 		if err != nil || len(rows) == 0 {
 			return err
 		}

@@ -15,7 +15,8 @@ import (
 
 const (
 	// withTexts selects a complete version, and withMarks the columns needed to render it again.
-	withTexts = "SELECT v.*, t.full_text, t.manifest, t.capabilities, t.readme, COALESCE((SELECT a.name FROM accounts a WHERE a.id = v.published_by), '') AS publisher FROM versions v JOIN version_texts t ON t.version_id = v.id WHERE "
+	withTexts = "SELECT v.*, t.full_text, t.manifest, t.capabilities, t.readme, COALESCE((SELECT a.name FROM accounts a WHERE a.id = v.published_by), '') AS publisher " +
+		"FROM versions v JOIN version_texts t ON t.version_id = v.id WHERE "
 	withMarks = "SELECT v.*, t.full_text, t.capabilities FROM versions v JOIN version_texts t ON t.version_id = v.id WHERE "
 	withBytes = "SELECT v.*, t.full_text, t.manifest FROM versions v JOIN version_texts t ON t.version_id = v.id WHERE "
 )
@@ -120,7 +121,8 @@ func (s *Store) Texts(ctx context.Context, ids []string, readme int) (map[string
 
 	in, args := anyOf(ids)
 
-	rows, err := s.db.Query(ctx, "SELECT version_id, capabilities, substr(readme, 1, ?) FROM version_texts WHERE version_id IN "+in, append([]any{readme}, args...)...)
+	rows, err := s.db.Query(ctx, "SELECT version_id, capabilities, substr(readme, 1, ?) FROM version_texts WHERE version_id IN "+in,
+		append([]any{readme}, args...)...)
 	if err != nil {
 		return nil, err
 	}

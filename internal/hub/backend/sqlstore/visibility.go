@@ -71,7 +71,7 @@ func (s *Store) SetVisibility(ctx context.Context, serverID string, v core.Visib
 
 		b, now := engine.NewBatch(tx), s.stamp(srv.UpdatedAt)
 		b.Addf("UPDATE servers SET restriction = ?, updated_at = ? WHERE id = ?", string(v.Restriction()), now, serverID)
-		b.Addf("UPDATE versions SET updated_at = ? WHERE server_id = ?", now, serverID) // so that mirrors get them
+		b.Addf("UPDATE versions SET updated_at = ? WHERE server_id = ?", now, serverID) // Mirrors fetch the versions that changed.
 
 		return s.finish(ctx, b, ev)
 	})

@@ -53,7 +53,7 @@ func (x *Vectors) Nearest(ctx context.Context, q core.VectorQuery) ([]core.Hit, 
 
 func (x *Vectors) nearest(ctx context.Context, class string, q core.VectorQuery) ([]core.Hit, error) {
 	vector, err := json.Marshal(q.Vector)
-	if err != nil { // not a number
+	if err != nil {
 		return nil, core.Errorf(core.Invalid, "the vector contains invalid numbers")
 	}
 
@@ -76,7 +76,7 @@ func best(list []found) []core.Hit {
 	var out []core.Hit
 
 	seen := map[string]bool{}
-	for _, o := range list { // nearest first
+	for _, o := range list { // The nearest object comes first.
 		if !seen[o.Server] {
 			seen[o.Server] = true
 			out = append(out, core.Hit{ID: o.Server, Score: 1 - o.Additional.Distance})

@@ -22,7 +22,7 @@ type object = map[string]any
 
 const (
 	batchObjects = 500
-	batchFloats  = 200_000 // a number is ten bytes of JSON
+	batchFloats  = 200_000 // A number is ten bytes of JSON.
 	maxLabel     = 200
 )
 
@@ -121,7 +121,8 @@ func (x *Vectors) batch(ctx context.Context, list []object) error {
 			}
 		}
 	}
-	if err := x.c.Write(ctx, http.MethodPost, "/v1/batch/objects?consistency_level=QUORUM", object{"objects": list, "fields": []string{"id"}}, &out); err != nil {
+	if err := x.c.Write(ctx, http.MethodPost, "/v1/batch/objects?consistency_level=QUORUM", object{"objects": list, "fields": []string{"id"}},
+		&out); err != nil {
 		return err
 	}
 
@@ -160,7 +161,7 @@ func (x *Vectors) remove(ctx context.Context, class string, ids []string, condit
 
 // where returns a GraphQL condition. value is a number, a string or a list of strings.
 func where(path, operator, kind string, value any) string {
-	b, _ := json.Marshal(value) // cannot fail
+	b, _ := json.Marshal(value) // Encoding this value cannot fail.
 	return "{path: [" + strconv.Quote(path) + "], operator: " + operator + ", " + kind + ": " + string(b) + "}"
 }
 

@@ -19,7 +19,7 @@ const schema = "2"
 
 const (
 	maxParts = 128
-	putBatch = 100 // servers replaced at once; with all their parts fewer than the engine removes in one call
+	putBatch = 100 // A batch must have fewer parts than the engine removes in one call.
 )
 
 // Vectors is a core.Vectors.
@@ -28,14 +28,14 @@ type Vectors struct {
 	alias string
 
 	mu             sync.Mutex
-	versionChecked bool // the engine was asked who it is
+	versionChecked bool
 	at             collection
 }
 
 // collection is the target of the alias, as far as this hub knows.
 type collection struct {
 	name string
-	dims int // length of its vectors; 0 if unknown
+	dims int // dims is the length of the vectors, or 0 if it is unknown.
 }
 
 var _ core.Vectors = (*Vectors)(nil)
@@ -99,7 +99,7 @@ func (x *Vectors) checkVersion(ctx context.Context) error {
 		return core.Errorf(core.Unavailable, "the server at --vectors is not Weaviate").WithHint("use %s", urlForm)
 	}
 
-	if major < 1 || major == 1 && minor < 32 {
+	if major < 1 || (major == 1 && minor < 32) {
 		return core.Errorf(core.Unavailable, "unsupported vector engine: Weaviate %s", meta.Version).WithHint("use Weaviate 1.32 or later")
 	}
 
@@ -215,7 +215,8 @@ func (x *Vectors) put(ctx context.Context, class string, dims int, docs []core.V
 			}
 
 			if len(p) != dims || len(p) == 0 {
-				return core.Errorf(core.Invalid, "a vector has %d dimensions, the index has %d", len(p), dims).WithHint("rebuild the index: mcphub admin reindex")
+				return core.Errorf(core.Invalid, "a vector has %d dimensions, the index has %d", len(p), dims).
+					WithHint("rebuild the index: mcphub admin reindex")
 			}
 		}
 	}
@@ -223,7 +224,7 @@ func (x *Vectors) put(ctx context.Context, class string, dims int, docs []core.V
 	for len(docs) > 0 {
 		n := min(len(docs), putBatch)
 
-		stamp := time.Now().UnixMicro() // the engine counts in 53 bits
+		stamp := time.Now().UnixMicro() // The engine has numbers of 53 bits.
 		if err := x.write(ctx, class, docs[:n], stamp); err != nil {
 			return err
 		}
@@ -349,7 +350,7 @@ func (x *Vectors) Rebuild(ctx context.Context, fill func(put func(context.Contex
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 		defer cancel()
 
-		_ = x.drop(ctx, fresh) // else the next Rebuild removes it
+		_ = x.drop(ctx, fresh) // If this fails, the next Rebuild removes the collection.
 
 		return err
 	}

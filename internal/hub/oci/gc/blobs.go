@@ -43,7 +43,7 @@ func (s *collector) countBlobs(ctx context.Context) error {
 
 // trashUnlinked moves blobs without a link to the trash.
 func (s *collector) trashUnlinked(ctx context.Context) error {
-	var all []digest.Digest // moved afterwards, so that the walk sees no changes
+	var all []digest.Digest // The blobs are moved afterwards, so that the walk sees no changes.
 
 	err := s.eachUnlinked(ctx, func(d digest.Digest, _ driver.FileInfo) error {
 		all = append(all, d)
@@ -73,12 +73,12 @@ func (s *collector) verifyTrash(ctx context.Context, trash []digest.Digest) erro
 
 	err := layout.RepositoriesIn(ctx, s.Storage, "", func(name string) error { return s.repairRepository(ctx, name, trashed, linked) })
 	if err != nil {
-		return err // remove nothing unless it is known what is needed
+		return err // Nothing is removed unless all needed blobs are known.
 	}
 
 	for _, d := range trash {
 		if !trashed[d] {
-			continue // restored already
+			continue // The blob was already restored.
 		}
 
 		if linked[d] {
@@ -145,8 +145,8 @@ func (s *collector) repairRepository(ctx context.Context, name string, trashed, 
 		linked[d] = true
 
 		info, err := s.Storage.Stat(ctx, layout.Revision(name, d))
-		if layout.Missing(err) || err == nil && info.ModTime().Before(s.start.Add(-time.Minute)) {
-			continue // the clocks of an object store and of this machine may differ a little
+		if layout.Missing(err) || (err == nil && info.ModTime().Before(s.start.Add(-time.Minute))) {
+			continue // The clocks of an object store and of this machine may differ a little.
 		}
 
 		if err != nil {
@@ -164,7 +164,7 @@ func (s *collector) repairRepository(ctx context.Context, name string, trashed, 
 // relink links everything that a manifest refers to.
 func (s *collector) relink(ctx context.Context, name string, manifest digest.Digest, has, linked, trashed map[digest.Digest]bool) error {
 	if trashed[manifest] {
-		if err := s.restore(ctx, manifest); err != nil { // it is read below
+		if err := s.restore(ctx, manifest); err != nil {
 			return err
 		}
 
@@ -198,7 +198,7 @@ func (s *collector) relink(ctx context.Context, name string, manifest digest.Dig
 
 		_, err := s.Storage.Stat(ctx, layout.Revision(name, m))
 		if err == nil {
-			continue // with all it names: this run took nothing from it
+			continue // This run removed nothing that the manifest names.
 		}
 
 		if !layout.Missing(err) {

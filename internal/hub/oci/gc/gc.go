@@ -3,9 +3,13 @@
 //
 // It works in three steps:
 //
-//  1. Mark: it finds the manifests that are needed, because they have a tag, belong to a published version, or are new, and everything that these refer to. It removes old links to anything else.
+//  1. Mark: it finds the manifests that are needed, because they have a tag, belong to a published version, or are new, and
+//
+// everything that these refer to. It removes old links to anything else.
 //  2. Blobs without a link are moved to a trash, not removed, since an upload may have found one just before and be about to link it.
-//  3. After a pause it reads everything again. Blobs that have a link by then are restored, and links that new manifests need are created again. The other blobs are removed.
+//  3. After a pause it reads everything again. Blobs that have a link by then are restored, and links that new manifests need
+//
+// are created again. The other blobs are removed.
 package gc
 
 import (
@@ -31,20 +35,20 @@ type Config struct {
 	// Held returns the manifests of a repository that published versions need.
 	Held   func(ctx context.Context, repository string) ([]digest.Digest, error)
 	Now    func() time.Time
-	Grace  time.Duration // minimum age of removed files
-	Settle time.Duration // pause before the trash is emptied
-	Dry    bool          // only count
+	Grace  time.Duration // Grace is the minimum age of removed files.
+	Settle time.Duration // Settle is the pause before the trash is emptied.
+	Dry    bool          // Dry counts without removing anything.
 }
 
 // Report counts what was removed, or in a dry run what would be.
 type Report struct {
-	Repositories int   // checked
-	Uploads      int   // abandoned
-	Manifests    int   // of repositories
-	Layers       int   // links from repositories to blobs
-	Blobs        int   // removed from the storage
-	Bytes        int64 // of those blobs
-	Restored     int   // blobs and links that new uploads needed
+	Repositories int
+	Uploads      int // Uploads is the number of abandoned uploads.
+	Manifests    int
+	Layers       int // Layers is the number of removed links from repositories to blobs.
+	Blobs        int
+	Bytes        int64 // Bytes is the size of the removed blobs.
+	Restored     int   // Restored is the number of blobs and links that new uploads needed.
 }
 
 // collector is one run.
@@ -52,7 +56,7 @@ type collector struct {
 	Config
 	start  time.Time
 	report Report
-	linked map[digest.Digest]bool // blobs that repositories still link to
+	linked map[digest.Digest]bool // linked has the blobs that repositories still link to.
 }
 
 // Run collects garbage once. After an error, the next run continues.
@@ -67,7 +71,7 @@ func Run(ctx context.Context, c Config) (*Report, error) {
 		return nil
 	})
 	if err != nil {
-		return &s.report, err // remove nothing unless it is known what is needed
+		return &s.report, err // Nothing is removed unless all needed blobs are known.
 	}
 
 	if s.Dry {

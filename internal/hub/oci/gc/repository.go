@@ -131,7 +131,7 @@ func (s *collector) readManifests(ctx context.Context, revisions []digest.Digest
 	for _, d := range revisions {
 		refs, err := layout.LoadReferences(ctx, s.Storage, d)
 		if layout.Missing(err) {
-			refs, err = &layout.References{}, nil // it was removed, so it refers to nothing
+			refs, err = &layout.References{}, nil // A removed manifest refers to nothing.
 		}
 
 		if err != nil {
@@ -146,7 +146,9 @@ func (s *collector) readManifests(ctx context.Context, revisions []digest.Digest
 
 // neededManifests returns the manifests that stay: those with a tag, of a published version, or new; those to which
 // they refer; and those that refer to them.
-func (s *collector) neededManifests(ctx context.Context, name string, revisions []digest.Digest, refs map[digest.Digest]*layout.References) (map[digest.Digest]bool, error) {
+func (s *collector) neededManifests(ctx context.Context, name string, revisions []digest.Digest,
+	refs map[digest.Digest]*layout.References,
+) (map[digest.Digest]bool, error) {
 	keep := map[digest.Digest]bool{}
 
 	held, err := s.Held(ctx, name)

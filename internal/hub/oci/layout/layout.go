@@ -119,7 +119,7 @@ func repositories(ctx context.Context, d driver.StorageDriver, name string, dept
 	is := false
 
 	for _, n := range names {
-		if strings.HasPrefix(n, "_") { // parts of names never start with it
+		if strings.HasPrefix(n, "_") { // Parts of names never start with an underscore.
 			is = true
 			continue
 		}

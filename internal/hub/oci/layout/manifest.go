@@ -16,7 +16,7 @@ const MaxManifest = 4 << 20
 type References struct {
 	Manifests []digest.Digest
 	Blobs     []digest.Digest
-	Subject   digest.Digest // the subject of the manifest, such as the image of a signature; "" for none
+	Subject   digest.Digest // Subject is what the manifest refers to, such as the image of a signature, or "".
 }
 
 type descriptor struct {

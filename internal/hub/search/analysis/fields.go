@@ -8,7 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-// The fields; see the package comment.
+// The package comment describes these fields.
 const (
 	ExactName        = "exact"
 	NamePrefix       = "prefix"
@@ -29,18 +29,19 @@ const (
 	// MaxCorrect is the length of the longest.
 	MaxCorrect = 32
 
-	maxNamePrefix  = 32 // characters of the longest prefix of a name
-	maxWordPrefix  = 12 // characters of the longest prefix of a word
-	maxLabel       = 200
-	maxLabels      = 200
-	maxTextWords   = 2000 // words of one field that are indexed, so that a text of megabytes cannot slow down the index
+	maxNamePrefix = 32 // maxNamePrefix is the length of the longest prefix of a name.
+	maxWordPrefix = 12 // maxWordPrefix is the length of the longest prefix of a word.
+	maxLabel      = 200
+	maxLabels     = 200
+	// maxTextWords is the number of words of one field that are indexed, so that a text of megabytes cannot slow down the index.
+	maxTextWords   = 2000
 	maxReadmeWords = 1000
 )
 
 // Field is one field of a document and its terms.
 type Field struct {
 	Name  string
-	Terms []byte // each followed by a zero byte
+	Terms []byte // Each term is followed by a zero byte.
 }
 
 // Facet returns the facet whose labels the field holds, or "" for other fields.
@@ -79,7 +80,7 @@ func Fields(d core.Document) []Field {
 		aliases := []string{NormalizeName(d.Title), NormalizeName(publisherName(d.Name.Scope())), NormalizeName(d.Name.Scope())}
 		slices.Sort(aliases)
 
-		for _, c := range slices.Compact(aliases) { // without duplicates, which would count twice
+		for _, c := range slices.Compact(aliases) { // Duplicates would count twice.
 			if !strings.HasPrefix(base, c) {
 				f.add(c)
 			}
@@ -96,7 +97,7 @@ func Fields(d core.Document) []Field {
 		}
 	})
 	field(Name, maxTextWords, func(f *fieldBuilder) {
-		f.addWords(d.Name.Base(), d.Name.Base(), publisherName(d.Name.Scope()), d.Title) // the base counts twice
+		f.addWords(d.Name.Base(), d.Name.Base(), publisherName(d.Name.Scope()), d.Title) // The base counts twice.
 		f.addWords(d.Keywords...)
 		f.addWords(d.Labels[core.FacetCategory]...)
 	})
@@ -159,7 +160,7 @@ func Label(v string) string {
 // fieldBuilder collects the terms of one field.
 type fieldBuilder struct {
 	terms     []byte
-	remaining int // words that may still be added
+	remaining int // remaining is the number of words that may still be added.
 }
 
 func (f *fieldBuilder) add(term string) {
@@ -206,7 +207,9 @@ func (f *fieldBuilder) addUnstemmed(texts ...string) {
 func (f *fieldBuilder) addPrefixes(word string, limit int) {
 	n := 0
 	for i, r := range word {
-		if n++; n > limit {
+		n++
+
+		if n > limit {
 			return
 		}
 

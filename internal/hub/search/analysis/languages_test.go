@@ -26,7 +26,7 @@ func TestLanguages(t *testing.T) {
 
 		for from := range strings.SplitSeq(others, ",") {
 			from = strings.ToLower(strings.TrimSpace(from))
-			if n := len(Tokenize(from, 16)); n == 0 || n > maxPhrase && !strings.ContainsFunc(from, isUnspaced) {
+			if n := len(Tokenize(from, 16)); n == 0 || (n > maxPhrase && !strings.ContainsFunc(from, isUnspaced)) {
 				t.Errorf("%q for %q has %d words, want 1 to %d", from, english, n, maxPhrase)
 			}
 

@@ -8,13 +8,14 @@ import (
 )
 
 const (
-	maxText    = 200 // characters of a query that are read; the rest is ignored
-	maxTerms   = 24  // words of a query that are read
-	maxParts   = 8   // parts of one word that are searched for
-	maxClauses = 800 // terms of a query beyond which parts and synonyms are left out; engines refuse more than 1024
+	maxText  = 200 // maxText is the number of characters of a query that are read; the rest is ignored.
+	maxTerms = 24  // maxTerms is the number of words of a query that are read.
+	maxParts = 8   // maxParts is the number of parts of one word that are searched for.
+	// maxClauses is the number of terms of a query beyond which parts and synonyms are left out; engines refuse more than 1024.
+	maxClauses = 800
 
 	boostSynonym   = 0.5
-	boostPublisher = 0.1 // in suggestions, the name of a server counts more than that of its publisher
+	boostPublisher = 0.1 // In suggestions, the name of a server counts more than that of its publisher.
 )
 
 // fieldWeights say how much a match in a field counts.
@@ -27,7 +28,7 @@ var fieldWeights = []struct {
 // in Any.
 type Query struct {
 	Field, Value string
-	Boost        float64 // weight of a term; unused for ExactName and NamePrefix, which the engine ranks first
+	Boost        float64 // Boost is the weight of a term. It is unused for ExactName and NamePrefix, which the engine ranks first.
 	All, Any     []Query
 	Min          int
 }
@@ -74,11 +75,11 @@ func NewQuery(text string, typing bool) *Query {
 		return nil
 	}
 
-	words.Min = 1 // documents that match more phrases rank higher
+	words.Min = 1 // Documents that match more phrases rank higher.
 
 	name := NameTerm(text)
 	if typing && isPublisherPrefix(text) {
-		name = "@" // which no name contains
+		name = "@" // No name contains this character.
 	}
 
 	return &Query{Any: []Query{{Field: ExactName, Value: name}, {Field: NamePrefix, Value: name}, words}, Min: 1}
@@ -107,7 +108,8 @@ func prefixQueries(text string) []Query {
 	for _, w := range Tokenize(text, maxTerms) {
 		runes := []rune(w.Lower)
 		term := string(runes[:min(len(runes), maxWordPrefix)])
-		out = append(out, Query{Any: []Query{{Field: WordPrefix, Value: term, Boost: nameBoost}, {Field: Publisher, Value: term, Boost: publisherBoost}}, Min: 1})
+		out = append(out, Query{Any: []Query{{Field: WordPrefix, Value: term, Boost: nameBoost},
+			{Field: Publisher, Value: term, Boost: publisherBoost}}, Min: 1})
 	}
 
 	return out
@@ -130,7 +132,7 @@ func phraseQueries(text string) []Query {
 		return out
 	}
 
-	for _, p := range found { // all of them are stopwords
+	for _, p := range found { // All words are stopwords.
 		if q, ok := b.phrase(p, true); ok {
 			out = append(out, q)
 		}

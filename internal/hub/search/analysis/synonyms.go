@@ -22,14 +22,15 @@ const maxPhrase = 3
 // them into other words. Phrases of scripts without spaces are looked up anywhere in a text.
 type thesaurus struct {
 	synonyms, translations, unspaced map[string][][]string
-	english                          map[string]string // English phrase for each key of translations and unspaced
-	foreignStopwords                 map[string]bool   // words of other languages that say nothing about a server
-	phraseLengths                    map[string]int    // first word of a phrase to the number of words in the longest such phrase
-	longestUnspaced                  int               // in characters
+	english                          map[string]string // english has the English phrase for each key of translations and unspaced.
+	foreignStopwords                 map[string]bool   // foreignStopwords has words of other languages that say nothing about a server.
+	phraseLengths                    map[string]int    // phraseLengths maps a word to the length of the longest phrase that starts with it.
+	longestUnspaced                  int               // longestUnspaced is a length in characters.
 }
 
 var loadThesaurus = sync.OnceValue(func() thesaurus {
-	t := thesaurus{synonyms: map[string][][]string{}, translations: map[string][][]string{}, unspaced: map[string][][]string{}, english: map[string]string{}, foreignStopwords: map[string]bool{}, phraseLengths: map[string]int{}}
+	t := thesaurus{synonyms: map[string][][]string{}, translations: map[string][][]string{}, unspaced: map[string][][]string{},
+		english: map[string]string{}, foreignStopwords: map[string]bool{}, phraseLengths: map[string]int{}}
 	add := func(from, to []string) {
 		if at := joinKey(from); at != "" {
 			t.synonyms[at] = append(t.synonyms[at], to)
@@ -61,7 +62,7 @@ var loadThesaurus = sync.OnceValue(func() thesaurus {
 	for line := range strings.Lines(languageText) {
 		line, _, _ = strings.Cut(line, "#")
 		english, others, _ := strings.Cut(line, ":")
-		means := [][]string{termsOf(english)} // shared by most of the translations below
+		means := [][]string{termsOf(english)}
 
 		for from := range strings.SplitSeq(others, ",") {
 			from = strings.ToLower(strings.TrimSpace(from))
@@ -74,7 +75,7 @@ var loadThesaurus = sync.OnceValue(func() thesaurus {
 			if strings.ContainsFunc(from, isUnspaced) {
 				words = t.unspaced
 				t.longestUnspaced = max(t.longestUnspaced, utf8.RuneCountInString(from))
-			} else if plain := lowerKey(Tokenize(from, 16)); plain != from { // else it is a piece of the text, and takes no memory
+			} else if plain := lowerKey(Tokenize(from, 16)); plain != from { // A slice of the text needs no memory of its own.
 				from = plain
 			}
 
@@ -120,8 +121,8 @@ func termsOf(text string) []string {
 // Phrase is one or more words of a query that mean one thing.
 type Phrase struct {
 	Words    []Word
-	Synonyms [][]string // stems of phrases with the same meaning
-	English  string     // the English phrase, if this one is known in another language
+	Synonyms [][]string // Synonyms has the stems of phrases with the same meaning.
+	English  string     // English is the English phrase, if this one is known in another language.
 }
 
 // Phrases tokenizes a query and groups the words that have synonyms together.
@@ -142,7 +143,7 @@ func Phrases(text string, limit int) []Phrase {
 	}
 
 	solid := t.findUnspaced(text, limit)
-	if len(solid) > 0 { // between known words there is mostly grammar
+	if len(solid) > 0 { // The characters between known words are mostly grammar.
 		out = slices.DeleteFunc(out, func(p Phrase) bool { return strings.ContainsFunc(p.Words[0].Lower, isUnspaced) })
 	}
 

@@ -17,9 +17,9 @@ const maxTermBytes = 64
 
 // Word is one word of a text.
 type Word struct {
-	Lower string   // as written, in lower case
-	Term  string   // as indexed: without its English ending
-	Parts []string // terms of its parts, if case or digits change inside the word ("readFile", "s3")
+	Lower string   // Lower is the word in lower case.
+	Term  string   // Term is the indexed form, without an English ending.
+	Parts []string // Parts has the terms of its parts, if case or digits change inside the word ("readFile", "s3").
 }
 
 // stopwords are words that say nothing about a server. They count only in a text that has no others.
@@ -58,7 +58,7 @@ func Tokenize(text string, limit int) []Word {
 		}
 	}
 
-	var previous rune // the character before, if it is of an unspaced script too
+	var previous rune
 
 	for _, r := range text {
 		if len(out) >= limit {
@@ -95,7 +95,7 @@ func Tokenize(text string, limit int) []Word {
 // Letter reports whether a character is part of a word.
 func Letter(r rune) bool {
 	if r < utf8.RuneSelf {
-		return 'a' <= r|0x20 && r|0x20 <= 'z' || '0' <= r && r <= '9'
+		return ('a' <= r|0x20 && r|0x20 <= 'z') || ('0' <= r && r <= '9')
 	}
 
 	return unicode.IsLetter(r) || unicode.IsDigit(r) || unicode.Is(unicode.Mn, r)
@@ -109,7 +109,7 @@ const katakanaLongVowel = 'ー'
 
 // isUnspaced reports whether a character belongs to a script that is written without spaces between words.
 func isUnspaced(r rune) bool {
-	return r == katakanaLongVowel || r >= firstUnspaced && unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul, unicode.Thai)
+	return r == katakanaLongVowel || (r >= firstUnspaced && unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul, unicode.Thai))
 }
 
 // isBoundary reports whether case or digits change before character i.
@@ -117,8 +117,8 @@ func isBoundary(run []rune, i int) bool {
 	a, b := run[i-1], run[i]
 
 	return unicode.IsDigit(a) != unicode.IsDigit(b) ||
-		unicode.IsLower(a) && unicode.IsUpper(b) ||
-		i+1 < len(run) && unicode.IsUpper(a) && unicode.IsUpper(b) && unicode.IsLower(run[i+1])
+		(unicode.IsLower(a) && unicode.IsUpper(b)) ||
+		(i+1 < len(run) && unicode.IsUpper(a) && unicode.IsUpper(b) && unicode.IsLower(run[i+1]))
 }
 
 func newWord(run []rune) Word {
@@ -174,7 +174,7 @@ func Stem(s string) string {
 	english.Stem(env)
 	stem := env.Current()
 
-	if !hasDigit { // words with digits are rarely repeated
+	if !hasDigit { // Words with digits are rarely repeated.
 		word := strings.Clone(s)
 		if strings.HasPrefix(word, stem) {
 			stem = word[:len(stem)]

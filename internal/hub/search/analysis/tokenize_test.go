@@ -27,7 +27,7 @@ func TestSplit(t *testing.T) {
 		"数据库":                      "数 据 数据 库 据库",
 		"Übersicht 🙂 Straße":       "übersicht straße",
 		strings.Repeat("x", 100):   strings.Repeat("x", 64),
-		"Ｎｏｔｅｓ　ＡＰＩ":                "note api", // as typed with a Japanese keyboard
+		"Ｎｏｔｅｓ　ＡＰＩ":                "note api",
 		"ﾃﾞｰﾀ":                     "デ ー デー タ ータ",
 		"cafe\u0301":               "café",
 		"\xff\xfe a":               "a",
@@ -57,7 +57,7 @@ func TestPhrases(t *testing.T) {
 		"K8S cluster":           "k8s/k/8/s=1 | cluster=1",
 		"merge request reviews": "merg request=2 | review=0",
 		"Datenbank":             "datenbank=1",
-		"terminal":              "termin=0", // not the German word with the same stem
+		"terminal":              "termin=0",
 	} {
 		if got := phrases(text); got != want {
 			t.Errorf("%q: %s, want %s", text, got, want)

@@ -19,24 +19,24 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/neterr"
 )
 
-// Limits of requests and responses.
+// These are the limits of requests and responses.
 const (
-	maxChars      = 8000    // characters of a text; endpoints reject longer ones
-	maxDimensions = 8192    // dimensions of a vector
-	maxNumber     = 32      // bytes of a number in a response
-	attempts      = 4       // of a request
-	firstWait     = 250     // milliseconds before the second attempt; doubles each time
-	longestWait   = 10_000  // milliseconds; the caller handles longer delays
-	answerExtra   = 1 << 16 // bytes of a response in addition to the vectors
+	maxChars      = 8000 // maxChars is the number of characters of a text; endpoints reject longer ones.
+	maxDimensions = 8192 // maxDimensions is the number of dimensions of a vector.
+	maxNumber     = 32   // maxNumber is the number of bytes of a number in a response.
+	attempts      = 4
+	firstWait     = 250     // firstWait is the pause before the second attempt in milliseconds, and doubles each time.
+	longestWait   = 10_000  // longestWait is in milliseconds. The caller handles longer delays.
+	answerExtra   = 1 << 16 // answerExtra is the number of bytes of a response in addition to the vectors.
 )
 
 // RemoteOptions configure a Remote.
 type RemoteOptions struct {
-	URL    string       // base URL of the endpoint, with or without /v1
-	Model  string       // name of the model at the endpoint
-	Key    string       // API key, sent as bearer token; "" for none
-	Client *http.Client // the guarded client
-	Batch  int          // texts per request; default 64
+	URL    string       // URL is the base URL of the endpoint, with or without /v1.
+	Model  string       // Model is the name of the model at the endpoint.
+	Key    string       // Key is the API key, or "".
+	Client *http.Client // Client must come from safehttp.
+	Batch  int          // Batch is the number of texts in a request. The default is 64.
 
 	// Wait waits before another attempt, at most until ctx is done; the default uses the clock.
 	Wait func(ctx context.Context, d time.Duration) error
@@ -47,8 +47,8 @@ type Remote struct {
 	opts     RemoteOptions
 	endpoint string
 	name     string
-	dims     atomic.Int64 // from the first response; 0 before
-	rests    atomic.Int64 // no requests until this time, in nanoseconds of the Unix epoch
+	dims     atomic.Int64 // dims is 0 until the first response.
+	rests    atomic.Int64 // rests is the Unix time in nanoseconds until which no requests are sent.
 }
 
 var _ core.Embedder = (*Remote)(nil)
@@ -56,7 +56,7 @@ var _ core.Embedder = (*Remote)(nil)
 // NewRemote validates the options. It sends no request.
 func NewRemote(opts RemoteOptions) (*Remote, error) {
 	u, err := url.Parse(opts.URL)
-	if err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
+	if err != nil || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http") {
 		return nil, core.Errorf(core.Invalid, "the embedding endpoint must be an http or https URL").
 			WithHint("example: https://host/v1")
 	}
@@ -109,7 +109,7 @@ func (r *Remote) Embed(ctx context.Context, texts []string) ([][]float32, error)
 	}
 
 	if len(asked) == 0 && len(texts) > 0 && r.dims.Load() == 0 {
-		if _, err := r.batch(ctx, []string{"text"}); err != nil { // only to get the dimensions
+		if _, err := r.batch(ctx, []string{"text"}); err != nil { // This request only determines the dimensions.
 			return nil, err
 		}
 	}
@@ -207,8 +207,8 @@ func (r *Remote) batch(ctx context.Context, texts []string) ([][]float32, error)
 // failure is a failed attempt.
 type failure struct {
 	err   *core.Error
-	again bool          // another attempt may succeed
-	after time.Duration // requested delay
+	again bool          // again reports whether another attempt may succeed.
+	after time.Duration // after is the requested delay.
 }
 
 func (r *Remote) fail(again bool, hint, format string, args ...any) *failure {
@@ -233,7 +233,7 @@ func (r *Remote) ask(ctx context.Context, body []byte, n int) ([][]float32, *fai
 	res, err := r.opts.Client.Do(req)
 	if err != nil {
 		var refused *core.Error
-		if errors.As(err, &refused) { // an error of the guarded client, whose text is safe
+		if errors.As(err, &refused) { // Errors of the guarded client are safe to show.
 			return nil, r.fail(false, refused.Hint, "is not allowed: %s", refused.Message)
 		}
 
@@ -254,7 +254,7 @@ func (r *Remote) ask(ctx context.Context, body []byte, n int) ([][]float32, *fai
 	defer res.Body.Close()
 
 	if res.StatusCode != http.StatusOK {
-		_, _ = io.CopyN(io.Discard, res.Body, answerExtra) // to reuse the connection
+		_, _ = io.CopyN(io.Discard, res.Body, answerExtra) // Reading the rest lets the connection be reused.
 		return nil, r.refused(res)
 	}
 

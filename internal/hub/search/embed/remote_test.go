@@ -131,7 +131,7 @@ func TestRemoteAsks(t *testing.T) {
 func TestRemoteTriesAgain(t *testing.T) {
 	for _, c := range []struct {
 		name     string
-		statuses []int // one after the other, then 200
+		statuses []int
 		after    string
 		ok       bool
 		asked    int32
@@ -183,7 +183,7 @@ func TestRemoteTriesAgain(t *testing.T) {
 // the time.
 func TestRemoteRests(t *testing.T) {
 	for name, c := range map[string]struct {
-		after string // the header Retry-After
+		after string
 		asked int32
 		rest  time.Duration
 	}{

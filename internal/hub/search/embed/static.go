@@ -2,7 +2,7 @@ package embed
 
 import (
 	"context"
-	_ "embed" // for model.bin
+	_ "embed" // The file model.bin is embedded.
 	"math"
 	"sync"
 
@@ -18,7 +18,7 @@ var modelFile string
 // Static is the built-in model. It is safe for concurrent use.
 type Static struct {
 	model   *model
-	scratch sync.Pool // of *tokenizer
+	scratch sync.Pool
 }
 
 var _ core.Embedder = (*Static)(nil)

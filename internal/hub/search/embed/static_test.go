@@ -204,7 +204,7 @@ func FuzzTokens(f *testing.F) {
 			sum += float64(x) * float64(x)
 		}
 
-		if len(ids) > 0 && math.Abs(sum-1) > 1e-3 || len(ids) == 0 && sum != 0 {
+		if (len(ids) > 0 && math.Abs(sum-1) > 1e-3) || (len(ids) == 0 && sum != 0) {
 			t.Fatalf("%d tokens, length %f", len(ids), math.Sqrt(sum))
 		}
 	})

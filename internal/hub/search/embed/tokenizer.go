@@ -7,11 +7,11 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// Limits per text.
+// These limits apply to each text.
 const (
-	MaxBytes  = 32 << 10 // bytes
-	MaxTokens = 512      // word pieces
-	maxWord   = 100      // characters of a word; longer ones are unknown, as in BERT
+	MaxBytes  = 32 << 10
+	MaxTokens = 512
+	maxWord   = 100 // maxWord is the number of characters of a word; longer ones are unknown, as in BERT.
 )
 
 // tokenizer splits texts like BERT's uncased tokenizer: it removes control characters and accents, converts letters to
@@ -32,7 +32,7 @@ func (t *tokenizer) tokens(text string) []int {
 
 	if len(text) > MaxBytes {
 		text = text[:MaxBytes]
-		for i := 0; i < utf8.UTFMax && len(text) > 0; i++ { // skip a truncated character
+		for i := 0; i < utf8.UTFMax && len(text) > 0; i++ { // A truncated character is skipped.
 			if r, size := utf8.DecodeLastRuneInString(text); r != utf8.RuneError || size > 1 {
 				break
 			}
@@ -62,7 +62,7 @@ func (t *tokenizer) tokens(text string) []int {
 // ascii handles a character of an ASCII text.
 func (t *tokenizer) ascii(c byte) {
 	switch {
-	case 'a' <= c && c <= 'z' || '0' <= c && c <= '9':
+	case ('a' <= c && c <= 'z') || ('0' <= c && c <= '9'):
 		t.word = append(t.word, c)
 	case 'A' <= c && c <= 'Z':
 		t.word = append(t.word, c+'a'-'A')
@@ -171,6 +171,6 @@ func (t *tokenizer) longest(word []byte, start int) (id, end int) {
 
 // isChinese reports whether r is in one of the blocks that BERT splits into single characters.
 func isChinese(r rune) bool {
-	return r >= 0x4E00 && r <= 0x9FFF || r >= 0x3400 && r <= 0x4DBF || r >= 0x20000 && r <= 0x2A6DF || r >= 0x2A700 && r <= 0x2B73F ||
-		r >= 0x2B740 && r <= 0x2B81F || r >= 0x2B920 && r <= 0x2CEAF || r >= 0xF900 && r <= 0xFAFF || r >= 0x2F800 && r <= 0x2FA1F
+	return (r >= 0x4E00 && r <= 0x9FFF) || (r >= 0x3400 && r <= 0x4DBF) || (r >= 0x20000 && r <= 0x2A6DF) || (r >= 0x2A700 && r <= 0x2B73F) ||
+		(r >= 0x2B740 && r <= 0x2B81F) || (r >= 0x2B920 && r <= 0x2CEAF) || (r >= 0xF900 && r <= 0xFAFF) || (r >= 0x2F800 && r <= 0x2FA1F)
 }

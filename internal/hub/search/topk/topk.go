@@ -8,7 +8,7 @@ import "slices"
 type Heap[T any] struct {
 	k       int
 	compare func(a, b T) int
-	items   []T // once there are k of them, a heap with the worst on top
+	items   []T // With k items, this is a heap with the worst item on top.
 }
 
 // New returns a heap for k items, at least 1. compare is as for slices.SortFunc.

@@ -19,7 +19,7 @@ func TestHeap(t *testing.T) {
 			all[i] = r.IntN(40)
 			h.Add(all[i])
 
-			if want := slices.Sorted(slices.Values(all[:i+1])); h.Full() != (i+1 >= most) || h.Full() && h.Worst() != want[most-1] {
+			if want := slices.Sorted(slices.Values(all[:i+1])); h.Full() != (i+1 >= most) || (h.Full() && h.Worst() != want[most-1]) {
 				t.Fatalf("of %v the %d first: full %t", all[:i+1], most, h.Full())
 			}
 		}

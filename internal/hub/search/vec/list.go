@@ -5,8 +5,8 @@ import "math"
 // List is a list of quantized vectors, with one byte per number, for comparing many of them with one. The zero List is
 // ready to use.
 type List struct {
-	Bytes  []int8    // all vectors, one after the other
-	Scales []float32 // value of a byte of 1, by vector
+	Bytes  []int8    // Bytes has all vectors, one after the other.
+	Scales []float32 // Scales has the value of a byte of 1 in each vector.
 }
 
 // Quantize normalizes a vector to length 1 and converts it to bytes. It also returns the value of a byte of 1, or 0 if

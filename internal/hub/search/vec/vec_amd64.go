@@ -20,7 +20,7 @@ func DotEach(a, all []int8, places, out []int32) {
 
 	out = out[:len(places)]
 	for _, p := range places {
-		_ = all[int(p)*len(a) : int(p+1)*len(a)] // bounds check, as without AVX2
+		_ = all[int(p)*len(a) : int(p+1)*len(a)] // This checks the bounds, as the code without AVX2 does.
 	}
 
 	dotEachAVX2(&a[0], &all[0], len(a), &places[0], &out[0], len(places))

@@ -28,7 +28,7 @@ func TestSame(t *testing.T) {
 		for i := range all {
 			all[i] = int8(r.IntN(255) - 127)
 			if n%7 == 0 {
-				all[i] = -127 // the largest possible product
+				all[i] = -127
 			}
 		}
 

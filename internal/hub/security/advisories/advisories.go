@@ -30,26 +30,26 @@ type Config struct {
 	Store    Store
 	Blobs    core.Blobs
 	Registry *registry.Service
-	Signer   core.Signer // nil if the service signs nothing
+	Signer   core.Signer // Signer is nil if the service signs nothing.
 	Log      *slog.Logger
 	Now      func() time.Time
 	BaseURL  string
-	Dir      string // for this process's copy of the OSV database
+	Dir      string // Dir has this process's copy of the OSV database.
 
-	RecallInterval time.Duration // after which mcpm asks for recalls again
+	RecallInterval time.Duration // RecallInterval is how often mcpm asks for recalls.
 
-	HTTP        *http.Client // for the addresses below, which the operator chose
-	OSVURL      string       // has ECOSYSTEM/all.zip; "" for no downloads
+	HTTP        *http.Client // HTTP is for the addresses below, which the operator chose.
+	OSVURL      string       // OSVURL serves ECOSYSTEM/all.zip. Without it, nothing is downloaded.
 	Ecosystems  []string
 	OSVInterval time.Duration
-	Upstreams   []string // hubs whose advisories this one takes over
+	Upstreams   []string // Upstreams has the hubs whose advisories this one takes over.
 }
 
 // Service has the advisories of a hub. Several hubs can share its store.
 type Service struct {
 	Config
 
-	copying sync.Mutex // of the OSV database to Dir
+	copying sync.Mutex // copying is held while the OSV database is copied to Dir.
 
 	mu     sync.Mutex
 	tail   jobs.Tail // tail is the position up to which signed is current.

@@ -16,7 +16,7 @@ import (
 // State is the state of an advisory.
 type State string
 
-// States of an advisory, in the order in which it passes them.
+// These are the states of an advisory, in the order in which it passes them.
 const (
 	Draft     State = "draft"
 	Published State = "published"
@@ -26,13 +26,13 @@ const (
 // Content is what people write in an advisory.
 type Content struct {
 	Summary    string    `json:"summary"`
-	Details    string    `json:"details,omitempty"` // Markdown
+	Details    string    `json:"details,omitempty"` // Details is Markdown.
 	Severity   core.Risk `json:"severity"`
 	CVSS       string    `json:"cvss,omitempty"`
-	Affected   []string  `json:"affected"` // ranges such as ">=1.0.0 <1.2.3", and versions
+	Affected   []string  `json:"affected"` // Affected has versions, and ranges such as ">=1.0.0 <1.2.3".
 	Aliases    []string  `json:"aliases,omitempty"`
 	References []string  `json:"references,omitempty"`
-	Malicious  bool      `json:"malicious,omitempty"` // the affected versions are recalled
+	Malicious  bool      `json:"malicious,omitempty"` // Malicious reports whether the affected versions are recalled.
 }
 
 // Advisory is an advisory about a server on this hub.
@@ -40,25 +40,26 @@ type Advisory struct {
 	Content
 	ID       string    `json:"id"`
 	ServerID string    `json:"serverId"`
-	Server   core.Name `json:"-"` // its current name
+	Server   core.Name `json:"-"` // Server is the current name of the server.
 	State    State     `json:"state"`
-	Reason   string    `json:"reason,omitempty"` // why it was withdrawn
+	Reason   string    `json:"reason,omitempty"` // Reason is why the advisory was withdrawn.
 
-	Author string `json:"author,omitempty"` // ID of the account
-	Locked bool   `json:"locked,omitempty"` // an administrator from outside wrote it, so maintainers cannot change it
-	Origin string `json:"origin,omitempty"` // identity of the hub from which it was taken over
-	Source string `json:"source,omitempty"` // URL of that hub
+	Author string `json:"author,omitempty"` // Author is the ID of an account.
+	// Locked reports whether an outside administrator wrote the advisory, so that maintainers cannot change it.
+	Locked bool   `json:"locked,omitempty"`
+	Origin string `json:"origin,omitempty"` // Origin is the identity of the hub from which the advisory is mirrored.
+	Source string `json:"source,omitempty"` // Source is the URL of the hub from which the advisory is mirrored.
 
 	ModifiedAt  time.Time `json:"modifiedAt"`
 	PublishedAt time.Time `json:"publishedAt,omitzero"`
 	WithdrawnAt time.Time `json:"withdrawnAt,omitzero"`
 }
 
-// Limits of an advisory.
+// These are the limits of an advisory.
 const (
-	MaxSummary = 160  // characters
-	MaxDetails = 8000 // bytes
-	MaxList    = 20   // ranges, aliases, or references
+	MaxSummary = 160  // MaxSummary is in characters.
+	MaxDetails = 8000 // MaxDetails is in bytes.
+	MaxList    = 20   // MaxList limits the ranges, the aliases, and the references.
 	maxURL     = 500
 )
 
@@ -118,11 +119,11 @@ func parseRange(text string) (osv.Range, bool) {
 
 	c, valid := osv.Compare(osv.MCP, from, cmp.Or(m[3], from))
 
-	return in, valid && (c < 0 || c == 0 && in.Fixed == "")
+	return in, valid && (c < 0 || (c == 0 && in.Fixed == ""))
 }
 
-// tidy checks the content, and brings it into its usual form. It fails with Invalid.
-func (c *Content) tidy() error {
+// normalize checks the content, and brings it into its usual form. It fails with Invalid.
+func (c *Content) normalize() error {
 	c.Summary, c.CVSS = strings.Join(strings.Fields(c.Summary), " "), strings.TrimSpace(c.CVSS)
 	c.Details = strings.TrimSpace(strings.ReplaceAll(c.Details, "\r\n", "\n"))
 
@@ -149,7 +150,15 @@ func (c *Content) tidy() error {
 		*list = kept
 	}
 
-	return cmp.Or(c.rate(), c.tidyAffected(), c.checkLinks())
+	if err := c.rate(); err != nil {
+		return err
+	}
+
+	if err := c.normalizeAffected(); err != nil {
+		return err
+	}
+
+	return c.checkLinks()
 }
 
 // rate sets the severity if it follows from other fields.
@@ -158,7 +167,8 @@ func (c *Content) rate() (err error) {
 
 	switch {
 	case c.CVSS != "" && (!valid || len(c.CVSS) > 200 || progress.Clean(c.CVSS) != c.CVSS):
-		return core.Errorf(core.Invalid, "%.80q is not a CVSS vector of version 3 or 4", c.CVSS).WithHint("for example CVSS:3.1/AV:N/AC:L/PR:N/UI:N/S:U/C:H/I:H/A:H")
+		return core.Errorf(core.Invalid, "%.80q is not a CVSS vector of version 3 or 4", c.CVSS).
+			WithHint("for example CVSS:3.1/AV:N/AC:L/PR:N/UI:N/S:U/C:H/I:H/A:H")
 	case c.Malicious:
 		c.Severity = core.Critical
 	case c.Severity != "":
@@ -174,7 +184,7 @@ func (c *Content) rate() (err error) {
 
 const rangeHint = `use a version, a range such as ">=1.0.0 <1.2.3" or "<=2.0.0", or * for all versions`
 
-func (c *Content) tidyAffected() error {
+func (c *Content) normalizeAffected() error {
 	if len(c.Affected) == 0 {
 		return core.Errorf(core.Invalid, "the advisory has no affected versions").WithHint(rangeHint)
 	}
@@ -184,7 +194,7 @@ func (c *Content) tidyAffected() error {
 		version := strings.TrimSpace(strings.TrimPrefix(text, "="))
 
 		switch {
-		case len(text) > core.MaxVersion || !isRange && (version == "" || strings.ContainsAny(version, "<>=^~*|, ") || progress.Clean(version) != version):
+		case len(text) > core.MaxVersion || (!isRange && (version == "" || strings.ContainsAny(version, "<>=^~*|, ") || progress.Clean(version) != version)):
 			return core.Errorf(core.Invalid, "%.80q is not a version or a range of versions", text).WithHint(rangeHint)
 		case isRange:
 			c.Affected[i] = in.String()
@@ -198,13 +208,14 @@ func (c *Content) tidyAffected() error {
 
 func (c *Content) checkLinks() error {
 	for _, id := range c.Aliases {
-		if !osv.IsID(id) || strings.HasPrefix(id, "MAL-") && !c.Malicious {
-			return core.Errorf(core.Invalid, "%.80q cannot be an alias of this advisory", id).WithHint("use an ID such as CVE-2026-12345; IDs with MAL- are for malware")
+		if !osv.IsID(id) || (strings.HasPrefix(id, "MAL-") && !c.Malicious) {
+			return core.Errorf(core.Invalid, "%.80q cannot be an alias of this advisory", id).
+				WithHint("use an ID such as CVE-2026-12345; IDs with MAL- are for malware")
 		}
 	}
 
 	for _, link := range c.References {
-		if u, err := url.Parse(link); err != nil || len(link) > maxURL || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
+		if u, err := url.Parse(link); err != nil || len(link) > maxURL || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http") {
 			return core.Errorf(core.Invalid, "the reference %.80q is not an http or https URL of at most %d characters", link, maxURL)
 		}
 	}
@@ -266,7 +277,7 @@ func contentOf(e *osv.Entry) (Content, error) {
 		}
 	}
 
-	err := c.tidy()
+	err := c.normalize()
 
 	return c, err
 }

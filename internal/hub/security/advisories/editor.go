@@ -13,7 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/progress"
 )
 
-// Actions in the event log. Their subject is the server, and After has the advisory.
+// These are the actions in the event log. Their subject is the server, and After has the advisory.
 const (
 	ActionPublished = "advisory.published"
 	ActionChanged   = "advisory.changed"
@@ -98,7 +98,7 @@ func (s *Service) Create(ctx context.Context, actor core.Actor, server string, c
 
 // check validates content. It must affect a version that exists: otherwise a typo would warn no one.
 func (s *Service) check(ctx context.Context, srv *core.Server, c *Content) error {
-	if err := c.tidy(); err != nil {
+	if err := c.normalize(); err != nil {
 		return err
 	}
 
@@ -116,7 +116,8 @@ func (s *Service) check(ctx context.Context, srv *core.Server, c *Content) error
 	}
 
 	if !slices.ContainsFunc(versions, func(v *core.Version) bool { return r.Affects(v.Version) }) {
-		return core.Errorf(core.Invalid, "no version of %s is in %.200q", srv.Name, strings.Join(c.Affected, ", ")).WithHint("its latest version is %s", srv.Latest.Version)
+		return core.Errorf(core.Invalid, "no version of %s is in %.200q", srv.Name, strings.Join(c.Affected, ", ")).
+			WithHint("its latest version is %s", srv.Latest.Version)
 	}
 
 	return nil

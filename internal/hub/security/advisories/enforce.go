@@ -74,7 +74,7 @@ func (s *Service) enforceChanges(ctx context.Context, events []core.Event) error
 }
 
 func (s *Service) recalledVersions(ctx context.Context) (map[string]recalled, error) {
-	reasons := map[string][]osv.Record{} // by server
+	reasons := map[string][]osv.Record{}
 
 	for row, err := range s.advisories().All(ctx, core.Query{Where: core.Columns{"recalls": 1}, Descending: true}) {
 		if err != nil {
@@ -93,7 +93,8 @@ func (s *Service) recalledVersions(ctx context.Context) (map[string]recalled, er
 
 	for _, source := range sources {
 		for _, q := range source.Value.Quarantines {
-			reasons[q.ServerID] = append(reasons[q.ServerID], osv.Record{Ecosystem: osv.MCP, Versions: []string{q.Version}, Summary: "its source hub: " + q.Reason})
+			reasons[q.ServerID] = append(reasons[q.ServerID],
+				osv.Record{Ecosystem: osv.MCP, Versions: []string{q.Version}, Summary: "its source hub: " + q.Reason})
 		}
 	}
 
@@ -146,7 +147,7 @@ func (s *Service) unyank(ctx context.Context, row *core.Row[former]) error {
 	case v.State == core.Yanked && registry.Recalled(v):
 		change := registry.Change{To: was.State, Message: was.Message, Replacement: was.Replacement}
 		if _, err = s.Registry.ChangeState(ctx, core.System("advisories"), was.ServerID, was.Version, change); core.KindOf(err) == core.Invalid {
-			change.Replacement = "" // it is no longer on this hub
+			change.Replacement = "" // The replacement is no longer on this hub.
 			_, err = s.Registry.ChangeState(ctx, core.System("advisories"), was.ServerID, was.Version, change)
 		}
 	}

@@ -24,7 +24,7 @@ func (u *update) replaced(old *osv.Record, added *osv.Database) error {
 	if !slices.ContainsFunc(next, func(r osv.Record) bool {
 		return r.ID == old.ID && r.Malicious && slices.Equal(r.Ranges, old.Ranges) && slices.Equal(r.Versions, old.Versions)
 	}) {
-		u.lifted[old.ID] = time.Unix(max(u.best[u.key(old.ID)]/2-1, old.Modified.Unix()), 0).UTC() // the new entry stays in force
+		u.lifted[old.ID] = time.Unix(max(u.best[u.key(old.ID)]/2-1, old.Modified.Unix()), 0).UTC() // The new entry stays in force.
 	}
 
 	return err
@@ -69,7 +69,7 @@ func (s *Service) listLifts(ctx context.Context, known subjects, source *mirror)
 	for _, a := range all {
 		if a.State == Withdrawn {
 			add(a.ID, a.ModifiedAt)
-		} else if a.State == Published && a.ModifiedAt.After(a.PublishedAt) { // its current text replaces the earlier ones
+		} else if a.State == Published && a.ModifiedAt.After(a.PublishedAt) { // The current text replaces the earlier ones.
 			add(a.ID, a.ModifiedAt.Add(-time.Second))
 		}
 	}
@@ -98,9 +98,9 @@ func (s *Service) exportReleases(ctx context.Context) (out []osv.Record, err err
 	return out, err
 }
 
-// takeQuarantines applies the quarantines of an export to the record of its hub. One that the hub neither lists nor has released
+// mirrorQuarantines applies the quarantines of an export to the record of its hub. One that the hub neither lists nor has released
 // stays, because the hub lost it in a restore.
-func (s *Service) takeQuarantines(ctx context.Context, source *upstream, export *osv.Export) error {
+func (s *Service) mirrorQuarantines(ctx context.Context, source *upstream, export *osv.Export) error {
 	current, err := s.mirroredQuarantines(ctx, export.Quarantines)
 	if err != nil {
 		return err

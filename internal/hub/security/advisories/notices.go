@@ -13,7 +13,7 @@ import (
 // announcement is a recall or an advisory of which maintainers are notified.
 type announcement struct {
 	serverID string
-	state    core.State // of a quarantine or a release
+	state    core.State // state is the new state after a quarantine or a release.
 	versions []string
 	reason   string
 	advisory *Advisory
@@ -76,7 +76,7 @@ func advisoryIn(ev core.Event) *Advisory {
 	}
 
 	known := json.Unmarshal(ev.Before, &before) == nil
-	if ev.Action == ActionChanged && (before.Malicious || !after.Malicious) || ev.Action == ActionWithdrawn && !known {
+	if (ev.Action == ActionChanged && (before.Malicious || !after.Malicious)) || (ev.Action == ActionWithdrawn && !known) {
 		return nil
 	}
 
@@ -106,7 +106,7 @@ func (s *Service) announce(ctx context.Context, n *announcement) error {
 
 	notice, advice := n.notice(srv, s.BaseURL)
 
-	if !srv.Mirrored() { // whoever has its namespace here did not publish it
+	if !srv.Mirrored() { // The owner of the namespace on this hub did not publish a mirrored server.
 		s.Registry.Notify(ctx, core.MayMaintain, string(srv.Name), notice)
 	}
 
@@ -114,7 +114,8 @@ func (s *Service) announce(ctx context.Context, n *announcement) error {
 
 	for _, shown := range dependents {
 		name := core.Name(strings.TrimPrefix(shown, "@"))
-		if srv.Restriction == core.Private && !strings.EqualFold(name.Scope(), srv.Name.Scope()) { // anyone can name it in a manifest
+		// Anyone can name a private server in a manifest.
+		if srv.Restriction == core.Private && !strings.EqualFold(name.Scope(), srv.Name.Scope()) {
 			continue
 		}
 

@@ -22,10 +22,10 @@ type mirror struct {
 	Meta     osv.Meta          `json:"meta"`
 	Database osv.File          `json:"database"`
 	Extract  osv.File          `json:"extract"`
-	Latest   []osv.Record      `json:"latest,omitempty"` // malware, for the list of recalls
-	ETags    map[string]string `json:"etags,omitempty"`  // of downloads, by ecosystem
+	Latest   []osv.Record      `json:"latest,omitempty"` // Latest has the newest malware, for the list of recalls.
+	ETags    map[string]string `json:"etags,omitempty"`  // ETags has the ETag of the last download of each ecosystem.
 
-	Lifted map[string]time.Time `json:"lifted,omitempty"` // by ID, the entries about malware that were withdrawn or narrowed
+	Lifted map[string]time.Time `json:"lifted,omitempty"` // Lifted has the IDs of entries about malware that were withdrawn or narrowed.
 }
 
 const mirrorKey = "current"
@@ -36,8 +36,8 @@ func (s *Service) mirrors() core.Table[mirror] {
 
 // Database is the hub's copy of OSV on this machine.
 type Database struct {
-	osv.Meta        // its Date is the age
-	Path     string // for osv.Open; it stays for an hour after a newer one arrives
+	osv.Meta
+	Path string // Path is for osv.Open. The file stays for an hour after a newer one arrives.
 }
 
 func noDatabase() *core.Error {
@@ -73,7 +73,7 @@ func (s *Service) localCopy(ctx context.Context, m *mirror) (*Database, error) {
 	}
 
 	blob, err := s.Blobs.Open(ctx, m.Database.Digest, 0, -1)
-	if core.KindOf(err) == core.NotFound { // backups leave it out
+	if core.KindOf(err) == core.NotFound { // Backups leave out the database.
 		return nil, noDatabase()
 	}
 

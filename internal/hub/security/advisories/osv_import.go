@@ -21,7 +21,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
-// Limits of what is imported, in bytes.
+// These are the limits of what is imported, in bytes.
 const (
 	maxLooseFile = 64 << 20
 	maxArchive   = 1<<32 - 1
@@ -29,10 +29,10 @@ const (
 
 // ImportReport says what an import did.
 type ImportReport struct {
-	osv.Meta          // of the database afterwards
-	Read     int      // valid advisories
-	Invalid  int      // entries that were skipped, completely or in part
-	Problems []string // of the first of them
+	osv.Meta          // Meta describes the database after the import.
+	Read     int      // Read is the number of valid advisories.
+	Invalid  int      // Invalid is the number of entries that were skipped, completely or in part.
+	Problems []string // Problems describes the first invalid entries.
 }
 
 // Import adds advisories in the OSV format to the database: .zip files as OSV exports them, .json files, and directories with
@@ -73,7 +73,7 @@ func (u *update) readPath(ctx context.Context, root string) error {
 		case !d.IsDir() && slices.Contains([]string{".yaml", ".yml", ".jsonl", ".ndjson", ".gz", ".tgz", ".tar"}, ext):
 			u.skip(filepath.Join(root, name), errors.New("only .json and .zip files are read"))
 			return ctx.Err()
-		case d.IsDir() || ext != ".json" && ext != ".zip":
+		case d.IsDir() || (ext != ".json" && ext != ".zip"):
 			return ctx.Err()
 		}
 
@@ -94,7 +94,7 @@ func (u *update) readFile(ctx context.Context, path string, whole bool) error {
 	defer f.Close()
 
 	head := make([]byte, 2)
-	if _, _ = f.ReadAt(head, 0); string(head) == "PK" { // a shorter file is reported below
+	if _, _ = f.ReadAt(head, 0); string(head) == "PK" { // A shorter file is reported below.
 		return u.readArchive(ctx, path, f)
 	}
 
@@ -112,7 +112,7 @@ func (u *update) readFile(ctx context.Context, path string, whole bool) error {
 		}
 	}
 
-	var answer struct{ Vulns []json.RawMessage } // of OSV's API
+	var answer struct{ Vulns []json.RawMessage } // The API of OSV answers in this form.
 	if len(entries) == 1 && bytes.Contains(text, []byte(`"vulns"`)) && json.Unmarshal(text, &answer) == nil && answer.Vulns != nil {
 		entries = answer.Vulns
 	}
@@ -160,7 +160,9 @@ func (s *Service) Download(ctx context.Context, actor core.Actor) (*ImportReport
 				err = u.readDownload(ctx, ecosystem, f, header)
 			}
 
-			if discard(); err != nil {
+			discard()
+
+			if err != nil {
 				return err
 			}
 		}
@@ -172,7 +174,8 @@ func (s *Service) Download(ctx context.Context, actor core.Actor) (*ImportReport
 	}
 
 	if report.Invalid > 0 {
-		s.Log.WarnContext(ctx, "skipped invalid OSV advisories", "count", report.Invalid, "first", report.Problems[:min(len(report.Problems), 5)]) // count has all
+		s.Log.WarnContext(ctx, "skipped invalid OSV advisories", "count", report.Invalid,
+			"first", report.Problems[:min(len(report.Problems), 5)]) // The count includes the others.
 	}
 
 	return report, failed

@@ -25,11 +25,11 @@ type update struct {
 	asOf   map[string]time.Time
 	etags  map[string]string
 
-	added *osv.Writer // the records of what was read
+	added *osv.Writer // added has the records that were read.
 	seed  maphash.Seed
-	best  map[uint64]int64 // by the hash of each ID, the rank of its latest entry
+	best  map[uint64]int64 // best maps the hash of an ID to the rank of its latest entry.
 
-	lifted map[string]time.Time // by ID, the entries about malware that were withdrawn or narrowed
+	lifted map[string]time.Time // lifted has the IDs of entries about malware that were withdrawn or narrowed.
 }
 
 // rank is higher for later entries, and at the same time for the one that was just read.
@@ -47,7 +47,9 @@ func (u *update) key(id string) uint64 { return maphash.String(u.seed, id) }
 const maxProblems = 100
 
 func (u *update) skip(name string, err error) {
-	if u.report.Invalid++; len(u.report.Problems) < maxProblems {
+	u.report.Invalid++
+
+	if len(u.report.Problems) < maxProblems {
 		u.report.Problems = append(u.report.Problems, fmt.Sprintf("%.200s: %v", name, err))
 	}
 }
@@ -78,10 +80,14 @@ func (u *update) add(name string, data []byte, whole bool) error {
 	}
 
 	if len(leftOut) > 0 {
-		part := map[bool]string{true: "a part of "}[len(records) > 0]
+		part := ""
+		if len(records) > 0 {
+			part = "a part of "
+		}
+
 		u.skip(part+e.ID+" in "+name, errors.New(core.Some(leftOut, 3)))
 
-		if len(records) == 0 { // an entry that cannot be read must not remove its earlier edition
+		if len(records) == 0 { // An entry that cannot be read must not remove its earlier edition.
 			return nil
 		}
 	}
@@ -132,7 +138,8 @@ func (s *Service) update(ctx context.Context, actor core.Actor, read func(*updat
 	}
 	defer discard()
 
-	u := &update{now: s.now(), asOf: map[string]time.Time{}, etags: map[string]string{}, added: osv.NewWriter(f), seed: maphash.MakeSeed(), best: map[uint64]int64{}}
+	u := &update{now: s.now(), asOf: map[string]time.Time{}, etags: map[string]string{}, added: osv.NewWriter(f), seed: maphash.MakeSeed(),
+		best: map[uint64]int64{}}
 
 	u.lifted = map[string]time.Time{}
 	maps.Copy(u.lifted, row.Value.Lifted)
@@ -219,7 +226,9 @@ func (s *Service) merge(ctx context.Context, u *update, old, added *osv.Database
 				}
 
 				if db == old && r.Malicious && locked(r) {
-					return cmp.Or(u.replaced(r, added), ctx.Err())
+					if err := u.replaced(r, added); err != nil {
+						return err
+					}
 				}
 
 				return ctx.Err()
@@ -304,7 +313,7 @@ func newest(list []osv.Record) []osv.Record {
 		return cmp.Or(b.Modified.Compare(a.Modified), cmp.Compare(a.ID, b.ID))
 	})
 
-	return list[:min(len(list), latestOfEach)] // the database has all
+	return list[:min(len(list), latestOfEach)] // The database has all records.
 }
 
 // store writes a database to the blob store, in gzip.
@@ -322,7 +331,7 @@ func (s *Service) store(ctx context.Context, meta osv.Meta, fill func(*osv.Write
 		return out, err
 	}
 
-	if err := cmp.Or(w.Finish(meta), packed.Close()); err != nil {
+	if err := errors.Join(w.Finish(meta), packed.Close()); err != nil {
 		return out, err
 	}
 

@@ -85,7 +85,7 @@ func quarantineIn(ev core.Event) (after versionChange, ok bool) {
 
 	var before versionChange
 
-	_ = json.Unmarshal(ev.Before, &before) // a version that is imported has none
+	_ = json.Unmarshal(ev.Before, &before) // An imported version has no earlier state.
 
 	if json.Unmarshal(ev.After, &after) != nil || after.VersionID == "" {
 		return after, false

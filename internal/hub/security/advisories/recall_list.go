@@ -16,7 +16,7 @@ import (
 const (
 	listBudget   = 512 << 10
 	recallBudget = 4 << 20
-	sealedSize   = 100 // bytes that sealing adds, besides base64
+	sealedSize   = 100 // sealedSize is the number of bytes that sealing adds, besides base64.
 )
 
 // listed is a record for the list. With a digest, it is sealed.
@@ -28,8 +28,8 @@ type listed struct {
 // subject is a server as lockfiles know it.
 type subject struct {
 	*core.Server
-	names   []string          // a lockfile has the name under which its version was published
-	digests map[string]string // of manifests, by version
+	names   []string          // A lockfile has the name under which its version was published.
+	digests map[string]string // digests maps versions to the digests of their manifests.
 }
 
 type subjects map[string]*subject
@@ -54,7 +54,7 @@ func (s *Service) subject(ctx context.Context, known subjects, id string) (*subj
 	for _, v := range versions {
 		var m struct{ Name string }
 
-		_ = json.Unmarshal(v.Manifest, &m) // it was validated
+		_ = json.Unmarshal(v.Manifest, &m) // The manifest was validated.
 		sub.digests[v.Version] = v.ManifestDigest
 
 		if name, err := core.ParseMirrorName(m.Name); err == nil && !slices.Contains(sub.names, name.String()) {
@@ -74,7 +74,7 @@ func (sub *subject) list(r osv.Record) (out []listed) {
 			out = append(out, listed{Record: r})
 		}
 
-		if len(sub.names) == 1 || !r.Recalls() { // otherwise a lockfile may have a name between two renames
+		if len(sub.names) == 1 || !r.Recalls() { // Otherwise a lockfile may have a name between two renames.
 			return out
 		}
 	}
@@ -185,7 +185,8 @@ func (s *Service) draftList(ctx context.Context) (draft, error) {
 	}
 
 	all = slices.Concat(all, more, lifts)
-	list := osv.RecallList{Lifts: true, Interval: int(s.RecallInterval.Seconds()), Omitted: omitted, Database: source.Value.Database, Extract: source.Value.Extract}
+	list := osv.RecallList{Lifts: true, Interval: int(s.RecallInterval.Seconds()), Omitted: omitted, Database: source.Value.Database,
+		Extract: source.Value.Extract}
 
 	return draft{content: []any{list, all}, payload: func(e osv.Edition) any {
 		var sealed []osv.Record
@@ -198,7 +199,7 @@ func (s *Service) draftList(ctx context.Context) (draft, error) {
 			}
 		}
 
-		slices.SortFunc(sealed, func(a, b osv.Record) int { return cmp.Compare(a.Name, b.Name) }) // their order would tell their age
+		slices.SortFunc(sealed, func(a, b osv.Record) int { return cmp.Compare(a.Name, b.Name) }) // Their order would reveal their age.
 		list.Edition, list.Records = e, slices.Concat(list.Records, sealed, source.Value.Latest)
 
 		return list

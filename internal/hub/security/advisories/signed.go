@@ -9,16 +9,16 @@ import (
 	"github.com/mcphub/mcphub/internal/format/osv"
 )
 
-// Times of signed files.
+// These are the times of signed files.
 const (
-	rebuildAfter = 5 * time.Minute    // even without an event that concerns them
-	reissueAfter = 24 * time.Hour     // even with the same content
-	validFor     = 7 * 24 * time.Hour // then their readers warn
+	rebuildAfter = 5 * time.Minute    // A file is rebuilt at this age even without an event that concerns it.
+	reissueAfter = 24 * time.Hour     // A file is issued again at this age even with the same content.
+	validFor     = 7 * 24 * time.Hour // Readers warn of an older file.
 )
 
 // Signed is a signed file.
 type Signed struct {
-	Envelope []byte // DSSE
+	Envelope []byte // Envelope is in the DSSE format.
 	Serial   int64
 
 	built time.Time
@@ -28,13 +28,13 @@ type Signed struct {
 type issue struct {
 	Serial  int64     `json:"serial"`
 	Issued  time.Time `json:"issued"`
-	Content string    `json:"content"` // its digest
-	Seq     int64     `json:"seq"`     // the last event before it was built
+	Content string    `json:"content"` // Content is a digest.
+	Seq     int64     `json:"seq"`     // Seq is the last event before the file was built.
 }
 
 // draft is a file without its edition.
 type draft struct {
-	content any // equal for files that say the same
+	content any // content is equal for files that say the same.
 	payload func(osv.Edition) any
 }
 

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -25,7 +26,7 @@ type upstream struct {
 	Serial      int64           `json:"serial"`
 	Quarantines []quarantine    `json:"quarantines,omitempty"`
 	Released    []quarantine    `json:"released,omitempty"`
-	Lifts       bool            `json:"lifts,omitempty"` // as in its last export
+	Lifts       bool            `json:"lifts,omitempty"` // Lifts is the value in the last export of the hub.
 }
 
 func (s *Service) upstreams() core.Table[upstream] {
@@ -39,17 +40,17 @@ func (s *Service) allUpstreams(ctx context.Context) ([]*core.Row[upstream], erro
 // Takeover is a signed file of another hub with what is needed to verify it.
 type Takeover struct {
 	Envelope []byte
-	Roots    []json.RawMessage // all versions of that hub's trust root
-	URL      string            // from which both were downloaded; "" for files
-	Origin   string            // the identity that the hub must have; "" for the one that it had before, or else any
+	Roots    []json.RawMessage // Roots has all versions of the other hub's trust root.
+	URL      string            // URL is the address of the download, or "" for files.
+	Origin   string            // Origin is the identity that the hub must have. Without it, a known hub must keep its identity.
 }
 
 // SyncReport says what was taken over.
 type SyncReport struct {
 	Origin      string
-	Changed     int // advisories
+	Changed     int // Changed is the number of new and changed advisories.
 	Quarantines int
-	Skipped     int // advisories that are invalid, or about servers that this hub does not mirror
+	Skipped     int // Skipped is the number of advisories that are invalid, or about servers that this hub does not mirror.
 }
 
 // Sync downloads the signed file of another hub and takes it over.
@@ -87,7 +88,7 @@ func (s *Service) TakeOver(ctx context.Context, actor core.Actor, t Takeover) (*
 	report, source := &SyncReport{Origin: row.Key}, &row.Value
 	before := core.JSON(source.Quarantines)
 
-	if err := s.takeQuarantines(ctx, source, export); err != nil {
+	if err := s.mirrorQuarantines(ctx, source, export); err != nil {
 		return nil, err
 	}
 
@@ -102,7 +103,7 @@ func (s *Service) TakeOver(ctx context.Context, actor core.Actor, t Takeover) (*
 	}
 
 	for _, entry := range export.Advisories {
-		if err := s.adopt(ctx, actor, row, entry, report); err != nil {
+		if err := s.storeMirrored(ctx, actor, row, entry, report); err != nil {
 			return report, err
 		}
 	}
@@ -117,7 +118,7 @@ func (s *Service) verify(ctx context.Context, t Takeover) (*core.Row[upstream], 
 		return nil, nil, err
 	}
 
-	row, err := s.known(ctx, t, root)
+	row, err := s.knownSource(ctx, t, root)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -146,8 +147,8 @@ func (s *Service) verify(ctx context.Context, t Takeover) (*core.Row[upstream], 
 	return row, export, nil
 }
 
-// known returns the record of the hub with a trust root. It fails if the root does not follow from what is known of that hub.
-func (s *Service) known(ctx context.Context, t Takeover, root *proof.Root) (*core.Row[upstream], error) {
+// knownSource returns the record of the hub with a trust root. It fails if the root does not follow from what is known of that hub.
+func (s *Service) knownSource(ctx context.Context, t Takeover, root *proof.Root) (*core.Row[upstream], error) {
 	if t.Origin != "" && t.Origin != root.Origin {
 		return nil, proof.OtherHub(t.Origin, root.Origin)
 	}
@@ -192,7 +193,7 @@ func (s *Service) mirrored(ctx context.Context, text string) (*core.Server, erro
 	}
 
 	srv, err := s.Store.Server(core.SeeingAll(ctx), string(name))
-	if core.KindOf(err) == core.NotFound || err == nil && !srv.Mirrored() {
+	if core.KindOf(err) == core.NotFound || (err == nil && !srv.Mirrored()) {
 		return nil, nil
 	}
 
@@ -213,15 +214,14 @@ func (s *Service) mirroredQuarantines(ctx context.Context, records []osv.Record)
 		}
 
 		seen[[2]string{srv.ID, r.Versions[0]}] = true
-		reason := []rune(r.Summary)
-		out = append(out, quarantine{srv.ID, r.Versions[0], string(reason[:min(len(reason), registry.MaxMessage)]), r.Modified}) // a text, not a list
+		out = append(out, quarantine{srv.ID, r.Versions[0], fmt.Sprintf("%.*s", registry.MaxMessage, r.Summary), r.Modified})
 	}
 
 	return out, nil
 }
 
-// adopt stores an advisory of another hub, if it is new or has changed.
-func (s *Service) adopt(ctx context.Context, actor core.Actor, source *core.Row[upstream], e *osv.Entry, report *SyncReport) error {
+// storeMirrored stores an advisory of another hub, if it is new or has changed.
+func (s *Service) storeMirrored(ctx context.Context, actor core.Actor, source *core.Row[upstream], e *osv.Entry, report *SyncReport) error {
 	if e == nil || !osv.IsID(e.ID) || strings.Contains(e.ID, ".") || len(e.Affected) != 1 {
 		report.Skipped++
 		return nil

@@ -16,7 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/osv"
 )
 
-// Sizes of the fixed parts of a .zip file.
+// These are the sizes of the fixed parts of a .zip file.
 const (
 	endSize     = 22
 	locatorSize = 20
@@ -106,7 +106,7 @@ func (z *zipReader) directory(size int64) (at int64, count uint64, err error) {
 		return int64(le.Uint32(tail[i+16:])), uint64(le.Uint16(tail[i+10:])), nil
 	}
 
-	end := make([]byte, end64Size) // for more than 65,535 files
+	end := make([]byte, end64Size) // An archive with more than 65,535 files has this record.
 	if _, err := z.file.ReadAt(end, int64(le.Uint64(tail[i-locatorSize+8:]))); err != nil {
 		return 0, 0, err
 	}
@@ -129,7 +129,7 @@ func nextEntry(directory *bufio.Reader) (entry []byte, name string, err error) {
 
 	// Some programs move the sizes and the offset to a ZIP64 field even if they are small.
 	for extra := rest[n:][:le.Uint16(entry[30:])]; len(extra) >= 4; {
-		values := extra[4:][:min(int(le.Uint16(extra[2:])), len(extra)-4)] // the bytes of one field
+		values := extra[4:][:min(int(le.Uint16(extra[2:])), len(extra)-4)] // These are the bytes of one field.
 		zip64 := le.Uint16(extra) == 1
 		extra = extra[4+len(values):]
 
@@ -146,7 +146,7 @@ func nextEntry(directory *bufio.Reader) (entry []byte, name string, err error) {
 
 // unpack reads the file of a directory entry into data.
 func (z *zipReader) unpack(entry []byte, size int64) error {
-	const longest = localSize + 2<<16 // with its name and extra fields
+	const longest = localSize + 2<<16 // The header includes a name and extra fields.
 
 	z.buffered.Reset(io.NewSectionReader(z.file, int64(le.Uint32(entry[42:])), longest+int64(le.Uint32(entry[20:]))))
 
@@ -164,7 +164,9 @@ func (z *zipReader) unpack(entry []byte, size int64) error {
 		content, err = z.inflater, z.inflater.(flate.Resetter).Reset(z.buffered, nil)
 	}
 
-	if z.data.Reset(); err == nil {
+	z.data.Reset()
+
+	if err == nil {
 		_, err = io.CopyN(&z.data, content, size)
 	}
 

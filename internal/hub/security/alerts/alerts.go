@@ -1,4 +1,4 @@
-// Package alerts tells subscribers of quarantines and advisories, by email or webhook.
+// Package alerts notifies subscribers of quarantines and advisories, by email or webhook.
 package alerts
 
 import (
@@ -26,7 +26,7 @@ type Service struct {
 	Store    Store
 	Notifier core.Notifier
 	ViewerOf func(ctx context.Context, accountID string) (core.Viewer, error)
-	HTTP     *http.Client // for addresses that users chose
+	HTTP     *http.Client // HTTP is for addresses that users chose.
 	Now      func() time.Time
 	BaseURL  string
 	Changed  func() // Changed invalidates cached pages.
@@ -34,7 +34,7 @@ type Service struct {
 	runner *jobs.Runner
 }
 
-// Kinds of alerts.
+// These are the kinds of alerts.
 const (
 	Quarantined = "quarantined"
 	Released    = "released"
@@ -50,7 +50,7 @@ type Alert struct {
 	Server   string    `json:"server"`
 	Title    string    `json:"title"`
 	Text     string    `json:"text,omitempty"`
-	Path     string    `json:"path"` // of a page with details
+	Path     string    `json:"path"` // Path is the path of a page with details.
 }
 
 // KeptDays is how long alerts are listed.
@@ -94,7 +94,7 @@ func (s *Service) alertFor(ctx context.Context, ev core.Event) (*Alert, *core.Se
 
 	var before struct{ State core.State }
 
-	_ = json.Unmarshal(ev.Before, &before) // most events have none
+	_ = json.Unmarshal(ev.Before, &before) // Most events have no earlier state.
 
 	switch {
 	case ev.Action == "advisory.published":
@@ -109,7 +109,7 @@ func (s *Service) alertFor(ctx context.Context, ev core.Event) (*Alert, *core.Se
 		return nil, nil, nil
 	}
 
-	if v, err := s.Store.VersionByID(ctx, ev.Subject); err == nil { // or else it is the server
+	if v, err := s.Store.VersionByID(ctx, ev.Subject); err == nil { // The subject is a version or a server.
 		a.ServerID = v.ServerID
 	} else if core.KindOf(err) != core.NotFound {
 		return nil, nil, err

@@ -195,7 +195,7 @@ func (s *Service) post(ctx context.Context, sub Subscription, a Alert) string {
 
 	resp, err := s.HTTP.Do(req)
 	if err != nil {
-		return "it could not be reached" // details would describe the hub's network
+		return "it could not be reached" // Details would describe the hub's network.
 	}
 
 	resp.Body.Close()

@@ -9,15 +9,15 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 )
 
-const maxSubscriptions = 20 // of an account
+const maxSubscriptions = 20 // The limit applies to each account.
 
 // Subscription asks for alerts.
 type Subscription struct {
 	ID      string `json:"-"`
-	Target  string `json:"target,omitempty"`  // a namespace or a server; "" for all
-	Webhook string `json:"webhook,omitempty"` // "" for email
-	Secret  string `json:"secret,omitempty"`  // signs the requests of the webhook, so it cannot be stored as a hash
-	Failure string `json:"failure,omitempty"` // of the last delivery
+	Target  string `json:"target,omitempty"`  // Target is a namespace, a server, or "" for all servers.
+	Webhook string `json:"webhook,omitempty"` // Webhook is "" for email.
+	Secret  string `json:"secret,omitempty"`  // Secret signs the requests of the webhook, so it cannot be stored as a hash.
+	Failure string `json:"failure,omitempty"` // Failure is why the last delivery failed.
 }
 
 func (s *Service) subscriptions() core.Table[Subscription] {
@@ -72,7 +72,7 @@ func (s *Service) Subscribe(ctx context.Context, actor core.Actor, target, webho
 
 	if webhook != "" {
 		u, err := url.Parse(webhook)
-		if err != nil || len(webhook) > 500 || u.Host == "" || u.User != nil || u.Scheme != "https" && (u.Scheme != "http" || !core.Loopback(u.Host)) {
+		if err != nil || len(webhook) > 500 || u.Host == "" || u.User != nil || (u.Scheme != "https" && (u.Scheme != "http" || !core.Loopback(u.Host))) {
 			return core.Errorf(core.Invalid, "the webhook %.100q is not an https URL of at most 500 characters, without a password", webhook)
 		}
 
@@ -89,7 +89,8 @@ func (s *Service) Subscribe(ctx context.Context, actor core.Actor, target, webho
 		return core.Errorf(core.Conflict, "you have %d subscriptions, which is the limit", len(have)).WithHint("remove one, or subscribe to a whole namespace")
 	}
 
-	return s.subscriptions().Save(ctx, &core.Row[Subscription]{Key: core.NewID(), Owner: actor.AccountID, Value: sub}, actor.Event("account.subscribed", actor.AccountID, actor.Name))
+	return s.subscriptions().Save(ctx, &core.Row[Subscription]{Key: core.NewID(), Owner: actor.AccountID, Value: sub},
+		actor.Event("account.subscribed", actor.AccountID, actor.Name))
 }
 
 func parseTarget(text string) (string, error) {
@@ -111,7 +112,7 @@ func (s *Service) Unsubscribe(ctx context.Context, actor core.Actor, id string) 
 	}
 
 	row, err := s.subscriptions().Get(ctx, id)
-	if core.KindOf(err) == core.NotFound || err == nil && row.Owner != actor.AccountID {
+	if core.KindOf(err) == core.NotFound || (err == nil && row.Owner != actor.AccountID) {
 		return core.Errorf(core.NotFound, "this subscription no longer exists")
 	}
 

@@ -40,7 +40,7 @@ func (s *Service) setBans(ctx context.Context, c *Case, step Step) error {
 	return nil
 }
 
-// NotBanned is a registry.Condition: a banned account publishes nothing, and nobody publishes a banned server. Both can still
+// NotBanned is a registry.Condition: a banned account publishes nothing, and a banned server cannot be published. Both can still
 // read and appeal.
 func (s *Service) NotBanned(ctx context.Context, actor core.Actor, p core.Permission, target string) error {
 	if actor.Admin() || !slices.Contains([]core.Permission{core.MayStage, core.MayPublish, core.MayManage}, p) {
@@ -67,7 +67,8 @@ func (s *Service) NotBanned(ctx context.Context, actor core.Actor, p core.Permis
 		}
 
 		if len(rows) > 0 {
-			return core.Errorf(core.Forbidden, "a moderator banned %s: %s", what, rows[0].Value.Reason).WithHint("to appeal, open %s%s", s.BaseURL, Path(rows[0].Value.Case))
+			return core.Errorf(core.Forbidden, "a moderator banned %s: %s", what, rows[0].Value.Reason).
+				WithHint("to appeal, open %s%s", s.BaseURL, Path(rows[0].Value.Case))
 		}
 	}
 

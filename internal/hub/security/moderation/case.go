@@ -11,7 +11,7 @@ import (
 // Status says whom a case waits for.
 type Status string
 
-// Statuses of cases.
+// These are the statuses of cases.
 const (
 	Open     Status = "open"
 	Appealed Status = "appealed"
@@ -21,7 +21,7 @@ const (
 // Action is what a moderator decides.
 type Action string
 
-// Actions, from the mildest.
+// These are the actions, from the mildest.
 const (
 	Approve        Action = "approve"
 	RequestChanges Action = "request_changes"
@@ -41,19 +41,19 @@ const Malware = "malware"
 
 // Case has everything that moderators know and did about one version.
 type Case struct {
-	ID       string             `json:"id"` // of the version
+	ID       string             `json:"id"` // ID is the ID of the version.
 	ServerID string             `json:"serverId"`
 	Name     core.Name          `json:"name"`
 	Version  string             `json:"version"`
 	Status   Status             `json:"status"`
-	Since    time.Time          `json:"since"`             // it has this status
-	Trouble  string             `json:"trouble,omitempty"` // what the scan said
+	Since    time.Time          `json:"since"`             // Since is when the case got its status.
+	Trouble  string             `json:"trouble,omitempty"` // Trouble summarizes the findings of the scan.
 	Evidence []findings.Finding `json:"evidence,omitempty"`
 	Reports  []Report           `json:"reports,omitempty"`
-	More     int                `json:"more,omitempty"` // reports that were not kept
+	More     int                `json:"more,omitempty"` // More is the number of reports that were not kept.
 	Steps    []Step             `json:"steps,omitempty"`
 
-	Restore map[string]Former `json:"restore,omitempty"` // by the IDs of versions that it withdrew
+	Restore map[string]Former `json:"restore,omitempty"` // Restore has the earlier states of withdrawn versions, by ID.
 	Bans    []string          `json:"bans,omitempty"`
 }
 
@@ -63,22 +63,22 @@ type Former struct {
 	Message string     `json:"message,omitempty"`
 }
 
-// Report is what somebody told the moderators. The publisher never sees it.
+// Report is a message of a user to the moderators. The publisher never sees it.
 type Report struct {
 	At       time.Time `json:"at"`
 	Category string    `json:"category"`
 	Message  string    `json:"message"`
-	By       string    `json:"by,omitempty"` // name of the account; "" without one
+	By       string    `json:"by,omitempty"` // By is the name of the account, or "".
 	Trusted  bool      `json:"trusted,omitempty"`
 }
 
 // Step is a decision, or an appeal against the one before.
 type Step struct {
 	At     time.Time `json:"at"`
-	Action Action    `json:"action,omitempty"` // "" for an appeal
+	Action Action    `json:"action,omitempty"` // Action is "" for an appeal.
 	Reason string    `json:"reason"`
 	By     string    `json:"by"`
-	ByID   string    `json:"byId,omitempty"` // "" for an automatic decision
+	ByID   string    `json:"byId,omitempty"` // ByID is "" for an automatic decision.
 }
 
 // Label returns "@acme/db 1.2.0".
@@ -107,7 +107,7 @@ func (c *Case) Appealable() bool {
 // Urgent reports whether users may be at risk, or a publisher is blocked without a person having looked.
 func (c *Case) Urgent() bool {
 	d := c.Decision()
-	return c.Trouble != "" || d != nil && d.ByID == "" || slices.ContainsFunc(c.Reports, func(r Report) bool { return r.Trusted })
+	return c.Trouble != "" || (d != nil && d.ByID == "") || slices.ContainsFunc(c.Reports, func(r Report) bool { return r.Trusted })
 }
 
 // forPublisher leaves out who reported and who decided, which protects them from retaliation.

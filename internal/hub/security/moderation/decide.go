@@ -22,7 +22,7 @@ var done = map[Action]string{
 // Decide carries out the decision of a moderator. It fails with Forbidden for their own server, and for an appeal against
 // their own decision.
 func (s *Service) Decide(ctx context.Context, actor core.Actor, id string, action Action, reason string) (*Case, error) {
-	if err := s.moderating(ctx, actor); err != nil {
+	if err := s.requireModerator(ctx, actor); err != nil {
 		return nil, err
 	}
 
@@ -80,7 +80,7 @@ func (s *Service) execute(ctx context.Context, actor core.Actor, v *core.Version
 	}
 
 	c, err := s.update(ctx, v, func(c *Case) (core.Event, error) {
-		c.note(affected, v, step.Action)
+		c.recordFormerStates(affected, v, step.Action)
 		return core.Event{}, nil
 	})
 	if err == nil {
@@ -111,7 +111,10 @@ func (s *Service) execute(ctx context.Context, actor core.Actor, v *core.Version
 		return nil, err
 	}
 
-	if s.Registry.Changed(); step.Action != Approve || len(c.Steps) > 1 || v.State == core.InReview { // a dismissed report is no news
+	// The publisher is not notified of a dismissed report.
+	s.Registry.Changed()
+
+	if step.Action != Approve || len(c.Steps) > 1 || v.State == core.InReview {
 		s.notifyPublisher(ctx, c, c.Label()+" "+done[step.Action], step.Reason)
 	}
 
@@ -134,7 +137,7 @@ func (s *Service) affected(ctx context.Context, v *core.Version, action Action) 
 	return slices.DeleteFunc(all, func(one *core.Version) bool { return !one.State.CanBecome(core.Quarantined) }), err
 }
 
-func (c *Case) note(affected []*core.Version, v *core.Version, action Action) {
+func (c *Case) recordFormerStates(affected []*core.Version, v *core.Version, action Action) {
 	if c.Restore == nil {
 		c.Restore = map[string]Former{}
 	}
@@ -148,7 +151,8 @@ func (c *Case) note(affected []*core.Version, v *core.Version, action Action) {
 	if action == Ban {
 		c.Bans = []string{v.ServerID}
 
-		if publisher := (core.Actor{AccountID: v.PublishedBy}); !publisher.Anonymous() && publisher.AccountID != "anonymous" && publisher.AccountID != "system" {
+		if publisher := (core.Actor{AccountID: v.PublishedBy}); !publisher.Anonymous() && publisher.AccountID != "anonymous" &&
+			publisher.AccountID != "system" {
 			c.Bans = append(c.Bans, v.PublishedBy)
 		}
 	}
@@ -204,8 +208,8 @@ func (s *Service) approve(ctx context.Context, actor core.Actor, c *Case, v *cor
 		former, changes := c.Restore[id], []registry.Change(nil)
 
 		switch {
-		case one.State != core.Quarantined && one.State != core.Yanked || one.State == former.State:
-		case former.State == core.Deprecated: // there is no direct way out of a quarantine
+		case (one.State != core.Quarantined && one.State != core.Yanked) || one.State == former.State:
+		case former.State == core.Deprecated: // There is no direct way out of a quarantine.
 			changes = []registry.Change{{To: core.Published}, {To: core.Deprecated, Message: former.Message}}
 		default:
 			changes = []registry.Change{{To: former.State, Message: former.Message}}
@@ -238,7 +242,8 @@ func (s *Service) Appeal(ctx context.Context, actor core.Actor, id, message stri
 
 	c, err = s.update(ctx, &core.Version{ID: c.ID, ServerID: c.ServerID, Name: c.Name}, func(c *Case) (core.Event, error) {
 		if !c.Appealable() {
-			return core.Event{}, core.Errorf(core.Conflict, "there is no decision about %s to appeal against", c.Label()).WithHint("each decision can be appealed once")
+			return core.Event{}, core.Errorf(core.Conflict, "there is no decision about %s to appeal against", c.Label()).
+				WithHint("each decision can be appealed once")
 		}
 
 		c.Status, c.Steps = Appealed, append(c.Steps, Step{At: s.Now(), Reason: message, By: actor.Name, ByID: actor.AccountID})

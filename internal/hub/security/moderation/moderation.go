@@ -37,7 +37,7 @@ const MaxText = 1500
 // ShownCases is how many cases the queue shows at most.
 const ShownCases = 200
 
-// Lanes of the queue. Urgent cases come first, so that no flood of reports hides them.
+// These are the lanes of the queue. Urgent cases come first, so that no flood of reports hides them.
 const (
 	urgentLane = "urgent"
 	otherLane  = "other"
@@ -64,7 +64,7 @@ func (c *Case) lane() string {
 
 // Queue returns the cases that wait for a moderator: urgent ones, then the oldest. total includes those beyond ShownCases.
 func (s *Service) Queue(ctx context.Context, actor core.Actor) (all []*Case, total int, err error) {
-	if err := s.moderating(ctx, actor); err != nil {
+	if err := s.requireModerator(ctx, actor); err != nil {
 		return nil, 0, err
 	}
 
@@ -106,7 +106,7 @@ func (s *Service) Case(ctx context.Context, actor core.Actor, id string) (*Case,
 		return nil, err
 	}
 
-	all, err := s.shown(ctx, actor, row)
+	all, err := s.visibleCases(ctx, actor, row)
 	if err == nil && len(all) == 0 {
 		err = noCase(id)
 	}
@@ -131,11 +131,11 @@ func (s *Service) History(ctx context.Context, actor core.Actor, serverID string
 
 	slices.Reverse(rows)
 
-	return s.shown(ctx, actor, rows...)
+	return s.visibleCases(ctx, actor, rows...)
 }
 
-// shown returns cases of one server as the actor may read them.
-func (s *Service) shown(ctx context.Context, actor core.Actor, rows ...*core.Row[Case]) (all []*Case, err error) {
+// visibleCases returns cases of one server as the actor may read them.
+func (s *Service) visibleCases(ctx context.Context, actor core.Actor, rows ...*core.Row[Case]) (all []*Case, err error) {
 	if len(rows) == 0 {
 		return nil, nil
 	}
@@ -145,7 +145,7 @@ func (s *Service) shown(ctx context.Context, actor core.Actor, rows ...*core.Row
 		return nil, err
 	}
 
-	v, err := s.Store.VersionByID(core.SeeingAll(ctx), rows[0].Key) // it has today's name
+	v, err := s.Store.VersionByID(core.SeeingAll(ctx), rows[0].Key) // The version has the current name of the server.
 	if err != nil && core.KindOf(err) != core.NotFound {
 		return nil, err
 	}

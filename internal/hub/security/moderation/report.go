@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"slices"
 	"strings"
 
@@ -12,14 +13,14 @@ import (
 	"github.com/mcphub/mcphub/internal/format/findings"
 )
 
-// Limits of a case.
+// These are the limits of a case.
 const (
 	keptReports  = 50
 	keptEvidence = 20
 	keptCleared  = 1000
 )
 
-// Report tells the moderators about a version, by default the latest. It needs no account. Malware that a trusted reporter
+// Report reports a version to the moderators, by default the latest. It needs no account. Malware that a trusted reporter
 // reports is quarantined at once.
 func (s *Service) Report(ctx context.Context, actor core.Actor, ref, version string, r Report) (err error) {
 	if !slices.Contains(Categories, r.Category) {
@@ -61,7 +62,8 @@ func (s *Service) Report(ctx context.Context, actor core.Actor, ref, version str
 		err = s.quarantine(core.SeeingAll(ctx), v, "a trusted reporter reported malware")
 	}
 
-	return cmp.Or(err, s.notifyModerators(ctx, c, "A trusted reporter reported "+r.Category+"."))
+	// The moderators are notified even if the quarantine failed.
+	return errors.Join(err, s.notifyModerators(ctx, c, "A trusted reporter reported "+r.Category+"."))
 }
 
 func (c *Case) add(r Report) {
@@ -86,7 +88,7 @@ func (s *Service) Flag(ctx context.Context, v *core.Version, trouble string, evi
 	if !known {
 		c, err := s.update(ctx, v, func(c *Case) (core.Event, error) {
 			c.reopen()
-			c.Trouble, c.Evidence = trouble, evidence[:min(len(evidence), keptEvidence)] // the case links to the whole scan
+			c.Trouble, c.Evidence = trouble, evidence[:min(len(evidence), keptEvidence)] // The case links to the whole scan.
 
 			return core.Event{}, nil
 		})
@@ -104,7 +106,7 @@ func (s *Service) Flag(ctx context.Context, v *core.Version, trouble string, evi
 	}
 
 	// A known case without a decision was interrupted before the quarantine.
-	if !slices.ContainsFunc(evidence, findings.Finding.Strong) || known && row.Value.Decision() != nil {
+	if !slices.ContainsFunc(evidence, findings.Finding.Strong) || (known && row.Value.Decision() != nil) {
 		return nil
 	}
 
@@ -160,7 +162,7 @@ func (s *Service) Cleared(ctx context.Context, serverID string) (func(findings.F
 func (s *Service) clear(ctx context.Context, c *Case) error {
 	row, err := s.cleared().Get(ctx, c.ServerID)
 	if core.KindOf(err) == core.NotFound {
-		row, err = &core.Row[[]string]{Key: c.ServerID, Owner: c.ServerID}, nil // a new owner has not earned it
+		row, err = &core.Row[[]string]{Key: c.ServerID, Owner: c.ServerID}, nil // The approval ends with a transfer.
 	}
 
 	if err != nil || len(c.Evidence) == 0 {

@@ -10,7 +10,7 @@ import (
 // Role is what an account may do in moderation. Administrators are moderators.
 type Role string
 
-// Roles.
+// These are the roles.
 const (
 	Moderator       Role = "moderator"
 	TrustedReporter Role = "trusted reporter"
@@ -32,7 +32,7 @@ func (s *Service) roleOf(ctx context.Context, actor core.Actor) (Role, error) {
 		return Moderator, nil
 	}
 
-	if !actor.HasAccount() || !actor.Can(core.ScopePublish) || actor.Limit != nil && len(actor.Limit.Targets)+len(actor.Limit.Actions) > 0 {
+	if !actor.HasAccount() || !actor.Can(core.ScopePublish) || (actor.Limit != nil && len(actor.Limit.Targets)+len(actor.Limit.Actions) > 0) {
 		return "", nil
 	}
 
@@ -54,7 +54,7 @@ func (s *Service) Moderates(ctx context.Context, actor core.Actor) (bool, error)
 	return role == Moderator && (actor.InPerson() || actor.Admin() || actor.KeyID != ""), err
 }
 
-func (s *Service) moderating(ctx context.Context, actor core.Actor) error {
+func (s *Service) requireModerator(ctx context.Context, actor core.Actor) error {
 	ok, err := s.Moderates(ctx, actor)
 	if err == nil && !ok {
 		return core.Errorf(core.Forbidden, "this requires a moderator").WithHint("ask an administrator of this hub")

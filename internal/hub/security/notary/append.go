@@ -19,8 +19,8 @@ const maxRaces = 20
 
 // head is the state of both logs. Each append replaces it, which fails if another hub was faster.
 type head struct {
-	Event int64        `json:"event"` // the last one that the logs have followed
-	Trees [2]tlog.Tree `json:"trees"` // by logID
+	Event int64        `json:"event"` // Event is the last event that the logs contain.
+	Trees [2]tlog.Tree `json:"trees"` // The index is a logID.
 }
 
 func (s *Service) headTable() core.Table[head] {
@@ -35,7 +35,7 @@ func (s *Service) head(ctx context.Context) (*core.Row[head], error) {
 type batch struct {
 	*Service
 	head     *core.Row[head]
-	changed  map[string]*core.Row[[]byte] // tiles
+	changed  map[string]*core.Row[[]byte] // changed has the tiles to store.
 	releases map[string]*core.Row[release]
 }
 
@@ -147,7 +147,8 @@ func (b *batch) commit(ctx context.Context, before head) (err error) {
 		}
 	}
 
-	changes := []core.RecordChange{b.headTable().Saving(b.head)} // first, so that other hubs wait before they lock more
+	// The head comes first, so that other hubs wait before they lock more rows.
+	changes := []core.RecordChange{b.headTable().Saving(b.head)}
 
 	for _, key := range slices.Sorted(maps.Keys(b.changed)) {
 		changes = append(changes, b.tileTable().Saving(b.changed[key]))

@@ -77,5 +77,5 @@ func BenchmarkVerification(b *testing.B) {
 		b.ReportMetric(added[len(added)*percent/100].Seconds()*1000, fmt.Sprintf("p%d-added-ms", percent))
 	}
 
-	b.ReportMetric(0, "ns/op") // it includes the growth of the log
+	b.ReportMetric(0, "ns/op")
 }

@@ -21,9 +21,9 @@ import (
 )
 
 const (
-	resignAfter  = 5 * time.Minute // an unchanged log gets a new time, and new cosignatures
+	resignAfter  = 5 * time.Minute // An unchanged log gets a new time, and new cosignatures.
 	witnessWait  = 3 * time.Second
-	witnessRetry = 5 * time.Second // after a witness failed
+	witnessRetry = 5 * time.Second // witnessRetry is the pause after a witness failed.
 )
 
 // Witness is a service that cosigns checkpoints, see c2sp.org/tlog-witness.
@@ -36,7 +36,7 @@ type Witness struct {
 func ParseWitness(text string) (Witness, error) {
 	address, key, _ := strings.Cut(text, "#")
 
-	if u, err := url.Parse(address); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || key == "" {
+	if u, err := url.Parse(address); err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") || key == "" {
 		return Witness{}, core.Errorf(core.Invalid, "the witness %.200q is not URL#KEY", text).WithHint("mcphub witness prints this value when it starts")
 	}
 
@@ -49,17 +49,17 @@ func ParseWitness(text string) (Witness, error) {
 type signedHead struct {
 	last atomic.Pointer[signedCheckpoint]
 
-	asking sync.Mutex // held while witnesses are asked
+	asking sync.Mutex // asking is held while witnesses are asked.
 	states []witnessState
 }
 
 type signedCheckpoint struct {
 	*proof.Checkpoint
-	root int // version
+	root int // root is the version of the trust root.
 }
 
 type witnessState struct {
-	size     int64 // of the last checkpoint that it is known to have
+	size     int64 // size is the size of the last checkpoint that the witness is known to have.
 	failedAt time.Time
 	failure  string
 }
@@ -156,7 +156,7 @@ func (s *Service) cosignature(ctx context.Context, l logID, w Witness, state *wi
 	status, answer, err := s.addCheckpoint(ctx, l, w, state.size, c)
 
 	if size, bad := strconv.ParseInt(strings.TrimSpace(answer), 10, 64); err == nil && status == http.StatusConflict && bad == nil && size >= 0 {
-		if size > c.Tree.N && s.grewTo(ctx, l, size) { // through another hub on this database
+		if size > c.Tree.N && s.grewTo(ctx, l, size) { // Another hub on this database has appended to the log.
 			state.size = size
 			return ""
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/wire"
 )
 
-// Actions in the event log.
+// These are the actions in the event log.
 const (
 	ActionAttested = "provenance.attested"
 	ActionRebuilt  = "provenance.rebuilt"

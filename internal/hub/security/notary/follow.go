@@ -70,8 +70,8 @@ func (s *Service) appendEvents(ctx context.Context, events []core.Event) error {
 // change is an event that affects what people install.
 type change struct {
 	core.Event
-	version *core.Version // for a change of its state
-	server  *core.Server  // that it is about, or nil
+	version *core.Version // version is set if the event changes the state of a version.
+	server  *core.Server  // server is the server that the event is about, or nil.
 }
 
 // loggedActions are the starts of the actions that affect what people install, or who can publish it.
@@ -89,10 +89,10 @@ func startsWithAny(action string, starts ...string) bool {
 func field(data json.RawMessage, name string) string {
 	var fields map[string]json.RawMessage
 
-	_ = json.Unmarshal(data, &fields) // other data has no fields
+	_ = json.Unmarshal(data, &fields) // Other data has no fields.
 
 	text := string(fields[name])
-	if json.Unmarshal(fields[name], &text) != nil && strings.ContainsAny(text, "{[") || len(text) > 300 {
+	if (json.Unmarshal(fields[name], &text) != nil && strings.ContainsAny(text, "{[")) || len(text) > 300 {
 		return ""
 	}
 
@@ -168,14 +168,14 @@ func (b *batch) add(ctx context.Context, c change) error {
 
 	if c.version != nil {
 		_, err := b.release(ctx, logOf(!public), c.version)
-		if first := !core.State(field(c.Before, "state")).Visible(); err != nil || first && c.Action == proof.ActionPublished {
+		if first := !core.State(field(c.Before, "state")).Visible(); err != nil || (first && c.Action == proof.ActionPublished) {
 			return err
 		}
 
 		e.Version = c.version.Version
 	}
 
-	if !public { // enough to find the event in the audit log, and to notice if it was changed there
+	if !public { // These details find the event in the audit log, and show whether it was changed there.
 		e.Details["event"] = strconv.FormatInt(c.Seq, 10)
 		e.Details["digest"] = digest.SHA256(core.JSON([]string{c.Actor, c.Subject, string(c.Before), string(c.After)}))
 	}
@@ -190,7 +190,8 @@ func (b *batch) isPublicChange(ctx context.Context, c change, e *proof.Entry) (b
 	switch {
 	case c.Action == ActionRotated:
 		return true, nil
-	case strings.Contains(c.Action, "report") || strings.Contains(c.Action, "appeal"): // confidential until they are decided
+	// Reports and appeals are confidential until they are decided.
+	case strings.Contains(c.Action, "report") || strings.Contains(c.Action, "appeal"):
 		return false, nil
 	case c.version != nil, startsWithAny(c.Action, "server.renamed", "server.updated", "advisory.", "moderation.", "provenance.", "publisher.", "share."):
 		return isPublic(c.server), nil

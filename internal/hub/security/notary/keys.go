@@ -23,7 +23,7 @@ const (
 // storedKeys are a record, so that backups have them and all hubs on a database share them.
 type storedKeys struct {
 	Roots   []json.RawMessage `json:"roots"`
-	Root    []byte            `json:"root,omitempty"` // seed of the root key; missing if the operator keeps it elsewhere
+	Root    []byte            `json:"root,omitempty"` // Root is the seed of the root key; missing if the operator keeps it elsewhere.
 	Signing []byte            `json:"signing"`
 }
 
@@ -45,14 +45,14 @@ func NewKey() ed25519.PrivateKey {
 
 // EncodeKey returns a private key in PEM.
 func EncodeKey(key ed25519.PrivateKey) []byte {
-	der, _ := x509.MarshalPKCS8PrivateKey(key) // fails only for unknown types of keys
+	der, _ := x509.MarshalPKCS8PrivateKey(key) // This fails only for unknown types of keys.
 	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})
 }
 
 // ParseKey reverses EncodeKey. It fails with Invalid.
 func ParseKey(text []byte) (ed25519.PrivateKey, error) {
 	if block, _ := pem.Decode(text); block != nil {
-		parsed, _ := x509.ParsePKCS8PrivateKey(block.Bytes) // nil if it is invalid
+		parsed, _ := x509.ParsePKCS8PrivateKey(block.Bytes) // An invalid key is nil.
 		if key, ok := parsed.(ed25519.PrivateKey); ok {
 			return key, nil
 		}
@@ -130,9 +130,9 @@ func (s *Service) Sign(ctx context.Context, payloadType string, payload []byte) 
 
 // Rotation says how to replace the keys.
 type Rotation struct {
-	Revoke  bool               // the old keys may be known to others
-	RootKey ed25519.PrivateKey // the current root key, if the database does not have it
-	NextKey ed25519.PrivateKey // the next root key, which the operator keeps; nil to store a new one in the database
+	Revoke  bool               // Revoke reports whether the old keys may be known to others.
+	RootKey ed25519.PrivateKey // RootKey is the current root key, if the database does not have it.
+	NextKey ed25519.PrivateKey // NextKey is the next root key, which the operator keeps; nil to store a new one in the database.
 }
 
 // Rotate replaces the root key and the signing key. Clients follow by themselves, since the old root key signs the new root.
@@ -171,7 +171,7 @@ func (s *Service) Rotate(ctx context.Context, actor core.Actor, r Rotation) (*pr
 
 	row.Value.Roots = append(row.Value.Roots, old.Rotate(r.RootKey, r.NextKey, signing, r.Revoke, s.Now()))
 
-	next, err := proof.Follow(nil, row.Value.Roots) // as a client will
+	next, err := proof.Follow(nil, row.Value.Roots) // A client verifies the roots in the same way.
 	if err != nil {
 		return nil, err
 	}

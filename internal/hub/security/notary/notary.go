@@ -33,10 +33,10 @@ type Config struct {
 	Now      func() time.Time
 
 	Witnesses []Witness
-	HTTP      *http.Client // for witnesses
+	HTTP      *http.Client // HTTP is the client for witnesses.
 
-	Attester  Attester  // nil if the hub looks for no attestations
-	Rebuilder Rebuilder // nil if it rebuilds nothing
+	Attester  Attester  // Attester is nil if the hub looks for no attestations.
+	Rebuilder Rebuilder // Rebuilder is nil if the hub rebuilds nothing.
 }
 
 // Service is the notary of a hub.
@@ -44,9 +44,9 @@ type Service struct {
 	Config
 
 	keyring atomic.Pointer[keyring]
-	writing sync.Mutex // one append at a time; other hubs are kept out by the revision of the head
+	writing sync.Mutex // writing allows one append at a time. The revision of the head keeps out other hubs.
 	tiles   tileCache
-	signed  [2]signedHead // by logID
+	signed  [2]signedHead // The index is a logID.
 }
 
 // New returns a Service. It creates the keys of a new hub.

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/mod/sumdb/tlog"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/catalogs"
 	"github.com/mcphub/mcphub/internal/format/proof"
@@ -23,7 +25,6 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/registry"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 	"github.com/mcphub/mcphub/internal/hub/security/notary/witness"
-	"golang.org/x/mod/sumdb/tlog"
 )
 
 type fixture struct {
@@ -379,7 +380,7 @@ func TestWitness(t *testing.T) {
 		got := httptest.NewRecorder()
 		w.ServeHTTP(got, httptest.NewRequest(http.MethodPost, "/add-checkpoint", strings.NewReader(tt.body)))
 
-		if got.Code != tt.status || tt.status == 409 && got.Body.String() != "1\n" {
+		if got.Code != tt.status || (tt.status == 409 && got.Body.String() != "1\n") {
 			t.Errorf("request %d: %d %s", i, got.Code, got.Body)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/hub/registry"
 )
 
-// Actions in the event log.
+// These are the actions in the event log.
 const (
 	ActionPolicyChanged = "policy.changed"
 	ActionExcepted      = "policy.exception_added"
@@ -38,7 +38,9 @@ func sourceOf(namespace string) string {
 }
 
 // policyRow returns the policy of a namespace, or the operator's for "", if the actor has a permission for it.
-func (s *Service) policyRow(ctx context.Context, actor core.Actor, p core.Permission, namespace string) (row *core.Row[json.RawMessage], source string, err error) {
+func (s *Service) policyRow(ctx context.Context, actor core.Actor, p core.Permission,
+	namespace string,
+) (row *core.Row[json.RawMessage], source string, err error) {
 	if namespace == "" {
 		if !actor.Admin() {
 			return nil, "", core.Errorf(core.Forbidden, "only administrators can manage the policy of the hub").WithHint("ask an administrator of this hub")
@@ -96,7 +98,7 @@ func (s *Service) SetPolicy(ctx context.Context, actor core.Actor, namespace str
 	ev := actor.Event(ActionPolicyChanged, row.Owner, source)
 	ev.Before, ev.After = rulesOf(row), core.JSON(append([]*proof.Policy{}, policies...))
 
-	if _, err := proof.ParsePolicies(ev.After, source); err != nil { // escapes can make it too long for clients
+	if _, err := proof.ParsePolicies(ev.After, source); err != nil { // Escapes can make the policy too long for clients.
 		return nil, err
 	}
 
@@ -119,7 +121,7 @@ func (s *Service) SetPolicy(ctx context.Context, actor core.Actor, namespace str
 func (s *Service) logExceptions(ctx context.Context, changed core.Event, policies []*proof.Policy) error {
 	var old []proof.Policy
 
-	_ = json.Unmarshal(changed.Before, &old) // if it is damaged, all exceptions are new
+	_ = json.Unmarshal(changed.Before, &old) // If the old policy is damaged, all exceptions are new.
 
 	for _, p := range policies {
 		for _, e := range p.Exceptions {
@@ -226,7 +228,8 @@ func (s *Service) CheckUpload(ctx context.Context, actor core.Actor, _ core.Perm
 	for _, p := range all {
 		for _, v := range p.CheckUpload(name.String(), version, uploaderOf(actor, registry.CredentialOf(actor)), s.Now()) {
 			if v.Exception == nil {
-				return core.Errorf(core.Forbidden, "%s %s is refused: %s", name, version, v).WithHint("publish it as the rule requires, or ask %s for an exception", v.Source)
+				return core.Errorf(core.Forbidden, "%s %s is refused: %s", name, version, v).
+					WithHint("publish it as the rule requires, or ask %s for an exception", v.Source)
 			}
 		}
 	}

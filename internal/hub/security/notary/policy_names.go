@@ -44,7 +44,7 @@ func (s *Service) inherit(ctx context.Context, p *proof.Policy, old, name core.N
 	}
 
 	scope, err := s.Registry.CurrentName(ctx, old.Scope())
-	if err != nil || !strings.EqualFold(scope, name.Scope()) { // an exception trusts an owner, so it does not follow a transfer
+	if err != nil || !strings.EqualFold(scope, name.Scope()) { // An exception trusts an owner, so it does not follow a transfer.
 		return err
 	}
 

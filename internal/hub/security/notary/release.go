@@ -92,7 +92,7 @@ func (b *batch) release(ctx context.Context, l logID, v *core.Version) (*release
 	}
 
 	ring := b.keyring.Load()
-	if ring == nil { // the origin is the same for all keys
+	if ring == nil { // The origin is the same for all keys.
 		if ring, err = b.keys(ctx); err != nil {
 			return nil, err
 		}
@@ -100,9 +100,10 @@ func (b *batch) release(ctx context.Context, l logID, v *core.Version) (*release
 
 	var named struct{ Name string }
 
-	_ = json.Unmarshal(v.Manifest, &named) // clients refuse a manifest without a name
+	_ = json.Unmarshal(v.Manifest, &named) // Clients refuse a manifest without a name.
 
-	statement := proof.NewStatement(proof.Publication{Hub: ring.root.Origin, Name: core.Name(strings.TrimPrefix(cmp.Or(named.Name, string(v.Name)), "@")).String(),
+	statement := proof.NewStatement(proof.Publication{Hub: ring.root.Origin,
+		Name:    core.Name(strings.TrimPrefix(cmp.Or(named.Name, string(v.Name)), "@")).String(),
 		Version: v.Version, PublishedAt: v.PublishedAt.UTC().Truncate(time.Second), Imported: v.Mirrored, Uploader: by}, v.ManifestDigest, v.Bundle)
 
 	r := release{Restricted: l == restrictedLog, Statement: core.JSON(statement)}
@@ -137,7 +138,7 @@ func (s *Service) uploader(ctx context.Context, v *core.Version) (proof.Uploader
 
 	if len(events) == 1 && events[0].Action == core.ActionVersionSubmitted {
 		actor.Name = cmp.Or(events[0].ActorName, actor.Name)
-		_ = json.Unmarshal(events[0].After, &upload) // earlier releases did not record it
+		_ = json.Unmarshal(events[0].After, &upload) // Earlier releases did not record the upload.
 	}
 
 	return uploaderOf(actor, cmp.Or(upload.Credential, proof.Unknown)), nil
@@ -151,7 +152,7 @@ func uploaderOf(actor core.Actor, credential string) proof.Uploader {
 	switch {
 	case b == nil && actor.HasAccount() && actor.Name != "":
 		return proof.Uploader{Publisher: "@" + actor.Name, Credential: credential}
-	case b == nil && strings.HasPrefix(actor.AccountID, "external:"): // its name could be that of an account
+	case b == nil && strings.HasPrefix(actor.AccountID, "external:"): // The name of an external actor could be that of an account.
 		return proof.Uploader{Publisher: actor.AccountID, Credential: credential}
 	case b == nil:
 		return proof.Uploader{Credential: credential}

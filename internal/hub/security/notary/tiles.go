@@ -14,13 +14,13 @@ import (
 	"github.com/mcphub/mcphub/internal/format/proof"
 )
 
-// The shape of tiles, see c2sp.org/tlog-tiles.
+// The shape of tiles follows c2sp.org/tlog-tiles.
 const (
 	tileHeight = 8
 	tileWidth  = 1 << tileHeight
-	entryLevel = -1 // of the tiles with the entries themselves
+	entryLevel = -1 // The tiles of this level have the entries themselves.
 
-	maxCachedTiles = 128 // of 8 KiB
+	maxCachedTiles = 128 // A tile has 8 KiB.
 )
 
 // logID is one of the two logs of a hub. What is not public has its own, so that the public one does not even show how
@@ -153,7 +153,7 @@ func (s *Service) entryTile(ctx context.Context, l logID, n int64, width int) (e
 // NotFound if the log does not have all of it.
 func (s *Service) Tile(ctx context.Context, path string) ([]byte, error) {
 	missing := core.Errorf(core.NotFound, "the log has no tile %.80q", path).WithHint("its size is in /log/checkpoint")
-	if strings.HasPrefix(path, "data") || len(path) > 40 { // x/mod has another name for entries
+	if strings.HasPrefix(path, "data") || len(path) > 40 { // The module x/mod has another name for entries.
 		return nil, missing
 	}
 

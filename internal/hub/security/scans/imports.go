@@ -9,7 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/findings/imported"
 )
 
-// Limits of the reports about one version.
+// These are the limits of the reports about one version.
 const (
 	maxTools      = 10
 	maxStatements = 1000
@@ -91,7 +91,7 @@ func (s *Service) addImported(ctx context.Context, v *core.Version, r *findings.
 
 	for _, u := range known.Value {
 		unused := imported.Unused(u.Statements, all)
-		if len(unused) > 0 && len(u.Result.Findings)+len(u.Result.LeftOut) == 0 { // other reports name them as results
+		if len(unused) > 0 && len(u.Result.Findings)+len(u.Result.LeftOut) == 0 { // Other reports list unused statements as results.
 			u.Result.Status, u.Result.Reason, u.Result.LeftOut = findings.NotApplicable, "it has only statements", unused
 			r.Results = append(r.Results, u.Result)
 		}

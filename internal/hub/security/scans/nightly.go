@@ -154,7 +154,7 @@ func (s *Service) nightlyJob(ctx context.Context, job *core.Job) error {
 
 // lastNight returns when the time of day was last reached.
 func (s *Service) lastNight() time.Time {
-	clock, _ := time.Parse("15:04", s.Nightly) // the hub does not start with another form
+	clock, _ := time.Parse("15:04", s.Nightly) // The hub does not start with an invalid time.
 	now := s.Now().Local()
 
 	night := time.Date(now.Year(), now.Month(), now.Day(), clock.Hour(), clock.Minute(), 0, 0, now.Location())

@@ -12,18 +12,18 @@ import (
 
 // Policy says which versions wait for a moderator instead of being published. Those with strong evidence of malware always do.
 type Policy struct {
-	Hold          core.Risk // findings of this severity or higher; "" for none
-	Require       []string  // checks that must have run, if they apply
-	Everything    bool      // versions without a bundle wait for their full scan, too
-	AllowFailures bool      // publish although a check failed, or the advisories are outdated
+	Hold          core.Risk // Hold is the lowest severity that holds a version, or "".
+	Require       []string  // Require has the checks that must have run, if they apply.
+	Everything    bool      // Everything reports whether versions without a bundle wait for their full scan, too.
+	AllowFailures bool      // AllowFailures publishes a version although a check failed or the advisories are outdated.
 }
 
 // verdict is what follows from a report.
 type verdict struct {
-	hold       string             // why the version must not be published; "" if it may
-	retry      bool               // another scan may change that
-	evidence   []findings.Finding // behind hold
-	suspicious []findings.Finding // worth a moderator's look in any case
+	hold       string             // hold is why the version must not be published, or "".
+	retry      bool               // retry reports whether another scan may lift the hold.
+	evidence   []findings.Finding // evidence has the findings that caused the hold.
+	suspicious []findings.Finding // suspicious has the findings that a moderator should see in any case.
 }
 
 func (s *Service) judge(ctx context.Context, v *core.Version, r *storedReport) (verdict, error) {
@@ -35,7 +35,7 @@ func (s *Service) judge(ctx context.Context, v *core.Version, r *storedReport) (
 	var out verdict
 
 	for _, f := range slices.DeleteFunc(r.Findings(), cleared) {
-		if f.Strong() || s.Policy.Hold != "" && f.Severity.Rank() >= s.Policy.Hold.Rank() {
+		if f.Strong() || (s.Policy.Hold != "" && f.Severity.Rank() >= s.Policy.Hold.Rank()) {
 			out.evidence = append(out.evidence, f)
 		}
 
@@ -93,7 +93,7 @@ func (p Policy) incomplete(r *storedReport) string {
 func (s *Service) beforePublishing(ctx context.Context, w *registry.Work) error {
 	v := w.Version
 	if v.State == core.InReview {
-		return nil // it is being approved, and its hold says whether it may be
+		return nil // The version is being approved, and its hold decides whether it may be.
 	}
 
 	waits := s.full() && v.Bundle == nil && (s.Policy.Everything || len(s.Policy.Require) > 0)
@@ -104,7 +104,7 @@ func (s *Service) beforePublishing(ctx context.Context, w *registry.Work) error 
 	}
 
 	if err != nil {
-		return fmt.Errorf("scan: %s", err.Error()) // without a kind, since it is no verdict
+		return fmt.Errorf("scan: %s", err.Error()) // An error without a kind is no verdict.
 	}
 
 	judged, err := s.judge(ctx, v, r)
@@ -137,7 +137,7 @@ func (s *Service) actInReview(ctx context.Context, v *core.Version, judged verdi
 	_, hold, err := s.Registry.Submission(ctx, v)
 
 	switch {
-	case err != nil || hold == nil || judged.hold == "" && hold.Flagged == "":
+	case err != nil || hold == nil || (judged.hold == "" && hold.Flagged == ""):
 		return err
 	case judged.hold == "":
 		return s.Moderation.Unflag(ctx, v)

@@ -134,7 +134,7 @@ func (s *Service) reportFor(ctx context.Context, v *core.Version, reuse bool) (*
 	if known, err := s.reports().GetOrNew(ctx, v.ID); err != nil {
 		return nil, err
 	} else if reuse && known.Revision > 0 {
-		s.notifyMaintainers(ctx, v, known.Value.Findings()) // the upload form and other clients do not show them
+		s.notifyMaintainers(ctx, v, known.Value.Findings()) // The upload form and other clients do not show the findings.
 		return &known.Value, nil
 	}
 
@@ -191,7 +191,7 @@ func (s *Service) afterChange(ctx context.Context, ev core.Event) error {
 		return nil
 	}
 
-	_ = json.Unmarshal(ev.Before, &before) // imports have none
+	_ = json.Unmarshal(ev.Before, &before) // An imported version has no earlier state.
 
 	if before.State.Pending() {
 		if err := s.enqueue(ctx, after.VersionID, request{Reuse: true}, core.Event{}); err != nil {

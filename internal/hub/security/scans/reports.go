@@ -21,10 +21,10 @@ import (
 type storedReport struct {
 	findings.Report
 	Full     bool `json:"full"`
-	Outdated bool `json:"outdated,omitempty"` // the advisories were
-	Count    int  `json:"count"`              // of the packages, of which only its own are kept
+	Outdated bool `json:"outdated,omitempty"` // Outdated reports whether the scan used a stale advisory database.
+	Count    int  `json:"count"`              // Count is the number of scanned packages, including dependencies.
 
-	Tree []string `json:"tree,omitempty"` // all of them as "ECOSYSTEM NAME VERSION", to compare them with later advisories
+	Tree []string `json:"tree,omitempty"` // Tree lists all packages as "ECOSYSTEM NAME VERSION", to compare them with later advisories.
 }
 
 // reports has the ID of a version as key. A report is deleted with its version.
@@ -72,10 +72,10 @@ func (r *storedReport) inherit(old *storedReport) {
 
 // Status is all that is known about the security of a version.
 type Status struct {
-	Report  *findings.Report // with imported results, and without what their statements clear
+	Report  *findings.Report // Report includes imported results, without the findings that their statements clear.
 	Full    bool
-	Waiting bool // a scan is requested
-	Count   int  // of packages
+	Waiting bool // Waiting reports whether a scan is requested.
+	Count   int  // Count is the number of packages.
 	Score   findings.Score
 	Cleared []imported.Cleared
 	Origin  *notary.Evidence
@@ -115,7 +115,8 @@ func (s *Service) Status(ctx context.Context, v *core.Version) (*Status, error) 
 	}
 
 	if registry.Recalled(v) {
-		recall := findings.Finding{Rule: "recall/version", Severity: core.Critical, Confidence: findings.Certain, Malicious: true, Message: "This version is recalled. " + v.Message}
+		recall := findings.Finding{Rule: "recall/version", Severity: core.Critical, Confidence: findings.Certain, Malicious: true,
+			Message: "This version is recalled. " + v.Message}
 		st.Report.Results = append(st.Report.Results, findings.NewResult("recall", findings.Malware, []findings.Finding{recall}))
 	}
 
@@ -196,7 +197,8 @@ func (s *Service) updateVulnerabilities(ctx context.Context, v *core.Version, r 
 		open := func(known wire.Vulnerability) bool { return known.Advisory == f.Advisory && known.GoneIn == "" }
 
 		if found[f.Advisory] = true; f.Advisory != "" && !slices.ContainsFunc(history.Value, open) {
-			history.Value = append(history.Value, wire.Vulnerability{Advisory: f.Advisory, Package: f.Package, Severity: f.Severity, FoundAt: r.ScannedAt, FoundIn: v.Version})
+			history.Value = append(history.Value, wire.Vulnerability{Advisory: f.Advisory, Package: f.Package, Severity: f.Severity,
+				FoundAt: r.ScannedAt, FoundIn: v.Version})
 		}
 	}
 
@@ -235,6 +237,7 @@ func (s *Service) notifyMaintainers(ctx context.Context, v *core.Version, newFin
 		fmt.Fprintf(&b, "and %d more\n", more)
 	}
 
-	s.Registry.Notify(ctx, core.MayMaintain, string(v.Name), core.Notice{Subject: fmt.Sprintf("%s %s has %s", v.Name, v.Version, core.Plural(len(newFindings), "new security finding")),
-		Text: fmt.Sprintf("%s\n%s/servers/%s/security", b.String(), s.BaseURL, v.Name)})
+	s.Registry.Notify(ctx, core.MayMaintain, string(v.Name),
+		core.Notice{Subject: fmt.Sprintf("%s %s has %s", v.Name, v.Version, core.Plural(len(newFindings), "new security finding")),
+			Text: fmt.Sprintf("%s\n%s/servers/%s/security", b.String(), s.BaseURL, v.Name)})
 }

@@ -29,7 +29,7 @@ func (s *Service) repeatsRecalled(ctx context.Context, v *core.Version) (string,
 
 	all, err := s.Store.Versions(core.SeeingAll(ctx), v.ServerID)
 	if all = slices.DeleteFunc(all, func(old *core.Version) bool { return !registry.Recalled(old) }); len(all) == 0 || err != nil {
-		if core.KindOf(err) == core.NotFound { // its first version
+		if core.KindOf(err) == core.NotFound { // This is the first version of the server.
 			return "", nil
 		}
 
@@ -41,8 +41,8 @@ func (s *Service) repeatsRecalled(ctx context.Context, v *core.Version) (string,
 		return "", err
 	}
 
-	for _, old := range all[:min(len(all), maxCompared)] { // each one is a download; the scan checks the code anyway
-		if other, _ := s.codeOf(ctx, old); other == code { // a lost bundle must not keep a fix from being published
+	for _, old := range all[:min(len(all), maxCompared)] { // Each comparison is a download, and the scan checks the code anyway.
+		if other, _ := s.codeOf(ctx, old); other == code { // A lost bundle must not keep a fix from being published.
 			return "it has the same code as " + old.Version + ", which is recalled", nil
 		}
 	}
@@ -57,7 +57,10 @@ var numbered = []string{"server.json", "package.json", "pyproject.toml"}
 // fixed at its own end.
 func (s *Service) codeOf(ctx context.Context, v *core.Version) (string, error) {
 	m, _, err := manifest.Parse(v.Manifest)
-	if err != nil || !slices.ContainsFunc(slices.Collect(maps.Values(m.Servers)), func(e manifest.ServerSpec) bool { return e.Command != "" || e.Package != nil }) {
+	if err != nil || !slices.ContainsFunc(slices.Collect(maps.Values(m.Servers)), func(e manifest.ServerSpec) bool {
+		return e.Command != "" ||
+			e.Package != nil
+	}) {
 		return "", err
 	}
 

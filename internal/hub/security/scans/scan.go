@@ -106,7 +106,7 @@ func (s *Service) Previous(ctx context.Context, v *core.Version) (*core.Version,
 
 	all, err := s.Store.Versions(ctx, v.ServerID)
 
-	for _, one := range all { // the newest first
+	for _, one := range all { // The newest version comes first.
 		if one.PublishedAt.Before(v.PublishedAt) {
 			return s.Store.VersionByID(ctx, one.ID)
 		}
@@ -148,7 +148,8 @@ func (s *Service) inChild(ctx context.Context, v *core.Version, m *manifest.Mani
 	}
 
 	// Reasons can have the paths of the scan.
-	if err := json.Unmarshal(bytes.ReplaceAll(out, bytes.Trim(core.JSON(dir), `"`), []byte("…")), &r); err != nil || r == nil || len(r.Results) != len(checks.Names()) {
+	if err := json.Unmarshal(bytes.ReplaceAll(out, bytes.Trim(core.JSON(dir), `"`), []byte("…")), &r); err != nil || r == nil ||
+		len(r.Results) != len(checks.Names()) {
 		return nil, errors.Join(errors.New("its report is incomplete"), err)
 	}
 
@@ -219,7 +220,7 @@ func (s *Service) run(ctx context.Context, job checks.Job) ([]byte, error) {
 		return nil, err
 	}
 
-	_, _ = in.Write(core.JSON(job)) // Wait says why it did not read
+	_, _ = in.Write(core.JSON(job)) // Wait reports why the scanner did not read.
 
 	if err := cmd.Wait(); err != nil {
 		return nil, fmt.Errorf("%w: %s", err, strings.TrimSpace(string(log.text)))
@@ -236,6 +237,6 @@ type limitedBuffer struct {
 
 // Write never fails, so that the writer is not blocked.
 func (c *limitedBuffer) Write(p []byte) (int, error) {
-	c.text = append(c.text, p[:min(len(p), c.limit-len(c.text))]...) // the start of an error message
+	c.text = append(c.text, p[:min(len(p), c.limit-len(c.text))]...) // The start of an error message is enough.
 	return len(p), nil
 }

@@ -42,9 +42,9 @@ type Config struct {
 	// Command starts a scan, see checks.Serve. With nil, there are only quick checks, which download and run nothing.
 	Command []string
 	Environ []string
-	Dir     string // for the files of scans
-	Workers int    // scans at once, besides those before publishing
-	Nightly string // local time of the nightly scans, "03:00"; "" for none
+	Dir     string // Dir has the files of running scans.
+	Workers int    // Workers is the number of scans at once, besides those before publishing.
+	Nightly string // Nightly is the local time of the nightly scans, such as "03:00", or "" for none.
 
 	AllowPrivate bool
 

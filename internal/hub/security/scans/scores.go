@@ -44,7 +44,8 @@ func (s *Service) CorrectScores(ctx context.Context) error {
 	}
 
 	if removed > 0 {
-		s.Log.WarnContext(ctx, "servers had a security score although their code or dependencies were not checked; they now show Not scanned", "servers", removed,
+		s.Log.WarnContext(ctx, "servers had a security score although their code or dependencies were not checked; they now show Not scanned",
+			"servers", removed,
 			"hint", "their Security tab names the gaps; dependencies need advisories: set --osv-url, or run mcphub admin advisories import FILE")
 	}
 

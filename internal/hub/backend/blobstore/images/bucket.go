@@ -20,7 +20,7 @@ import (
 // At the end they are joined, on the server if there is only one.
 type Bucket struct {
 	bucket *blob.Bucket
-	prefix string // ends with a slash
+	prefix string // prefix ends with a slash.
 }
 
 var _ driver.StorageDriver = (*Bucket)(nil)
@@ -88,7 +88,7 @@ func (b *Bucket) Reader(ctx context.Context, p string, offset int64) (io.ReadClo
 		return nil, driver.InvalidOffsetError{Path: p, Offset: offset, DriverName: driverName}
 	}
 
-	if offset > 0 { // object stores reject a range that starts at the end
+	if offset > 0 { // Object stores reject a range that starts at the end.
 		info, err := b.bucket.Attributes(ctx, key)
 		if err != nil {
 			return nil, bucketFailed(p, err)
@@ -200,7 +200,7 @@ func (b *Bucket) Delete(ctx context.Context, p string) error {
 
 	err = b.bucket.Delete(ctx, key)
 	if gcerrors.Code(err) == gcerrors.NotFound && len(keys) > 0 {
-		err = nil // directories have no object
+		err = nil // Directories have no object.
 	}
 
 	for _, k := range keys {
@@ -285,11 +285,11 @@ func (b *Bucket) Writer(ctx context.Context, p string, more bool) (driver.FileWr
 type partWriter struct {
 	bucket *blob.Bucket
 	key    string
-	ctx    context.Context // context of the current request
-	parts  []string        // keys of the existing parts
-	number int             // number of the next part
+	ctx    context.Context // ctx is the context of the current request.
+	parts  []string        // parts has the keys of the existing parts.
+	number int             // number is the number of the next part.
 	size   int64
-	part   *blob.Writer // opened by the first write
+	part   *blob.Writer
 	ended  bool
 }
 
@@ -412,7 +412,7 @@ func copyObject(ctx context.Context, b *blob.Bucket, to, from string) error {
 // concatenate writes the content of some objects into another one.
 func concatenate(ctx context.Context, b *blob.Bucket, to string, from []string) error {
 	ctx, cancel := context.WithCancel(ctx)
-	defer cancel() // cancels the object if it happens before Close
+	defer cancel() // Canceling before Close discards the object.
 
 	out, err := b.NewWriter(ctx, to, octets)
 	if err != nil {

@@ -196,7 +196,7 @@ func TestUploadGrows(t *testing.T) {
 
 		var want []byte
 
-		for i := range 12 { // more than ten, because sorted as text, part 10 would precede part 2
+		for i := range 12 {
 			w, err := d.Writer(ctx, "/up/data", i > 0)
 			must(t, err)
 

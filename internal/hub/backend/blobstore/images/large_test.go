@@ -102,7 +102,7 @@ func payload(r *http.Request) []byte {
 			return out
 		}
 
-		chunk := make([]byte, n+2) // with its line ending
+		chunk := make([]byte, n+2)
 		io.ReadFull(in, chunk)
 
 		out = append(out, chunk[:n]...)

@@ -18,14 +18,14 @@ type Batch struct {
 	db    bun.IDB
 	steps []step
 	run   func(ctx context.Context, steps []step) error
-	rows  bool // send rows as values of a prepared statement, not as text
+	rows  bool // rows sends rows as values of a prepared statement instead of as text.
 	err   error
 }
 
 // step is a statement of a batch: its text, and the values of a prepared one.
 type step struct {
 	text   string
-	values *rowValues // nil if the text is complete
+	values *rowValues // values is nil if the text is complete.
 }
 
 // NewBatch returns an empty batch for a transaction.

@@ -18,7 +18,7 @@ type numberRow struct {
 
 // TestInsertOfManyRows: rows with more values than a prepared statement can have are inserted as text.
 func TestInsertOfManyRows(t *testing.T) {
-	pool, err := sql.Open("sqlite", ":memory:") // never used
+	pool, err := sql.Open("sqlite", ":memory:")
 	if err != nil {
 		t.Fatal(err)
 	}

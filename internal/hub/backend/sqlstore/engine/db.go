@@ -19,13 +19,13 @@ import (
 type DB struct {
 	Dialect
 	Write *bun.DB
-	Read  *bun.DB // the same as Write on PostgreSQL; on SQLite it cannot write
+	Read  *bun.DB // Read is the same as Write on PostgreSQL; on SQLite it cannot write.
 
 	log    *slog.Logger
-	hot    sync.Map // query text -> *sql.Stmt (SQLite) or rebound text (PostgreSQL)
-	pooled bool     // each transaction may get another connection of PostgreSQL
+	hot    sync.Map // hot maps queries to a *sql.Stmt on SQLite, and to their rebound text on PostgreSQL.
+	pooled bool     // pooled reports whether each transaction may get another connection of PostgreSQL.
 
-	connector *connector // nil for SQLite
+	connector *connector // connector is nil for SQLite.
 }
 
 // Open opens the database at url, "sqlite:PATH" or "postgres://...", and applies the pending migrations in files. It
@@ -105,7 +105,7 @@ func (db *DB) Ping(ctx context.Context) error {
 	switch {
 	case err == nil:
 		return nil
-	case db.connector != nil && db.connector.outage() != nil: // also if all connections are taken by requests that wait
+	case db.connector != nil && db.connector.outage() != nil: // This also applies if waiting requests hold all connections.
 		err = cmp.Or(db.connector.outage(), err)
 	case ctx.Err() != nil:
 		err = ctx.Err()
@@ -125,7 +125,7 @@ func (db *DB) Tx(ctx context.Context, fn func(tx bun.Tx) error) error {
 	if err != nil {
 		return db.Fail(err)
 	}
-	defer tx.Rollback() // no-op after Commit
+	defer tx.Rollback()
 
 	if err := fn(tx); err != nil {
 		return db.Fail(err)

@@ -13,23 +13,23 @@ import (
 // Dialect contains the differences between SQLite and PostgreSQL.
 type Dialect struct {
 	Name      string
-	Like      string // case-insensitive LIKE for ASCII letters
-	Contains  string // function (text, part) that returns a positive number if text contains part
-	RowLock   string // end of a SELECT that locks rows for an update
-	SkipLock  string // the same, skipping rows locked by others
-	EventLock string // statement before inserting events, or ""
-	Standing  string // index hint after servers, without which standings would not be read from the index alone
-	SeqReset  string // statement that sets the event sequence after a load, or ""
+	Like      string // Like is the LIKE that ignores the case of ASCII letters.
+	Contains  string // Contains is a function (text, part) that returns a positive number if text contains part.
+	RowLock   string // RowLock ends a SELECT that locks rows for an update.
+	SkipLock  string // SkipLock is like RowLock, but skips rows that others have locked.
+	EventLock string // EventLock is the statement before events are inserted, or "".
+	Standing  string // Standing is an index hint, without which standings would not be read from the index alone.
+	SeqReset  string // SeqReset is the statement that sets the event sequence after a load, or "".
 
-	OneMessage bool // several statements in one message are one transaction
+	OneMessage bool // OneMessage reports whether several statements in one message are one transaction.
 
 	goose    goose.Dialect
-	words    *strings.Replacer // types in the migrations
-	snapshot *sql.TxOptions    // of a read transaction with a consistent view
+	words    *strings.Replacer // words replaces the types in migrations.
+	snapshot *sql.TxOptions    // snapshot has the options of a read transaction with a consistent view.
 
 	prepare     func(context.Context, *sql.DB, string) (any, error)
 	prepareArgs func() []any
-	freshArgs   func() []any // nil if prepared statements are planned with their arguments
+	freshArgs   func() []any // freshArgs is nil if prepared statements are planned with their arguments.
 	fault       func(error) (fault, bool)
 }
 
@@ -37,15 +37,15 @@ type Dialect struct {
 type fault int
 
 const (
-	faultUnknown   fault = iota
-	faultDuplicate       // violation of a unique index
-	faultOrphan          // violation of a foreign key or NOT NULL
-	faultText            // text with invalid UTF-8 or a NUL byte
-	faultDown            // no connection, or the server is shutting down
-	faultBusy            // timeout while waiting for another writer
-	faultFull            // disk full
-	faultReadOnly        // no write permission
-	faultStandby         // a write on a standby
+	faultUnknown fault = iota
+	faultDuplicate
+	faultOrphan // A foreign key or NOT NULL was violated.
+	faultText   // A text has invalid UTF-8 or a NUL byte.
+	faultDown   // There is no connection, or the server is shutting down.
+	faultBusy   // The wait for another writer timed out.
+	faultFull
+	faultReadOnly
+	faultStandby // A standby refused a write.
 )
 
 // rebind replaces each "?" outside of quotes with "$1", "$2" and so on. A question mark outside of quotes is always a
@@ -58,7 +58,7 @@ func rebind(text string) string {
 	for i := range len(text) {
 		c := text[i]
 		switch {
-		case quote != 0 && c == quote: // a doubled quote closes and reopens the string
+		case quote != 0 && c == quote: // A doubled quote closes and reopens the string.
 			quote = 0
 		case quote == 0 && (c == '\'' || c == '"'):
 			quote = c

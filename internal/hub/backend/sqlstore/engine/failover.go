@@ -21,10 +21,10 @@ import (
 // broke is repeated, new connections wait for the server to come back, and a standby answers reads while there is no
 // primary. Writes are never repeated, because they may have been committed.
 const (
-	outageWait     = 15 * time.Second // from the start of an outage; later requests fail at once, so that they do not pile up
+	outageWait     = 15 * time.Second // Requests fail at once in an outage older than outageWait, so that they do not pile up.
 	reconnectEvery = 100 * time.Millisecond
-	connectTimeout = 3 * time.Second  // for each host, unless the URL has connect_timeout
-	standbyLife    = 10 * time.Second // then a connection to a standby is replaced, to look for a primary again
+	connectTimeout = 3 * time.Second  // connectTimeout applies to each host, unless the URL has connect_timeout.
+	standbyLife    = 10 * time.Second // After standbyLife, a connection to a standby is replaced, to look for a primary again.
 	standbyMark    = "mcphub.standby"
 )
 
@@ -34,11 +34,11 @@ type noWait struct{}
 // connector opens connections to PostgreSQL, and waits during a short outage.
 type connector struct {
 	driver.Connector
-	standby driver.Connector // used if no host is a primary; nil if the URL has one host or chooses with target_session_attrs
+	standby driver.Connector // standby is used if no host is a primary. It is nil if the URL has one host or target_session_attrs.
 
 	mu      sync.Mutex
-	worked  bool      // without an earlier connection the URL is probably wrong, and waiting only delays the error
-	since   time.Time // start of the outage; zero if there is none
+	worked  bool      // Without an earlier connection, the URL is probably wrong, and waiting only delays the error.
+	since   time.Time // since is the start of the outage; zero if there is none.
 	lastErr error
 }
 
@@ -58,7 +58,7 @@ func newConnector(cfg *pgx.ConnConfig) *connector {
 }
 
 func severalHosts(cfg *pgconn.Config) bool {
-	for _, other := range cfg.Fallbacks { // they also include the same host without TLS
+	for _, other := range cfg.Fallbacks { // The fallbacks also include the same host without TLS.
 		if other.Host != cfg.Host || other.Port != cfg.Port {
 			return true
 		}
@@ -132,7 +132,7 @@ type retryingConn struct{ *stdlib.Conn }
 // QueryContext implements driver.QueryerContext.
 func (c retryingConn) QueryContext(ctx context.Context, query string, args []driver.NamedValue) (driver.Rows, error) {
 	pg := c.Conn.Conn().PgConn()
-	repeatable := pg.IsClosed() || pg.TxStatus() == 'I' && strings.HasPrefix(query, "SELECT ")
+	repeatable := pg.IsClosed() || (pg.TxStatus() == 'I' && strings.HasPrefix(query, "SELECT "))
 
 	rows, err := c.Conn.QueryContext(ctx, query, args)
 	if err != nil && repeatable && pg.IsClosed() && ctx.Err() == nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/uptrace/bun/schema"
 )
 
-// Formats of values in PostgreSQL's protocol (Bind message).
+// These are the formats of values in PostgreSQL's protocol (Bind message).
 const (
 	asText   = 0
 	asBinary = 1
@@ -91,7 +91,7 @@ func (r *rowValues) add(v reflect.Value) error {
 
 	switch {
 	case v.Kind() == reflect.String:
-		data = append([]byte{}, v.String()...) // nil would be NULL
+		data = append([]byte{}, v.String()...) // A nil slice would be NULL.
 	case v.CanInt():
 		data = strconv.AppendInt(nil, v.Int(), 10)
 	case v.Kind() == reflect.Bool:

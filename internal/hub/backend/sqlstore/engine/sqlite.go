@@ -23,7 +23,7 @@ import (
 // versions uses about 150 MB, in addition to the file cache of the operating system.
 const (
 	sqliteReaders     = 4
-	sqliteReaderCache = "-2000" // KiB
+	sqliteReaderCache = "-2000" // A negative size is in KiB.
 	sqliteWriterCache = "-2000"
 )
 
@@ -125,7 +125,7 @@ func sqliteFault(err error) (fault, bool) {
 	switch e.Code() {
 	case sqlite3.SQLITE_CONSTRAINT_UNIQUE, sqlite3.SQLITE_CONSTRAINT_PRIMARYKEY, sqlite3.SQLITE_CONSTRAINT_ROWID:
 		return faultDuplicate, true
-	case sqlite3.SQLITE_IOERR_SHMSIZE: // the first connection creates a 32 KB file next to the database
+	case sqlite3.SQLITE_IOERR_SHMSIZE: // The first connection creates a 32 KB file next to the database.
 		return faultFull, true
 	}
 

@@ -20,7 +20,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
 )
 
-// Limits of each step.
+// These are the limits of each step.
 const (
 	defaultTime = 15 * time.Minute
 	maxMemory   = 2 << 30
@@ -64,7 +64,7 @@ func newWork(parent string) (string, error) {
 func removeAll(dir string) error {
 	_ = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		if err == nil && e.IsDir() {
-			_ = os.Chmod(path, 0o700) // RemoveAll reports what stays
+			_ = os.Chmod(path, 0o700) // RemoveAll reports what stays.
 		}
 
 		return nil
@@ -79,10 +79,10 @@ func (b *Builder) spec(j job, network []string) *sandbox.Spec {
 		Mounts: []sandbox.Mount{{Path: j.Work, Write: true}}, Limits: sandbox.Limits{Memory: maxMemory, Pids: 1024, FileSize: maxDisk},
 	}
 
-	home, _ := os.UserHomeDir() // without one, none has to be kept out
+	home, _ := os.UserHomeDir() // Without a home directory, there is none to hide.
 	visible, path := build.Installation(b.Command[0], home), []string{}
 
-	if len(visible) > 0 { // only the program, whatever is installed next to it
+	if len(visible) > 0 { // Only the program is visible, not the files next to it.
 		visible = []string{b.Command[0]}
 	}
 
@@ -148,7 +148,7 @@ func (b *Builder) run(ctx context.Context, j job, network []string) (*outcome, e
 	result := &outcome{}
 	bad := json.NewDecoder(io.LimitReader(from, maxOutcome)).Decode(result)
 
-	from.Close() // a step that writes more ends
+	from.Close() // A step that writes more output ends.
 
 	code, err := p.Wait()
 
@@ -190,7 +190,7 @@ func tooLarge(dir string) bool {
 	full := errors.New("full")
 
 	return errors.Is(filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error {
-		if errors.Is(err, fs.ErrPermission) { // it could hide anything
+		if errors.Is(err, fs.ErrPermission) { // An unreadable directory could hide anything.
 			return full
 		}
 

@@ -38,13 +38,13 @@ var (
 // Builder rebuilds bundles, one at a time.
 type Builder struct {
 	Blobs   core.Blobs
-	Dir     string   // for temporary files; it has nothing else
-	Command []string // that calls Step; the program's path is absolute
+	Dir     string   // Dir has only temporary files.
+	Command []string // Command calls Step. The path of the program is absolute.
 	Time    time.Duration
 
-	NPM          string // URL
-	GoProxy      string // URLs, as in GOPROXY; "" if Go modules cannot be downloaded
-	AllowPrivate bool   // repositories may be on this machine, or have the address of a private network
+	NPM          string // NPM is the URL of the npm registry.
+	GoProxy      string // GoProxy has URLs as in GOPROXY, or is "" if Go modules cannot be downloaded.
+	AllowPrivate bool   // AllowPrivate reports whether repositories may be on this machine, or have the address of a private network.
 
 	once sync.Once
 	turn chan struct{}
@@ -69,7 +69,7 @@ func (b *Builder) Rebuild(ctx context.Context, v *core.Version, repository, comm
 	}
 
 	host := b.hostOf(j.Repository)
-	if host == "" || commit != "" && !commitRE.MatchString(commit) || !filepath.IsLocal(cmp.Or(j.Subfolder, ".")) {
+	if host == "" || (commit != "" && !commitRE.MatchString(commit)) || !filepath.IsLocal(cmp.Or(j.Subfolder, ".")) {
 		return nil, nil
 	}
 
@@ -87,7 +87,8 @@ func (b *Builder) Rebuild(ctx context.Context, v *core.Version, repository, comm
 		return nil, err
 	}
 
-	result := &wire.Rebuild{Status: wire.RebuildFailed, Reason: clean(built.Failure), Repository: clean(j.Repository), Commit: clean(built.Commit), Recipe: clean(built.Recipe)}
+	result := &wire.Rebuild{Status: wire.RebuildFailed, Reason: clean(built.Failure), Repository: clean(j.Repository), Commit: clean(built.Commit),
+		Recipe: clean(built.Recipe)}
 	if built.Failure != "" {
 		return result, nil
 	}
@@ -111,14 +112,14 @@ func clean(text string) string { return fmt.Sprintf("%.500s", progress.Clean(tex
 // an address if a rule has it.
 func (b *Builder) hostOf(repository string) string {
 	u, err := url.Parse(repository)
-	if err != nil || u.User != nil || u.Scheme != "https" && (u.Scheme != "http" || !b.AllowPrivate) {
+	if err != nil || u.User != nil || (u.Scheme != "https" && (u.Scheme != "http" || !b.AllowPrivate)) {
 		return ""
 	}
 
 	name := strings.ToLower(u.Hostname())
 
 	_, err = netip.ParseAddr(name)
-	if literal := err == nil || name == "localhost"; literal && !b.AllowPrivate || !literal && !hostNameRE.MatchString(name) {
+	if literal := err == nil || name == "localhost"; (literal && !b.AllowPrivate) || (!literal && !hostNameRE.MatchString(name)) {
 		return ""
 	}
 
@@ -136,7 +137,7 @@ func ruleOf(u *url.URL) string {
 
 // build runs both steps in a new directory.
 func (b *Builder) build(ctx context.Context, j job, host string) (*outcome, error) {
-	if err := removeAll(b.Dir); err != nil { // what a hub left when it was killed
+	if err := removeAll(b.Dir); err != nil { // A killed hub leaves its files behind.
 		return nil, err
 	}
 
@@ -168,7 +169,7 @@ func (b *Builder) build(ctx context.Context, j job, host string) (*outcome, erro
 
 	built, err := b.run(ctx, j, nil)
 	if err == nil {
-		built.Commit = fetched.Commit // from before any of its code ran
+		built.Commit = fetched.Commit // The commit was read before any code of the repository ran.
 	}
 
 	return built, err

@@ -47,7 +47,7 @@ fs.writeFileSync("dist/index.js", "// built\n");
 
 func TestRebuild(t *testing.T) {
 	for _, program := range []string{"git", "npm"} {
-		if _, err := exec.LookPath(program); testing.Short() || err != nil && os.Getenv("MCPHUB_TEST_ALL") != "1" {
+		if _, err := exec.LookPath(program); testing.Short() || (err != nil && os.Getenv("MCPHUB_TEST_ALL") != "1") {
 			t.Skipf("runs %s in a sandbox", program)
 		}
 	}

@@ -23,7 +23,7 @@ import (
 
 // job is the input of a step.
 type job struct {
-	Build bool // false: download
+	Build bool // Build selects the build instead of the download.
 	Work  string
 
 	Manifest                        json.RawMessage
@@ -33,11 +33,11 @@ type job struct {
 
 // outcome is the output of a step.
 type outcome struct {
-	NoSource bool // the repository has no tag for the version
+	NoSource bool // NoSource reports whether the repository has no tag for the version.
 	Failure  string
 
 	Commit, GoRoot, Recipe string
-	Files                  map[string]string // see fingerprint
+	Files                  map[string]string // Files has the result of fingerprint for each file.
 }
 
 // Step is the main function of the child process in the sandbox.
@@ -90,7 +90,8 @@ func run(ctx context.Context, dir string, env []string, command ...string) (stri
 
 func (j *job) download(ctx context.Context, m *manifest.Manifest, result *outcome) (err error) {
 	git := func(args ...string) (string, error) {
-		return run(ctx, j.source(), []string{"GIT_TERMINAL_PROMPT=0", "GIT_LFS_SKIP_SMUDGE=1", "GIT_ALLOW_PROTOCOL=https:http"}, append([]string{"git"}, args...)...)
+		return run(ctx, j.source(), []string{"GIT_TERMINAL_PROMPT=0", "GIT_LFS_SKIP_SMUDGE=1", "GIT_ALLOW_PROTOCOL=https:http"},
+			append([]string{"git"}, args...)...)
 	}
 
 	if !commitRE.MatchString(j.Revision) {
@@ -101,7 +102,7 @@ func (j *job) download(ctx context.Context, m *manifest.Manifest, result *outcom
 	}
 
 	history := "--depth=1"
-	if m.Runtime == "go" { // it writes a version into programs that depends on the tags
+	if m.Runtime == "go" { // Go writes a version into programs that depends on the tags.
 		history = "--tags"
 	}
 
@@ -120,7 +121,7 @@ func (j *job) download(ctx context.Context, m *manifest.Manifest, result *outcom
 		return j.downloadModules(ctx, result)
 	}
 
-	for dir := j.project(); len(dir) >= len(j.source()); dir = filepath.Dir(dir) { // workspaces have it at their root
+	for dir := j.project(); len(dir) >= len(j.source()); dir = filepath.Dir(dir) { // A workspace has the file at its root.
 		if _, err := os.Stat(filepath.Join(dir, "package-lock.json")); err == nil {
 			_, err = run(ctx, dir, nil, "npm", "ci", "--ignore-scripts", "--git=git", "--no-audit", "--no-fund", "--no-update-notifier", "--registry="+j.NPM)
 			return err

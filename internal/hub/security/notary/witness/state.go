@@ -11,12 +11,13 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/mod/sumdb/tlog"
+
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/hub/security/notary"
 	"github.com/mcphub/mcphub/internal/lib/atomicfile"
-	"golang.org/x/mod/sumdb/tlog"
 )
 
 // askEvery limits how often requests can make the witness ask a hub for its trust root.
@@ -27,7 +28,7 @@ type followed struct {
 	client *wire.Client
 
 	mu    sync.Mutex
-	root  *proof.Root // nil until the hub has answered
+	root  *proof.Root // root is nil until the hub has answered.
 	asked time.Time
 }
 
@@ -154,7 +155,7 @@ func (w *Witness) rootOf(ctx context.Context, h *followed, c *proof.Checkpoint) 
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	if h.root != nil && !errors.Is(h.root.VerifyCheckpoint(c), proof.ErrUnknownKey) || w.Now().Sub(h.asked).Abs() < askEvery {
+	if (h.root != nil && !errors.Is(h.root.VerifyCheckpoint(c), proof.ErrUnknownKey)) || w.Now().Sub(h.asked).Abs() < askEvery {
 		return h.root
 	}
 

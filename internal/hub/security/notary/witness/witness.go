@@ -16,22 +16,23 @@ import (
 	"sync"
 	"time"
 
-	"github.com/mcphub/mcphub/internal/format/proof"
 	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/mcphub/mcphub/internal/format/proof"
 )
 
 const (
 	maxRequest = 32 << 10
-	maxProof   = 63 // hashes
+	maxProof   = 63 // maxProof is a number of hashes.
 )
 
 // Config configures a Witness.
 type Config struct {
-	Name string // in its cosignatures
-	Dir  string // for its key and what it has seen; no other process may use it
+	Name string // Name appears in the cosignatures.
+	Dir  string // Dir has the key and the checkpoints. No other process may use it.
 
-	Hubs []string        // URLs of hubs, whose trust roots it follows
-	Logs []proof.NoteKey // keys of other logs
+	Hubs []string        // Hubs has the URLs of the hubs whose trust roots the witness follows.
+	Logs []proof.NoteKey // Logs has the keys of other logs.
 
 	HTTP *http.Client
 	Log  *slog.Logger
@@ -45,7 +46,7 @@ type Witness struct {
 
 	key  ed25519.PrivateKey
 	hubs []*followed
-	mu   sync.Mutex // held from reading the last checkpoint until the next one is stored
+	mu   sync.Mutex // mu is held from reading the last checkpoint until the next one is stored.
 }
 
 // New returns a witness. It creates its key at the first start.
@@ -132,7 +133,7 @@ func (w *Witness) addCheckpoint(out http.ResponseWriter, in *http.Request) {
 	}
 
 	out.WriteHeader(status)
-	_, _ = io.WriteString(out, text) // the log asks again
+	_, _ = io.WriteString(out, text) // The log asks again.
 }
 
 // cosign returns the status and the body of the answer.
@@ -169,7 +170,7 @@ func (w *Witness) cosign(ctx context.Context, r request) (int, string) {
 
 	line := c.Cosign(w.Name, w.key, w.Now())
 
-	if c.Tree.N > last.Tree.N { // on disk first: after a crash, it must not cosign another history
+	if c.Tree.N > last.Tree.N { // The checkpoint is stored first, so that the witness cosigns no other history after a crash.
 		if err := w.save(w.file(c.Origin), []byte(c.String()+line)); err != nil {
 			return failed(err)
 		}
@@ -193,5 +194,5 @@ func (w *Witness) lastCheckpoint(out http.ResponseWriter, in *http.Request) {
 	}
 
 	out.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	_, _ = out.Write(text) // the client has disconnected
+	_, _ = out.Write(text) // The client has disconnected.
 }
