@@ -196,7 +196,7 @@ func TestHintsAreQuoted(t *testing.T) {
 				first := 1 + strings.Count(format[:at[0]], "%")
 				for _, arg := range c.Args[min(first, len(c.Args)):min(first+strings.Count(format[at[0]:at[1]], "%"), len(c.Args))] {
 					if unsafe.MatchString(types.ExprString(arg)) {
-						f.report(t, arg, "use progress.Quote("+types.ExprString(arg)+")")
+						f.report(t, arg, "use shell.Quote("+types.ExprString(arg)+")")
 					}
 				}
 			}

@@ -2,9 +2,9 @@ package core
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
@@ -87,18 +87,9 @@ func splitName(s string) (scope, name string, err error) {
 
 func invalidName(s, format string, args ...any) error {
 	e := Errorf(Invalid, format, args...)
-	e.Message = "server name " + quote(s) + ": " + e.Message
+	e.Message = "server name " + human.Quote(s) + ": " + e.Message
 
 	return e.WithHint(`use @scope/name, such as @acme/postgres, or a reverse domain, such as io.github.acme/postgres`)
-}
-
-// quote quotes and escapes an untrusted string for messages, and cuts it at 80 bytes.
-func quote(s string) string {
-	if len(s) > 80 {
-		s = strings.ToValidUTF8(s[:80], "") + "..."
-	}
-
-	return strconv.Quote(s)
 }
 
 // Scope returns the part before the slash, which is the namespace. It is empty for aliases.
@@ -144,7 +135,7 @@ func ParseScope(s string) (string, error) {
 
 	n, err := ParseName(scope + "/xx")
 	if err != nil {
-		return "", Errorf(Invalid, "invalid namespace %s: use 2 to %d characters from a-z, 0-9 and single hyphens, or a reverse domain name", quote(s), MaxScope).
+		return "", Errorf(Invalid, "invalid namespace %s: use 2 to %d characters from a-z, 0-9 and single hyphens, or a reverse domain name", human.Quote(s), MaxScope).
 			WithHint("examples: acme, io.github.acme")
 	}
 
@@ -158,7 +149,7 @@ var reservedNames = []string{"system", "anonymous", "admin", "administrator", "r
 func ParseAccountName(s string, reserved bool) (string, error) {
 	name, err := ParseScope(s)
 	if err != nil || strings.Contains(name, ".") || len(name) == 36 && strings.Count(name, "-") == 4 { // it must not look like an ID
-		return "", Errorf(Invalid, "invalid name %s: use 2 to %d characters from a-z, 0-9 and single hyphens", quote(s), MaxScope)
+		return "", Errorf(Invalid, "invalid name %s: use 2 to %d characters from a-z, 0-9 and single hyphens", human.Quote(s), MaxScope)
 	}
 
 	if !reserved && slices.Contains(reservedNames, name) {

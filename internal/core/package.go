@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
@@ -34,7 +35,7 @@ var packageREs = map[string]*lazyregexp.Regexp{
 func PackageName(kind, identifier string) (Name, error) {
 	re := packageREs[kind]
 	if re == nil || len(identifier) > maxPackage || !re.MatchString(identifier) {
-		return "", Errorf(Invalid, "%s is not the name of a package", quote(kind+":"+identifier)).
+		return "", Errorf(Invalid, "%s is not the name of a package", human.Quote(kind+":"+identifier)).
 			WithHint("use npm:PACKAGE, pypi:PACKAGE, oci:IMAGE, mcpb:FILE, or the URL of a repository or remote server")
 	}
 

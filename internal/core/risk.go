@@ -3,6 +3,8 @@ package core
 import (
 	"slices"
 	"strings"
+
+	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 // Risk is a severity: how much harm a finding or a vulnerability can do.
@@ -30,7 +32,7 @@ func ParseRisk(text string) (Risk, error) {
 	}
 
 	if s.Rank() == 0 {
-		return "", Errorf(Invalid, "%s is not a severity", quote(text)).WithHint("use low, medium, high, or critical")
+		return "", Errorf(Invalid, "%s is not a severity", human.Quote(text)).WithHint("use low, medium, high, or critical")
 	}
 
 	return s, nil

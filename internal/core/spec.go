@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
@@ -46,7 +47,7 @@ func ParseSpec(key, value string) (Spec, error) {
 	}
 
 	if !aliasRE.MatchString(key) {
-		return Spec{}, Errorf(Invalid, "invalid alias %s", quote(key)).
+		return Spec{}, Errorf(Invalid, "invalid alias %s", human.Quote(key)).
 			WithHint("use a-z, 0-9, '.', '_' and '-', such as db2. Aliases can't contain a slash")
 	}
 
@@ -61,12 +62,12 @@ func ParseSpec(key, value string) (Spec, error) {
 
 	n, err := ParseMirrorName(server)
 	if err != nil {
-		return Spec{}, Errorf(Invalid, "invalid alias target %s", quote(value)).
+		return Spec{}, Errorf(Invalid, "invalid alias target %s", human.Quote(value)).
 			WithHint("use %s@scope/name@RANGE, such as %s@acme/db@^1", AliasPrefix, AliasPrefix)
 	}
 
 	if strings.HasPrefix(strings.TrimSpace(rng), AliasPrefix) {
-		return Spec{}, Errorf(Invalid, "%s: an alias can't point to another alias", quote(value))
+		return Spec{}, Errorf(Invalid, "%s: an alias can't point to another alias", human.Quote(value))
 	}
 
 	return Spec{Alias: key, Name: n, Range: rng}, nil

@@ -1,11 +1,10 @@
 package core
 
 import (
-	"strings"
 	"time"
 	"unicode/utf8"
 
-	"github.com/Masterminds/semver/v3"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
@@ -16,51 +15,43 @@ const MaxVersion = 255
 // seen, two versions would look the same forever.
 func CheckVersion(s string) error {
 	if n := utf8.RuneCountInString(s); n > MaxVersion {
-		return Errorf(Invalid, "version %s has %d characters; the maximum is %d", quote(s), n, MaxVersion)
+		return Errorf(Invalid, "version %s has %d characters; the maximum is %d", human.Quote(s), n, MaxVersion)
 	}
 
 	if what := input.Unseen(s); what != "" {
-		return Errorf(Invalid, "version %s %s", quote(s), what).WithHint("remove that character")
+		return Errorf(Invalid, "version %s %s", human.Quote(s), what).WithHint("remove that character")
 	}
 
 	return nil
 }
 
 // ParseVersion parses a version published to this hub: strict SemVer 2.0.0 without a leading "v".
-func ParseVersion(s string) (*semver.Version, error) {
+func ParseVersion(s string) (SemVer, error) {
 	if err := CheckVersion(s); err != nil {
-		return nil, err
+		return SemVer{}, err
 	}
 
-	v, err := semver.StrictNewVersion(s)
-	if err != nil {
-		return nil, Errorf(Invalid, "invalid version %s: not SemVer 2.0.0", quote(s)).
-			WithHint("use MAJOR.MINOR.PATCH, such as 1.4.2 or 2.0.0-beta.1").WithCause(err)
+	v, ok := ParseSemVer(s)
+	if !ok || s[0] == 'v' {
+		return SemVer{}, Errorf(Invalid, "invalid version %s: not SemVer 2.0.0", human.Quote(s)).
+			WithHint("use MAJOR.MINOR.PATCH, such as 1.4.2 or 2.0.0-beta.1")
 	}
 
 	return v, nil
 }
 
-// semverOf parses an imported version: three numbers with an optional "v" prefix. It returns nil if it is not SemVer.
-func semverOf(s string) *semver.Version {
-	v, err := semver.StrictNewVersion(strings.TrimPrefix(s, "v"))
-	if err != nil {
-		return nil
-	}
-
-	return v
-}
-
 // CompareVersions compares two versions like the official registry: SemVer versions by precedence (ignoring build
 // metadata), SemVer above others, and others by publication time. It returns -1, 0 or +1.
 func CompareVersions(a string, aAt time.Time, b string, bAt time.Time) int {
-	va, vb := semverOf(a), semverOf(b)
+	va, okA := ParseSemVer(a)
+	vb, okB := ParseSemVer(b)
+
 	switch {
-	case va != nil && vb != nil:
+	case okA && okB:
 		return va.Compare(vb)
-	case va != nil:
+	case okA:
 		return 1
-	case vb != nil:
+	case okB:
 		return -1
 	}
 
@@ -69,8 +60,8 @@ func CompareVersions(a string, aAt time.Time, b string, bAt time.Time) int {
 
 // Prerelease reports whether s is a SemVer version with a prerelease part.
 func Prerelease(s string) bool {
-	v := semverOf(s)
-	return v != nil && v.Prerelease() != ""
+	v, ok := ParseSemVer(s)
+	return ok && v.Pre != ""
 }
 
 // VersionKey has the fields of a version that determine the latest one.

@@ -5,6 +5,8 @@ import (
 	"context"
 	"slices"
 	"strings"
+
+	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 // Visibility says who can see a server.
@@ -23,7 +25,7 @@ var Visibilities = []Visibility{Public, Internal, Private}
 // ParseVisibility fails with Invalid for an unknown visibility.
 func ParseVisibility(s string) (Visibility, error) {
 	if !slices.Contains(Visibilities, Visibility(s)) {
-		return "", Errorf(Invalid, "unknown visibility %s", quote(s)).WithHint("use public, internal, or private")
+		return "", Errorf(Invalid, "unknown visibility %s", human.Quote(s)).WithHint("use public, internal, or private")
 	}
 
 	return Visibility(s), nil

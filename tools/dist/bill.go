@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/format/cyclonedx"
 )
 
 // bill writes a bill of materials in the format of CycloneDX: the modules that are linked into a program.
@@ -15,15 +17,11 @@ func (r *dist) bill(name, program string) error {
 		return err
 	}
 
-	type component struct {
-		Type    string `json:"type"`
-		Ref     string `json:"bom-ref,omitempty"`
-		Name    string `json:"name"`
-		Version string `json:"version"`
-		URL     string `json:"purl,omitempty"`
-	}
-
-	all := []component{{"library", "std", "std", info.GoVersion, "pkg:golang/std@" + info.GoVersion[2:]}}
+	doc := cyclonedx.New(cyclonedx.Metadata{
+		Timestamp: r.time.Format(time.RFC3339),
+		Component: component("application", name, name, r.version, "pkg:golang/"+info.Main.Path+"@v"+r.version),
+	})
+	doc.Components = append(doc.Components, component("library", "std", "std", info.GoVersion, "pkg:golang/std@"+info.GoVersion[2:]))
 
 	for _, m := range info.Deps {
 		if m.Replace != nil {
@@ -31,20 +29,17 @@ func (r *dist) bill(name, program string) error {
 		}
 
 		at := "pkg:golang/" + m.Path + "@" + m.Version
-		all = append(all, component{"library", at, m.Path, m.Version, at})
+		doc.Components = append(doc.Components, component("library", at, m.Path, m.Version, at))
 	}
 
-	text, err := json.MarshalIndent(map[string]any{
-		"$schema": "http://cyclonedx.org/schema/bom-1.6.schema.json", "bomFormat": "CycloneDX", "specVersion": "1.6", "version": 1,
-		"metadata": map[string]any{
-			"timestamp": r.time.Format(time.RFC3339),
-			"component": component{"application", name, name, r.version, "pkg:golang/" + info.Main.Path + "@v" + r.version},
-		},
-		"components": all,
-	}, "", "  ")
+	text, err := json.MarshalIndent(doc, "", "  ")
 	if err != nil {
 		return err
 	}
 
 	return os.WriteFile(filepath.Join(r.out, name+"_"+r.version+".cdx.json"), append(text, '\n'), 0o644)
+}
+
+func component(kind, ref, name, version, purl string) cyclonedx.Component {
+	return cyclonedx.Component{Identity: cyclonedx.Identity{Ref: ref, Type: kind, Name: name, Version: version}, PackageURL: purl}
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
@@ -90,7 +91,7 @@ func CheckSRI(sri string, r io.Reader) error {
 
 			sum, err := base64.StdEncoding.DecodeString(value)
 			if err != nil || len(sum) != alg.new().Size() {
-				return core.Errorf(core.Invalid, "invalid integrity %q: expected %s in base64", clip(field), name)
+				return core.Errorf(core.Invalid, "invalid integrity %q: expected %s in base64", human.Shorten(field, 120), name)
 			}
 
 			want = append(want, sum)
@@ -101,7 +102,7 @@ func CheckSRI(sri string, r io.Reader) error {
 		}
 	}
 
-	return core.Errorf(core.Invalid, "the integrity %q has no sha512, sha384 or sha256 digest", clip(sri)).
+	return core.Errorf(core.Invalid, "the integrity %q has no sha512, sha384 or sha256 digest", human.Shorten(sri, 120)).
 		WithHint("use the format sha512-<base64>")
 }
 
@@ -130,7 +131,7 @@ func compare(name string, h hash.Hash, want [][]byte, r io.Reader) error {
 // CheckDigest verifies data read from r with a "sha256:<hex>" digest. It fails like CheckSRI.
 func CheckDigest(digest string, r io.Reader) error {
 	if !IsDigest(digest) {
-		return core.Errorf(core.Invalid, "invalid digest %q: expected sha256: and 64 lowercase hexadecimal digits", clip(digest))
+		return core.Errorf(core.Invalid, "invalid digest %q: expected sha256: and 64 lowercase hexadecimal digits", human.Shorten(digest, 120))
 	}
 
 	h := sha256.New()
@@ -144,12 +145,4 @@ func CheckDigest(digest string, r io.Reader) error {
 	}
 
 	return nil
-}
-
-func clip(s string) string {
-	if len(s) > 120 {
-		return s[:120] + "..."
-	}
-
-	return s
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
 // Confinement is how a server runs.
@@ -182,7 +183,7 @@ func (ln *Launcher) checkArguments(in *Installed, s *transport.Server) {
 
 		if _, err := os.Stat(path); err == nil {
 			ln.Report.Warnf("%s cannot access its argument %s", in.Name, progress.Clean(path))
-			ln.Report.Notef("hint: to let it read this path (for changes, write= instead of read=): mcpm allow%s %s %s\n", in.Project.Flag(), in.Name, progress.Quote("read="+path))
+			ln.Report.Notef("hint: to let it read this path (for changes, write= instead of read=): mcpm allow%s %s %s\n", in.Project.Flag(), in.Name, shell.Quote("read="+path))
 		}
 	}
 }

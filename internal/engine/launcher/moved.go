@@ -8,6 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
 // Left is a directory in which a server saved files for a project that is no longer at its place. mcpm does not hand them to
@@ -48,7 +49,7 @@ func (l Left) Command() string {
 		return fmt.Sprintf(`xcopy /E /H /I /-Y "%s" "%s"`, l.From, l.To)
 	}
 
-	return "cp -Rip " + progress.Quote(l.From+"/.") + " " + progress.Quote(l.To)
+	return "cp -Rip " + shell.Quote(l.From+"/.") + " " + shell.Quote(l.To)
 }
 
 // TellLeft names the files of LeftBehind, until the server has saved others.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/engine/store/grants"
 	"github.com/mcphub/mcphub/internal/engine/transport"
-	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
 // Supervisor gives a running server the permissions that the user adds. Hosts apply at once. For files and programs, it
@@ -136,5 +136,5 @@ func (sv *Supervisor) Restart(ctx context.Context) error {
 
 // allowCommand returns the command that gives a server a permission.
 func (in *Installed) allowCommand(permission string) string {
-	return "mcpm allow" + in.Project.Flag() + " " + in.Name.String() + " " + progress.Quote(permission)
+	return "mcpm allow" + in.Project.Flag() + " " + in.Name.String() + " " + shell.Quote(permission)
 }

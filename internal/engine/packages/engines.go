@@ -9,7 +9,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/engine/packages/archives"
 	"github.com/mcphub/mcphub/internal/format/manifest"
-	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/format/semver"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
@@ -52,7 +52,7 @@ func (e *Engines) Version(ctx context.Context, name string) string {
 func (e *Engines) Choose(ctx context.Context, name, rng string) (path, version string, fits bool) {
 	version = e.Version(ctx, name)
 
-	r, err := resolve.ParseRange(rng)
+	r, err := semver.ParseRange(rng)
 	if version == "" || err != nil || r.Tag() != "" || r.Fits(version, nil) {
 		return "", version, true
 	}

@@ -89,21 +89,13 @@ func (t Tools) remember(p Package, d *Document) {
 	path := t.recentPath(p)
 
 	raw, err := d.Canonical()
-	if path == "" || err != nil || os.MkdirAll(t.Recent, 0o700) != nil {
+	if path == "" || err != nil {
 		return
 	}
 
 	t.forgetOld()
 
-	f, err := os.CreateTemp(t.Recent, "new-*")
-	if err != nil {
-		return
-	}
-	defer atomicfile.Discard(f)
-
-	if _, err := f.Write(raw); err == nil {
-		_ = atomicfile.Replace(f, path) // it only saves time
-	}
+	_ = atomicfile.WriteCache(path, atomicfile.Bytes(raw))
 }
 
 // forgetOld removes expired resolutions, and all of them if there are too many.

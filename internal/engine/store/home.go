@@ -3,7 +3,6 @@
 package store
 
 import (
-	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -121,28 +120,13 @@ func ReadFile(path string, limit int64) ([]byte, error) {
 //
 // It fails with Forbidden and the file name if the file is not writable.
 func WriteFile(path string, data []byte, perm fs.FileMode) error {
-	return place(path, data, perm, os.Rename)
+	return place(path, data, perm, atomicfile.Move)
 }
 
 // WriteCache replaces a private file that mcpm can create again. It does not wait for the disk, so readers must expect an
 // empty file after a power failure.
 func WriteCache(path string, data []byte) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return writeError(path, err)
-	}
-
-	temp := path + ".new-" + rand.Text()
-
-	err := os.WriteFile(temp, data, 0o600)
-	if err == nil {
-		err = atomicfile.Move(temp, path)
-	}
-
-	if err != nil {
-		_ = os.Remove(temp) // the first error matters
-	}
-
-	return writeError(path, err)
+	return writeError(path, atomicfile.WriteCache(path, atomicfile.Bytes(data)))
 }
 
 // place writes data to a temporary file next to path, and put moves it into place.
@@ -169,29 +153,7 @@ func place(path string, data []byte, perm fs.FileMode, put func(temp, path strin
 		return err
 	}
 
-	f, err := os.CreateTemp(dir, "."+filepath.Base(path)+".*.tmp")
-	if err != nil {
-		return err
-	}
-	defer atomicfile.Discard(f)
-
-	if _, err = f.Write(data); err == nil {
-		err = f.Chmod(perm)
-	}
-
-	if err == nil {
-		err = f.Sync()
-	}
-
-	if e := f.Close(); err == nil {
-		err = e
-	}
-
-	if err == nil {
-		err = put(f.Name(), path)
-	}
-
-	return err
+	return atomicfile.Place(path, perm, atomicfile.Bytes(data), put)
 }
 
 func dirPerm(file fs.FileMode) fs.FileMode {

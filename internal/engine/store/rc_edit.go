@@ -2,10 +2,10 @@ package store
 
 import (
 	"bytes"
-	"encoding/json"
 	"path/filepath"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/jsonedit"
 	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
@@ -23,19 +23,21 @@ func SetRegistry(userHome, registry string) error {
 		text = []byte("{\n  \"registry\": \"\"\n}\n")
 	}
 
-	root, err := input.JSON(text)
-	if err == nil {
-		patch, _ := json.Marshal([]map[string]string{{"op": "add", "path": "/registry", "value": registry}}) // strings always marshal
-		err = root.Patch(patch)
-	}
-
+	root, err := jsonedit.Parse(string(text), jsonedit.Terse)
 	if err != nil {
 		return core.Errorf(core.Malformed, "cannot change %s: %v", file, err).WithHint("add \"registry\": %q to it", registry)
 	}
 
-	if old == nil {
-		return WriteFile(file, root.Pack(), 0o600)
+	value, _ := jsonedit.Encode(registry) // Encoding a string cannot fail.
+
+	edited := root.Append("registry", value)
+	if i := root.Index("registry"); i >= 0 {
+		edited = root.Replace(map[int][]byte{i: value})
 	}
 
-	return ReplaceFile(file, old, root.Pack(), 0o600)
+	if old == nil {
+		return WriteFile(file, []byte(edited), 0o600)
+	}
+
+	return ReplaceFile(file, old, []byte(edited), 0o600)
 }

@@ -14,7 +14,7 @@ type openRequest struct {
 // begin returns the context of the request in a message, and a function that ends it.
 func (b *Bridge) begin(ctx context.Context, m message) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
-	if !m.isRequest() {
+	if !m.IsRequest() {
 		return ctx, cancel
 	}
 

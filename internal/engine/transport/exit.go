@@ -4,10 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 )
 
@@ -75,11 +75,7 @@ func (c *Conn) Explain(text string) error {
 		return errors.New(text)
 	}
 
-	if len(line) > maxQuoted {
-		line = strings.ToValidUTF8(line[:maxQuoted], "") + "..."
-	}
-
-	return fmt.Errorf("%s (stderr: %s)", text, line)
+	return fmt.Errorf("%s (stderr: %s)", text, human.Shorten(line, maxQuoted))
 }
 
 // The rate at which stderr is read. A server that writes more has to wait, so endless output costs little.

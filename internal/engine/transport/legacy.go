@@ -110,7 +110,7 @@ func (b *Bridge) openSSE(ctx context.Context, hello string) (*sseStream, error) 
 			}
 
 			if hello != "" {
-				if m, _ := parseMessage(e.data); m.isResponse() && string(m.ID) == hello {
+				if m, _ := parseMessage(e.data); m.IsResponse() && string(m.ID) == hello {
 					hello = ""
 					close(s.hello)
 

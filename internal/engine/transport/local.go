@@ -17,6 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/sandbox/executables"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
 // process is a running server.
@@ -166,7 +167,7 @@ func lookPath(s *Server) (string, error) {
 	e := core.Errorf(core.NotFound, "%s is not on your PATH", s.Command).WithCause(err)
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		return "", core.Errorf(core.NotFound, "%s is not executable", s.Command).WithHint("chmod +x %s", progress.Quote(s.Command)).WithCause(err)
+		return "", core.Errorf(core.NotFound, "%s is not executable", s.Command).WithHint("chmod +x %s", shell.Quote(s.Command)).WithCause(err)
 	case strings.ContainsAny(s.Command, `/\`):
 		return "", core.Errorf(core.NotFound, "the program %s does not exist", s.Command).
 			WithHint("build it or fix the command in mcp.json").WithCause(err)

@@ -3,12 +3,15 @@ package transport
 import (
 	"bytes"
 	"encoding/json"
+
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
-// message is the part of a JSON-RPC message that a bridge needs. The message itself is forwarded unchanged.
+// message is a JSON-RPC message with the parameters that a bridge repeats in HTTP headers.
 type message struct {
-	ID     json.RawMessage `json:"id"`
-	Method string          `json:"method"`
+	jsonrpc.Message
+
+	// Params replaces the field of Message, so that large arguments are not copied.
 	Params struct {
 		Name string `json:"name"`
 		URI  string `json:"uri"`
@@ -16,10 +19,15 @@ type message struct {
 			Version string `json:"io.modelcontextprotocol/protocolVersion"`
 		} `json:"_meta"`
 	} `json:"params"`
-	Result *struct {
-		ProtocolVersion string `json:"protocolVersion"`
-	} `json:"result"`
-	Error json.RawMessage `json:"error"`
+}
+
+// protocolVersion returns the version in the result of initialize.
+func (m *message) protocolVersion() string {
+	var result struct{ ProtocolVersion string }
+
+	_ = json.Unmarshal(m.Result, &result) // The client reports an invalid result.
+
+	return result.ProtocolVersion
 }
 
 // parseMessage parses a line. For a batch, it returns the IDs of all requests in it.
@@ -30,7 +38,7 @@ func parseMessage(line []byte) (m message, ids []json.RawMessage) {
 
 		_ = json.Unmarshal(line, &batch)
 		for _, part := range batch {
-			if part.isRequest() {
+			if part.IsRequest() {
 				ids = append(ids, part.ID)
 			}
 		}
@@ -39,7 +47,7 @@ func parseMessage(line []byte) (m message, ids []json.RawMessage) {
 	}
 
 	_ = json.Unmarshal(line, &m) // invalid JSON is forwarded, too, and the server reports the error
-	if m.isRequest() {
+	if m.IsRequest() {
 		ids = append(ids, m.ID)
 	}
 
@@ -56,20 +64,13 @@ func answeredIDs(line []byte) (ids []json.RawMessage) {
 	}
 
 	for _, m := range batch {
-		if m.isResponse() {
+		if m.IsResponse() {
 			ids = append(ids, m.ID)
 		}
 	}
 
 	return ids
 }
-
-func (m *message) isRequest() bool {
-	return m.Method != "" && len(m.ID) > 0 && !bytes.Equal(m.ID, []byte("null"))
-}
-
-// isResponse reports whether m is a result or an error.
-func (m *message) isResponse() bool { return m.Method == "" && len(m.ID) > 0 }
 
 // name returns the value of the Mcp-Name header.
 func (m *message) name() string {
@@ -85,25 +86,14 @@ func (m *message) name() string {
 
 // errorLine returns an error response for a request that could not be delivered.
 func errorLine(id json.RawMessage, text string) []byte {
-	b, _ := json.Marshal(struct { // strings and raw JSON that was parsed before always marshal
-		JSONRPC string          `json:"jsonrpc"`
-		ID      json.RawMessage `json:"id"`
-		Error   any             `json:"error"`
-	}{"2.0", id, map[string]any{"code": -32000, "message": text}})
-
-	return b
+	return jsonrpc.ErrorLine(id, jsonrpc.ServerError, text)
 }
 
 // oneLine returns a JSON message without line breaks.
 func oneLine(data []byte) []byte {
-	data = bytes.TrimSpace(data)
+	data = jsonrpc.OneLine(bytes.TrimSpace(data))
 	if !bytes.ContainsAny(data, "\r\n") {
 		return data
-	}
-
-	var b bytes.Buffer
-	if json.Compact(&b, data) == nil {
-		return b.Bytes()
 	}
 
 	return bytes.ReplaceAll(bytes.ReplaceAll(data, []byte("\r"), nil), []byte("\n"), []byte(" "))

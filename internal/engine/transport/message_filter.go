@@ -2,9 +2,9 @@ package transport
 
 import (
 	"bufio"
-	"bytes"
 	"io"
 
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
@@ -29,7 +29,7 @@ func (m *messageFilter) Read(p []byte) (int, error) {
 		}
 
 		m.kept = m.kept[:0]
-		if looksLikeMessage(line) {
+		if jsonrpc.Resembles(line) {
 			m.kept = append(append(m.kept, line...), '\n')
 		} else {
 			answers, _ := input.Answers(line)
@@ -45,10 +45,4 @@ func (m *messageFilter) Read(p []byte) (int, error) {
 	m.rest = m.rest[n:]
 
 	return n, nil
-}
-
-// looksLikeMessage reports whether a line is a JSON-RPC message or a batch. It does not parse the line, for speed.
-func looksLikeMessage(line []byte) bool {
-	line = bytes.TrimLeft(line, " \t")
-	return len(line) > 0 && (line[0] == '{' || line[0] == '[') && bytes.Contains(line, []byte(`"jsonrpc"`))
 }

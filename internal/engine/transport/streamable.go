@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 	"github.com/mcphub/mcphub/internal/lib/neterr"
 )
 
@@ -245,7 +246,7 @@ func (b *Bridge) receive(ctx context.Context, resp *http.Response, m message, id
 		data, _ := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
 
 		text := b.statusError(resp)
-		if answer, _ := parseMessage(data); kind == "application/json" && len(answer.Error) > 0 && answer.isResponse() && len(b.unanswered([]json.RawMessage{answer.ID})) > 0 {
+		if answer, _ := parseMessage(data); kind == "application/json" && len(answer.Error) > 0 && answer.IsResponse() && len(b.unanswered([]json.RawMessage{answer.ID})) > 0 {
 			b.write(data)
 		}
 
@@ -308,8 +309,8 @@ func (b *Bridge) readVersion(data []byte) {
 		return
 	}
 
-	if m, _ := parseMessage(data); m.isResponse() && string(m.ID) == s.initID && m.Result != nil {
-		s.version = m.Result.ProtocolVersion
+	if m, _ := parseMessage(data); m.IsResponse() && string(m.ID) == s.initID && jsonrpc.Present(m.Result) {
+		s.version = m.protocolVersion()
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"golang.org/x/text/unicode/norm"
 )
 
@@ -166,9 +167,5 @@ func (t *tree) add(name string, dir bool) error {
 
 // show quotes a name for messages, truncated to 120 bytes.
 func show(name string) string {
-	if len(name) > 120 {
-		name = strings.ToValidUTF8(name[:120], "") + "..."
-	}
-
-	return strconv.Quote(name)
+	return strconv.Quote(human.Shorten(name, 120))
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 // rawTool is a tool as listed by a catalog.
@@ -27,10 +28,10 @@ func (e *Entry) tools(list []rawTool) []core.Capability {
 		name := strings.TrimSpace(t.Name)
 		switch {
 		case name == "" || len(name) > 256:
-			e.warn("skipped a tool with the invalid name %q", cut(t.Name, 40))
+			e.warn("skipped a tool with the invalid name %q", human.Fit(t.Name, 40, "…"))
 			continue
 		case seen[name]:
-			e.warn("skipped a duplicate of the tool %q", cut(name, 60))
+			e.warn("skipped a duplicate of the tool %q", human.Fit(name, 60, "…"))
 			continue
 		case len(out) == manifest.MaxCapabilities:
 			e.warn("imported only the first %d tools", manifest.MaxCapabilities)
@@ -45,10 +46,10 @@ func (e *Entry) tools(list []rawTool) []core.Capability {
 			if err == nil && len(b) <= manifest.MaxSchema {
 				c.Schema = b
 			} else {
-				e.warn("skipped the input schema of the tool %q: too large", cut(name, 60))
+				e.warn("skipped the input schema of the tool %q: too large", human.Fit(name, 60, "…"))
 			}
 		} else if t.Schema != nil && !ok {
-			e.warn("skipped the input schema of the tool %q: not an object", cut(name, 60))
+			e.warn("skipped the input schema of the tool %q: not an object", human.Fit(name, 60, "…"))
 		}
 
 		out = append(out, c)
@@ -62,7 +63,7 @@ func (e *Entry) capText(name, s string) string {
 		return s
 	}
 
-	e.warn("shortened the description of %q to %d bytes", cut(name, 60), manifest.MaxCapText)
+	e.warn("shortened the description of %q to %d bytes", human.Fit(name, 60, "…"), manifest.MaxCapText)
 
 	return strings.ToValidUTF8(s[:manifest.MaxCapText], "")
 }

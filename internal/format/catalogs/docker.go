@@ -15,6 +15,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/input"
 	"github.com/mcphub/mcphub/internal/lib/input/yamldepth"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
@@ -122,7 +123,7 @@ func readDocker(source string, data []byte) Entry {
 	}
 
 	m := &manifest.Manifest{
-		Name: name.String(), Title: cut(strings.TrimSpace(in.About.Title), manifest.MaxTitle),
+		Name: name.String(), Title: human.Fit(strings.TrimSpace(in.About.Title), manifest.MaxTitle, "…"),
 		Description: core.WithoutMarkup(in.About.Description), Keywords: e.words("keywords", in.Meta.Tags),
 		Categories: e.words("categories", []string{in.Meta.Category}), Repository: e.repository(in.Source.Project, in.Source.Directory),
 		Version: syntheticVersion(jsonc.Encode(map[string]any{"server": node.Any(), "tools": tools})),
@@ -130,7 +131,7 @@ func readDocker(source string, data []byte) Entry {
 	if icon := strings.TrimSpace(in.About.Icon); strings.HasPrefix(icon, "https://") {
 		m.Icons = []model.Icon{{Src: icon}}
 	} else if icon != "" {
-		e.warn("skipped the icon %q: not an https URL", cut(icon, 80))
+		e.warn("skipped the icon %q: not an https URL", human.Fit(icon, 80, "…"))
 	}
 
 	switch in.Type {
@@ -148,7 +149,7 @@ func readDocker(source string, data []byte) Entry {
 	}
 
 	if in.Requirement != "" {
-		e.warn("requires %s to be running", cut(in.Requirement, 60))
+		e.warn("requires %s to be running", human.Fit(in.Requirement, 60, "…"))
 	}
 
 	caps := &manifest.Capabilities{Tools: e.tools(dockerToolList(tools))}
@@ -345,7 +346,7 @@ func (e *Entry) configure(m *manifest.Manifest, in *dockerEntry) map[string]stri
 
 	for _, s := range in.Config.Secrets {
 		if !inputNameRE.MatchString(s.Env) {
-			e.warn("skipped the secret %q: it has no valid environment variable", cut(s.Name, 60))
+			e.warn("skipped the secret %q: it has no valid environment variable", human.Fit(s.Name, 60, "…"))
 			continue
 		}
 
@@ -361,7 +362,7 @@ func (e *Entry) configure(m *manifest.Manifest, in *dockerEntry) map[string]stri
 
 	for _, v := range in.Config.Env {
 		if !inputNameRE.MatchString(v.Name) {
-			e.warn("skipped the environment variable %q: invalid name", cut(v.Name, 60))
+			e.warn("skipped the environment variable %q: invalid name", human.Fit(v.Name, 60, "…"))
 			continue
 		}
 
@@ -456,7 +457,7 @@ func (e *Entry) template(in *dockerEntry, s string) string {
 
 		name := strings.TrimPrefix(parts[1], in.Name+".")
 		if !inputNameRE.MatchString(name) {
-			e.warn("the template %s was not converted", cut(found, 60))
+			e.warn("the template %s was not converted", human.Fit(found, 60, "…"))
 			return found
 		}
 

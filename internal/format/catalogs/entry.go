@@ -15,6 +15,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core/digest"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/manifest/spdx"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	apiv0 "github.com/modelcontextprotocol/registry/pkg/api/v0"
 )
 
@@ -134,7 +135,7 @@ func (e *Entry) status(status, message string, published, updated, changed time.
 	}
 
 	if v.State = state; state != core.Published {
-		v.Message = cut(message, 500)
+		v.Message = human.Fit(message, 500, "…")
 	}
 }
 
@@ -151,24 +152,15 @@ func (e *Entry) mirrorName(namespace, name string) (core.Name, bool) {
 
 	n, err := core.ParseMirrorName(namespace + "/" + clean)
 	if err != nil {
-		e.refuse("invalid name %q: %v", cut(name, 80), err)
+		e.refuse("invalid name %q: %v", human.Fit(name, 80, "…"), err)
 		return "", false
 	}
 
 	if clean != name {
-		e.warn("changed the name %q to %q", cut(name, 80), clean)
+		e.warn("changed the name %q to %q", human.Fit(name, 80, "…"), clean)
 	}
 
 	return n, true
-}
-
-// cut shortens s to at most n characters.
-func cut(s string, n int) string {
-	if utf8.RuneCountInString(s) <= n {
-		return s
-	}
-
-	return string([]rune(s)[:n-1]) + "…"
 }
 
 // words cleans up keywords and categories: it removes empty, duplicate, long and excess ones.
@@ -185,7 +177,7 @@ func (e *Entry) words(what string, list []string) []string {
 
 		seen[strings.ToLower(w)] = true
 		if utf8.RuneCountInString(w) > manifest.MaxWord {
-			e.warn("skipped the %s %q: too long", what, cut(w, 40))
+			e.warn("skipped the %s %q: too long", what, human.Fit(w, 40, "…"))
 			continue
 		}
 
@@ -213,7 +205,7 @@ func (e *Entry) license(s string) string {
 		return s
 	}
 
-	e.warn("skipped the license %q: not an SPDX expression", cut(s, 60))
+	e.warn("skipped the license %q: not an SPDX expression", human.Fit(s, 60, "…"))
 
 	return ""
 }
@@ -227,7 +219,7 @@ func (e *Entry) link(what, s string) string {
 
 	probe := &manifest.Manifest{Homepage: s}
 	if core.HasErrors(probe.Validate(manifest.ForProject)) {
-		e.warn("skipped the %s %q: not a URL", what, cut(s, 80))
+		e.warn("skipped the %s %q: not a URL", what, human.Fit(s, 80, "…"))
 		return ""
 	}
 

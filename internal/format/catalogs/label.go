@@ -7,6 +7,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 // ToolkitLabel is the image label that configures Docker's MCP Toolkit, as YAML or JSON.
@@ -79,7 +80,7 @@ func FromLabels(image string, labels map[string]string) (*manifest.Manifest, []s
 
 	m := &manifest.Manifest{
 		Name:  first(labels["io.modelcontextprotocol.server.name"], in.Name),
-		Title: cut(first(in.Title, oci("title")), manifest.MaxTitle), Description: first(in.Description, oci("description")),
+		Title: human.Fit(first(in.Title, oci("title")), manifest.MaxTitle, "…"), Description: first(in.Description, oci("description")),
 		License: e.license(first(in.Metadata.License, oci("licenses"))), Homepage: e.link("homepage", oci("url")), Repository: e.repository(oci("source"), ""),
 		Keywords: e.words("keywords", in.Metadata.Tags), Categories: e.words("categories", []string{in.Metadata.Category}),
 	}
@@ -93,11 +94,11 @@ func FromLabels(image string, labels map[string]string) (*manifest.Manifest, []s
 	}
 
 	if in.User != "" {
-		e.warn("ignored the user %q; the sandbox uses the image's user, your user or nobody, and never root", cut(in.User, 40))
+		e.warn("ignored the user %q; the sandbox uses the image's user, your user or nobody, and never root", human.Fit(in.User, 40, "…"))
 	}
 
 	if len(in.ExtraHosts) > 0 {
-		e.warn("skipped custom host names: %s", cut(strings.Join(in.ExtraHosts, ", "), 80))
+		e.warn("skipped custom host names: %s", human.Fit(strings.Join(in.ExtraHosts, ", "), 80, "…"))
 	}
 
 	e.dockerServer(m, entry)

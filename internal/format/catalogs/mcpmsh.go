@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -93,7 +94,7 @@ func readMCPM(source, key string, data []byte) Entry {
 	}
 
 	m := &manifest.Manifest{
-		Name: name.String(), Version: in.Version, Title: cut(strings.TrimSpace(in.DisplayName), manifest.MaxTitle),
+		Name: name.String(), Version: in.Version, Title: human.Fit(strings.TrimSpace(in.DisplayName), manifest.MaxTitle, "…"),
 		Description: e.described(&in), License: e.license(in.License), Homepage: e.link("homepage", in.Homepage),
 		Keywords: e.words("keywords", in.Tags), Categories: e.words("categories", in.Categories),
 		Repository: e.repository(repositoryText(in.Repository), ""), Author: e.author(in.Author),
@@ -147,7 +148,7 @@ func (e *Entry) author(a *mcpmAuthor) *manifest.Author {
 		return nil
 	}
 
-	out := &manifest.Author{Name: cut(a.Name, 200), Email: a.Email, URL: e.link("author's URL", a.URL)}
+	out := &manifest.Author{Name: human.Fit(a.Name, 200, "…"), Email: a.Email, URL: e.link("author's URL", a.URL)}
 	if _, err := mail.ParseAddress(out.Email); err != nil {
 		out.Email = ""
 	}
@@ -166,12 +167,12 @@ func (e *Entry) inputs(args map[string]mcpmInput) map[string]manifest.Input {
 	for _, name := range slices.Sorted(maps.Keys(args)) {
 		a := args[name]
 		if !inputNameRE.MatchString(name) {
-			e.warn("skipped the argument %q: not a valid variable name", cut(name, 60))
+			e.warn("skipped the argument %q: not a valid variable name", human.Fit(name, 60, "…"))
 			continue
 		}
 
 		out[name] = manifest.Input{
-			Description: cut(a.Description, manifest.MaxDescription), Required: a.Required, Secret: manifest.LooksSecret(name),
+			Description: human.Fit(a.Description, manifest.MaxDescription, "…"), Required: a.Required, Secret: manifest.LooksSecret(name),
 			Default: text(a.Default), Placeholder: text(a.Example),
 		}
 	}
@@ -231,12 +232,12 @@ func (e *Entry) install(m *manifest.Manifest, key string, in mcpmInstall) {
 			spec.Args = append(spec.Args, text(a))
 		}
 	default:
-		e.warn("skipped the installation %q: no command or url", cut(key, 60))
+		e.warn("skipped the installation %q: no command or url", human.Fit(key, 60, "…"))
 		return
 	}
 
 	if needsCheckout(spec) {
-		e.warn("skipped the installation %q: it runs files from a checkout (%s)", key, cut(strings.Join(append([]string{spec.Command}, spec.Args...), " "), 120))
+		e.warn("skipped the installation %q: it runs files from a checkout (%s)", key, human.Fit(strings.Join(append([]string{spec.Command}, spec.Args...), " "), 120, "…"))
 		return
 	}
 
@@ -295,7 +296,7 @@ func (e *Entry) packaged(m *manifest.Manifest, key string, spec manifest.ServerS
 
 	for _, a := range spec.Args {
 		if placeholderRE.MatchString(referenceRE.ReplaceAllString(a, "")) {
-			e.warn("the installation %q has a placeholder in its arguments: %s", key, cut(a, 80))
+			e.warn("the installation %q has a placeholder in its arguments: %s", key, human.Fit(a, 80, "…"))
 		}
 	}
 
@@ -305,14 +306,14 @@ func (e *Entry) packaged(m *manifest.Manifest, key string, spec manifest.ServerS
 
 	p, ok := m.PackageOf(spec)
 	if !ok {
-		e.warn("the installation %q runs the command %q, which is not a package that can be pinned", key, cut(spec.Command, 60))
+		e.warn("the installation %q runs the command %q, which is not a package that can be pinned", key, human.Fit(spec.Command, 60, "…"))
 		return spec
 	}
 
 	for _, f := range manifest.CheckPackage("", p) {
 		switch {
 		case f.Reference == "package-version-required" || f.Reference == "oci-untagged":
-			e.warn("the package %q of the installation %q is not pinned to a version", cut(p.Identifier, 80), key)
+			e.warn("the package %q of the installation %q is not pinned to a version", human.Fit(p.Identifier, 80, "…"), key)
 		case f.Severity == core.SeverityError:
 			e.warn("the installation %q: %s", key, f.Message)
 		}
@@ -381,7 +382,7 @@ func (e *Entry) resources(list []map[string]any) []core.Capability {
 		}
 
 		if c.Name == "" || len(c.Name) > 256 || seen[c.Name] {
-			e.warn("skipped a resource with the invalid name %q", cut(c.Name, 40))
+			e.warn("skipped a resource with the invalid name %q", human.Fit(c.Name, 40, "…"))
 			continue
 		}
 
@@ -400,7 +401,7 @@ func (e *Entry) prompts(list []map[string]any) []core.Capability {
 	for _, p := range list {
 		c := core.Capability{Type: core.Prompt, Name: text(p["name"]), Description: e.capText(text(p["name"]), text(p["description"]))}
 		if c.Name == "" || len(c.Name) > 256 || seen[c.Name] {
-			e.warn("skipped a prompt with the invalid name %q", cut(c.Name, 40))
+			e.warn("skipped a prompt with the invalid name %q", human.Fit(c.Name, 40, "…"))
 			continue
 		}
 

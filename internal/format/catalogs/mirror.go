@@ -16,7 +16,9 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/retry"
 	"github.com/mcphub/mcphub/internal/core/safehttp"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/neterr"
 )
 
@@ -24,18 +26,17 @@ const (
 	pageLimit     = 100              // maximum of the API
 	maxPageBytes  = 32 << 20         // of one page
 	maxRetryAfter = 10 * time.Minute // longest Retry-After that is accepted
-	maxBackoff    = time.Minute
 )
 
 // Mirror imports from other registries over the official API, /v0.1. The zero value is ready to use, with a guarded
 // client. It requests pages of 100 servers one at a time, uses ETags, and respects Retry-After.
 type Mirror struct {
-	HTTP     *http.Client                                     // default NewClient
-	Sleep    func(ctx context.Context, d time.Duration) error // default a timer
-	Now      func() time.Time                                 // default time.Now; for Retry-After given as a date
-	Jitter   func() float64                                   // in [0,1); default random
-	Attempts int                                              // tries of one page; default 6
+	HTTP   *http.Client                                     // default NewClient
+	Sleep  func(ctx context.Context, d time.Duration) error // default a timer
+	Jitter func() float64                                   // in [0,1); default random
 
+	// Attempts is the maximum number of requests for one page. The default is 6.
+	Attempts int
 	// Seen remembers pages by URL, to skip unchanged ones. Callers may keep it between runs. If it is nil, requests are
 	// unconditional.
 	Seen map[string]SeenPage
@@ -73,7 +74,7 @@ func (m *Mirror) Pages(ctx context.Context, base string, since time.Time, cursor
 		}
 
 		if page.Next == cursor && cursor != "" {
-			return core.Errorf(core.Unavailable, "%s returned the cursor %q twice", u.Host, cut(cursor, 80))
+			return core.Errorf(core.Unavailable, "%s returned the cursor %q twice", u.Host, human.Fit(cursor, 80, "…"))
 		}
 
 		if err := fn(page); err != nil {
@@ -122,28 +123,20 @@ func (m *Mirror) page(ctx context.Context, base *url.URL, since time.Time, curso
 
 // retry repeats a request while it fails with a retryable error.
 func (m *Mirror) retry(ctx context.Context, host string, request func() error) error {
-	attempts := m.Attempts
-	if attempts <= 0 {
-		attempts = 6
+	attempts := cmp.Or(m.Attempts, 6)
+
+	policy := retry.Policy{Attempts: attempts, FirstPause: time.Second, MaxPause: maxRetryAfter, Jitter: m.Jitter, Sleep: m.Sleep}
+	if policy.Jitter == nil {
+		policy.Jitter = rand.Float64
 	}
 
-	var last error
+	last := policy.Do(ctx, request)
 
-	for try := range attempts {
-		if try > 0 {
-			if err := m.sleep(ctx, m.delay(try, last)); err != nil {
-				return err
-			}
-		}
-
-		switch last = request(); {
-		case last == nil:
-			return nil
-		case ctx.Err() != nil:
-			return ctx.Err()
-		case !errors.As(last, new(*retryable)):
-			return last
-		}
+	switch {
+	case last != nil && ctx.Err() != nil:
+		return ctx.Err()
+	case !errors.As(last, new(*retry.Temporary)):
+		return last
 	}
 
 	return core.Errorf(core.Unavailable, "%s does not answer: %v (%d tries)", host, last, attempts).
@@ -168,24 +161,18 @@ func (m *Mirror) get(ctx context.Context, at *url.URL, header http.Header) (*htt
 	case core.KindOf(err) != "":
 		return nil, errorOf(err)
 	case err != nil:
-		return nil, &retryable{err: errors.Unwrap(err)}
+		return nil, &retry.Temporary{Err: errors.Unwrap(err)}
 	case resp.StatusCode == http.StatusTooManyRequests || resp.StatusCode >= 500:
 		resp.Body.Close()
-		return nil, &retryable{after: m.retryAfter(resp.Header.Get("Retry-After")), status: resp.StatusCode, err: fmt.Errorf("it answered %s", neterr.Describe(resp))}
+
+		busy := retry.Busy(resp, fmt.Errorf("it answered %s", neterr.Describe(resp)))
+		busy.After = min(busy.After, maxRetryAfter)
+
+		return nil, busy
 	}
 
 	return resp, nil
 }
-
-// retryable is a temporary failure. After is the delay that the registry asked for, or 0.
-type retryable struct {
-	after  time.Duration
-	status int // 0 without a response
-	err    error
-}
-
-func (r *retryable) Error() string { return r.err.Error() }
-func (r *retryable) Unwrap() error { return r.err }
 
 func (m *Mirror) fetch(ctx context.Context, at *url.URL, header http.Header, base *url.URL) (Page, error) {
 	resp, err := m.get(ctx, at, header)
@@ -210,7 +197,7 @@ func (m *Mirror) fetch(ctx context.Context, at *url.URL, header http.Header, bas
 			return Page{}, err
 		}
 
-		return Page{}, &retryable{err: err}
+		return Page{}, &retry.Temporary{Err: err}
 	}
 
 	page, err := readPage(data, base)
@@ -281,40 +268,4 @@ func (m *Mirror) client() *http.Client {
 	}
 
 	return m.HTTP
-}
-
-func (m *Mirror) sleep(ctx context.Context, d time.Duration) error {
-	if m.Sleep != nil {
-		return m.Sleep(ctx, d)
-	}
-
-	return core.Sleep(ctx, d)
-}
-
-// delay returns the time to wait before a retry: what the registry asked for, or exponential backoff from one second
-// with jitter, so that mirrors do not retry all at once.
-func (m *Mirror) delay(try int, last error) time.Duration {
-	var r *retryable
-	if errors.As(last, &r) && r.after > 0 {
-		return r.after
-	}
-
-	jitter := rand.Float64
-	if m.Jitter != nil {
-		jitter = m.Jitter
-	}
-
-	d := min(time.Second<<(try-1), maxBackoff)
-
-	return d/2 + time.Duration(jitter()*float64(d))
-}
-
-// retryAfter parses the Retry-After header: seconds or a date.
-func (m *Mirror) retryAfter(value string) time.Duration {
-	now := time.Now
-	if m.Now != nil {
-		now = m.Now
-	}
-
-	return min(core.ParseRetryAfter(value, now()), maxRetryAfter)
 }

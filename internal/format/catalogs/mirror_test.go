@@ -75,7 +75,6 @@ func newMirror(slept *[]time.Duration) *catalogs.Mirror {
 	return &catalogs.Mirror{
 		HTTP:   safehttp.NewClient(safehttp.Options{AllowPrivate: true}),
 		Jitter: func() float64 { return 0.5 },
-		Now:    func() time.Time { return time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC) },
 		Sleep: func(_ context.Context, d time.Duration) error {
 			*slept = append(*slept, d)
 			return nil
@@ -165,7 +164,7 @@ func TestMirrorIsPatient(t *testing.T) {
 	answers := []struct {
 		status int
 		after  string
-	}{{503, ""}, {429, "7"}, {502, ""}, {503, "Thu, 01 Jan 2026 00:00:30 GMT"}, {429, "99999"}, {0, ""}}
+	}{{503, ""}, {429, "7"}, {502, ""}, {503, "30"}, {429, "99999"}, {0, ""}}
 	r.fail = func(n int) (int, http.Header) {
 		if n > len(answers) {
 			return 0, nil

@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	apiv0 "github.com/modelcontextprotocol/registry/pkg/api/v0"
 )
 
@@ -100,7 +101,7 @@ func nameIn(raw []byte) string {
 		return ""
 	}
 
-	return cut(fmt.Sprint(doc.Name), 200)
+	return human.Fit(fmt.Sprint(doc.Name), 200, "…")
 }
 
 // officialMeta returns the registry's metadata of a version, which is next to the server.
@@ -131,7 +132,7 @@ func (e *Entry) time(what string, meta object) time.Time {
 
 	at, err := time.Parse(time.RFC3339Nano, s)
 	if err != nil {
-		e.warn("%s %q is not a valid time", what, cut(s, 40))
+		e.warn("%s %q is not a valid time", what, human.Fit(s, 40, "…"))
 	}
 
 	return at

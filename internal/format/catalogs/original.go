@@ -10,8 +10,10 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/digest"
+	"github.com/mcphub/mcphub/internal/core/retry"
 	"github.com/mcphub/mcphub/internal/core/safehttp"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/neterr"
 )
 
@@ -62,11 +64,11 @@ func (m *Mirror) Original(ctx context.Context, base string, e *Entry) error {
 	}
 
 	if got := digest.SHA256(parsed.Canonical()); got != detail.ManifestDigest {
-		return core.Errorf(core.Integrity, "the mcp.json has the digest %s, not %q", got, cut(detail.ManifestDigest, 80))
+		return core.Errorf(core.Integrity, "the mcp.json has the digest %s, not %q", got, human.Fit(detail.ManifestDigest, 80, "…"))
 	}
 
 	if strings.TrimPrefix(parsed.Name, "@") != string(e.Version.Name) || parsed.Version != e.Version.Version {
-		return core.Errorf(core.Integrity, "the mcp.json is that of %q %q", cut(parsed.Name, 80), cut(parsed.Version, 80))
+		return core.Errorf(core.Integrity, "the mcp.json is that of %q %q", human.Fit(parsed.Name, 80, "…"), human.Fit(parsed.Version, 80, "…"))
 	}
 
 	if len(detail.Readme) <= core.MaxReadme {
@@ -109,7 +111,7 @@ func (m *Mirror) Download(ctx context.Context, base string, e *Entry, limit int6
 	}
 
 	if got := digest.SHA256(data); got != e.Bundle {
-		return nil, core.Errorf(core.Integrity, "the bundle has the digest %s, not %q", got, cut(e.Bundle, 80))
+		return nil, core.Errorf(core.Integrity, "the bundle has the digest %s, not %q", got, human.Fit(e.Bundle, 80, "…"))
 	}
 
 	return data, nil
@@ -134,12 +136,12 @@ func (m *Mirror) file(ctx context.Context, base string, e *Entry, kind string, l
 		}
 
 		if data, err = safehttp.ReadLimited(resp.Body, limit, at.Redacted()); err != nil && core.KindOf(err) == "" {
-			return &retryable{err: err}
+			return &retry.Temporary{Err: err}
 		}
 
 		return err
 	})
-	if last := (*retryable)(nil); errors.As(err, &last) && last.status >= 500 {
+	if last := (*retry.Temporary)(nil); errors.As(err, &last) && last.Status >= 500 {
 		return nil, core.Errorf(core.Unavailable, "cannot download %s: %v", at.Redacted(), last).WithCause(ErrServerError)
 	}
 

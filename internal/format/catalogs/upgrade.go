@@ -9,6 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/format/manifest/serverjson"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
@@ -190,7 +191,7 @@ func (u *upgrader) packages(doc object) {
 		}
 
 		if kind == "unknown" {
-			u.entry.warn("skipped the package %q: the list does not name its registry", cut(id, 80))
+			u.entry.warn("skipped the package %q: the list does not name its registry", human.Fit(id, 80, "…"))
 
 			u.changed = true
 

@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/format/manifest/serverjson"
+	"github.com/mcphub/mcphub/internal/format/semver"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
@@ -283,14 +284,14 @@ func FuzzParseServerJSON(f *testing.F) {
 	})
 }
 
-func FuzzParseRange(f *testing.F) {
+func FuzzCheckRange(f *testing.F) {
 	for _, s := range []string{"", "*", "^1.2.0", ">=1 <3", "1.2.0 - 1.4.0", "^1 || ^3", "latest", "1.x", "~>1", "||"} {
 		f.Add(s)
 	}
 
 	f.Fuzz(func(t *testing.T, s string) {
-		if c, err := manifest.ParseRange(s); (c == nil) == (err == nil) || err != nil && core.KindOf(err) != core.Invalid {
-			t.Fatalf("%q: %v %v", s, c, err)
+		if err := semver.CheckRange(s); err != nil && core.KindOf(err) != core.Invalid {
+			t.Fatalf("%q: %v", s, err)
 		}
 	})
 }

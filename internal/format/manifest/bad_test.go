@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/semver"
 )
 
 var unreadable = []struct {
@@ -173,8 +174,12 @@ func TestRanges(t *testing.T) {
 		"^1 || ^3": {"3.1.0", "2.0.0"}, "1.2.3": {"1.2.3", "1.2.4"}, "v1.2.3": {"1.2.3", "1.2.4"}, ">= 1.0.0, < 2.0.0": {"1.0.0", "2.0.0"}, "": {"0.0.1", ""}, "*": {"9.9.9", ""},
 	}
 	for s, versions := range good {
-		c, err := manifest.ParseRange(s)
-		if err != nil {
+		c, _ := semver.ParseRange(strings.TrimSpace(s + " *"))
+		if strings.ContainsAny(s, "|-") {
+			c, _ = semver.ParseRange(s)
+		}
+
+		if err := semver.CheckRange(s); err != nil {
 			t.Errorf("%q: %v", s, err)
 			continue
 		}
@@ -189,7 +194,7 @@ func TestRanges(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			if c.Check(parsed) != (i == 0) {
+			if c.Contains(parsed) != (i == 0) {
 				t.Errorf("%q and %s", s, v)
 			}
 		}
@@ -201,7 +206,7 @@ func TestRanges(t *testing.T) {
 		"^one":   `version range "^one": it is not a valid npm range`, strings.Repeat("1", 257): `version range "` + strings.Repeat("1", 80) + `...": 257 characters; at most 256 are allowed`,
 	}
 	for s, message := range bad {
-		if _, err := manifest.ParseRange(s); err == nil || err.Error() != message || core.KindOf(err) != core.Invalid {
+		if err := semver.CheckRange(s); err == nil || err.Error() != message || core.KindOf(err) != core.Invalid {
 			t.Errorf("%q: %v", s, err)
 		}
 	}

@@ -3,6 +3,8 @@ package manifest
 import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest/edit"
+	"github.com/mcphub/mcphub/internal/format/semver"
+	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 // SetDependency sets the dependency name, of a server or an alias, to the value rng in an mcp.json. With dev it uses
@@ -42,4 +44,18 @@ func RemoveDependency(src []byte, name string) ([]byte, error) {
 	}
 
 	return edit.Remove(src, n.String())
+}
+
+// checkRange returns an error for an invalid dependency range. Tags are valid, except in workspace ranges.
+func checkRange(s string) (err error) {
+	rng, local := core.LocalRange(s)
+	if local && rng == "" {
+		return core.Errorf(core.Invalid, "%s has no range", human.Quote(s)).WithHint("use workspace:*, workspace:^, workspace:~ or workspace:1.2.0")
+	}
+
+	if local || !semver.IsTag(s) {
+		err = semver.CheckRange(rng)
+	}
+
+	return err
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -39,7 +39,7 @@ func (m *Manifest) Entry(transportPreference string) (key string, spec ServerSpe
 func (m *Manifest) EntryNamed(key string) (ServerSpec, error) {
 	spec, ok := m.Servers[key]
 	if !ok {
-		return spec, core.Errorf(core.NotFound, "%s has no server entry %s", m.label(), jsonc.Quote(key)).
+		return spec, core.Errorf(core.NotFound, "%s has no server entry %s", m.label(), human.Quote(key)).
 			WithHint("available entries: %s", strings.Join(slices.Sorted(maps.Keys(m.Servers)), ", "))
 	}
 

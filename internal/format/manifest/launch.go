@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -73,7 +73,7 @@ func (f *filler) command(l *Launched, s ServerSpec) {
 	if l.Dir != "" && strings.Contains(l.Command, "/") && !filepath.IsAbs(l.Command) && !path.IsAbs(l.Command) {
 		inside := path.Clean(l.Command)
 		if inside == ".." || strings.HasPrefix(inside, "../") {
-			f.fail("the command %s is outside the bundle", jsonc.Quote(s.Command))
+			f.fail("the command %s is outside the bundle", human.Quote(s.Command))
 		}
 
 		l.Command = filepath.Join(l.Dir, filepath.FromSlash(inside))
@@ -121,7 +121,7 @@ func (f *filler) extraEnv(l *Launched, env map[string]string) {
 
 func (f *filler) setEnv(l *Launched, name, value string) {
 	if strings.ContainsRune(value, 0) || strings.ContainsAny(name, "=\x00") || name == "" {
-		f.fail("the environment variable %s cannot be set", jsonc.Quote(name))
+		f.fail("the environment variable %s cannot be set", human.Quote(name))
 		return
 	}
 
@@ -267,5 +267,5 @@ func (f *filler) shown(value string) string {
 		return "of a secret"
 	}
 
-	return jsonc.Quote(value)
+	return human.Quote(value)
 }

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/format/manifest/serverjson"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -14,7 +14,7 @@ import (
 // pkg sets the runner of a package. command is the command of an archive, once it is known.
 func (f *filler) pkg(l *Launched, p *model.Package, command string) {
 	if p.Identifier == "" || strings.HasPrefix(p.Identifier, "-") || strings.ContainsAny(p.Identifier, " \t\r\n\x00") {
-		f.fail("the package %s cannot be started: its name would be read as an option", jsonc.Quote(p.Identifier))
+		f.fail("the package %s cannot be started: its name would be read as an option", human.Quote(p.Identifier))
 		return
 	}
 
@@ -117,7 +117,7 @@ func (f *filler) uvx(l *Launched, p *model.Package) {
 			spec = project + parts[2]
 		}
 	} else if from != "" {
-		f.fail("the runtime arguments make uvx run %s instead of the package %s", jsonc.Quote(from), jsonc.Quote(p.Identifier))
+		f.fail("the runtime arguments make uvx run %s instead of the package %s", human.Quote(from), human.Quote(p.Identifier))
 	}
 
 	if p.Version != "" {
@@ -206,7 +206,7 @@ func (f *filler) arguments(list []model.Argument) []string {
 
 		for _, v := range split(value, a.IsRepeated) {
 			if given {
-				f.noSmuggling(a.Value, v, "argument "+jsonc.Quote(a.ValueHint))
+				f.noSmuggling(a.Value, v, "argument "+human.Quote(a.ValueHint))
 			}
 
 			out = append(out, v)

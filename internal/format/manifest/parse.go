@@ -7,6 +7,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
@@ -186,7 +187,7 @@ func decodeList(d *jsonc.Decoder, n *jsonc.Node, kind core.CapabilityType, path 
 
 		if c.Type != "" && c.Type != kind {
 			d.Add(core.SeverityWarning, CodeType, jsonc.Join(at, "type"), item.Line,
-				"type %s in a list of %ss is ignored", jsonc.Quote(string(c.Type)), kind)
+				"type %s in a list of %ss is ignored", human.Quote(string(c.Type)), kind)
 		}
 
 		c.Type = kind

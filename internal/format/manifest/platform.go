@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 // PlatformCommand replaces the command of an entry on one platform.
@@ -75,7 +76,7 @@ func (v *validator) platformCommands(at string, s ServerSpec) {
 
 		switch {
 		case !platformRE.MatchString(platform):
-			v.fail(CodeValue, where, "unknown platform %s; use linux, darwin or windows, or add an architecture as in linux/arm64", jsonc.Quote(platform))
+			v.fail(CodeValue, where, "unknown platform %s; use linux, darwin or windows, or add an architecture as in linux/arm64", human.Quote(platform))
 		case s.Platforms[platform].Command == "":
 			v.fail(CodeRequired, where, "a platform needs a command")
 		case !s.NeedsBundle() || !one.NeedsBundle() || runner:

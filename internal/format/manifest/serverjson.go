@@ -1,12 +1,9 @@
 package manifest
 
 import (
-	"strings"
-	"unicode"
-	"unicode/utf8"
-
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest/serverjson"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	apiv0 "github.com/modelcontextprotocol/registry/pkg/api/v0"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -44,21 +41,8 @@ func issuesOf(found []Finding) []core.Issue {
 // shorten cuts s to at most limit characters, at a word boundary if there is one in the last third, and adds an
 // ellipsis. It also reports whether it cut anything.
 func shorten(s string, limit int) (string, bool) {
-	if utf8.RuneCountInString(s) <= limit {
-		return s, false
-	}
-
-	runes := []rune(s)[:limit-1]
-	for i := len(runes) - 1; i > limit*2/3; i-- {
-		if unicode.IsSpace(runes[i]) {
-			runes = runes[:i]
-			break
-		}
-	}
-
-	return strings.TrimRightFunc(string(runes), func(r rune) bool {
-		return unicode.IsSpace(r) || strings.ContainsRune(",;:-", r)
-	}) + "…", true
+	short := human.FitWords(s, limit)
+	return short, short != s
 }
 
 // transportOf returns the transport of an entry, or the default for its kind.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -89,9 +90,9 @@ func (v *validator) platforms() {
 				hint += "/" + processor
 			}
 
-			hint = "; did you mean " + jsonc.Quote(hint) + "?"
+			hint = "; did you mean " + human.Quote(hint) + "?"
 		}
 
-		v.fail(CodeValue, jsonc.Index("platforms", i), "unknown platform %s; use linux, darwin or windows, or add an architecture as in linux/arm64%s", jsonc.Quote(p), hint)
+		v.fail(CodeValue, jsonc.Index("platforms", i), "unknown platform %s; use linux, darwin or windows, or add an architecture as in linux/arm64%s", human.Quote(p), hint)
 	}
 }

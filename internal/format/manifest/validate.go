@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/format/manifest/serverjson"
 	"github.com/mcphub/mcphub/internal/format/manifest/spdx"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
@@ -164,7 +165,7 @@ func (v *validator) texts() {
 		v.length("author.name", a.Name, 200)
 
 		if a.Email != "" && (strings.Count(a.Email, "@") != 1 || strings.ContainsAny(a.Email, " <>\r\n")) {
-			v.fail(CodeValue, "author.email", "%s is not an email address", jsonc.Quote(a.Email))
+			v.fail(CodeValue, "author.email", "%s is not an email address", human.Quote(a.Email))
 		}
 
 		v.url("author.url", a.URL)
@@ -172,7 +173,7 @@ func (v *validator) texts() {
 
 	runtimes := []string{"", "docker", "node", "python", "go", "binary", "remote"}
 	if !slices.Contains(runtimes, m.Runtime) {
-		v.fail(CodeValue, "runtime", "%s is not one of %s", jsonc.Quote(m.Runtime), strings.Join(runtimes[1:], ", "))
+		v.fail(CodeValue, "runtime", "%s is not one of %s", human.Quote(m.Runtime), strings.Join(runtimes[1:], ", "))
 	}
 
 	v.license(m.License)
@@ -185,12 +186,12 @@ func (v *validator) license(expr string) {
 
 	unknown, err := spdx.Check(License(expr))
 	if err != nil {
-		v.warn(CodeLicense, "license", "%s is not an SPDX expression: %v", jsonc.Quote(expr), err)
+		v.warn(CodeLicense, "license", "%s is not an SPDX expression: %v", human.Quote(expr), err)
 		return
 	}
 
 	for _, id := range unknown {
-		v.warn(CodeLicense, "license", "%s is not a known SPDX license; write a custom license as LicenseRef-name", jsonc.Quote(id))
+		v.warn(CodeLicense, "license", "%s is not a known SPDX license; write a custom license as LicenseRef-name", human.Quote(id))
 	}
 }
 
@@ -227,7 +228,7 @@ func (v *validator) links() {
 		v.url("repository.url", r.URL)
 
 		if strings.Contains("/"+r.Subfolder+"/", "/../") || strings.HasPrefix(r.Subfolder, "/") {
-			v.fail(CodeValue, "repository.subfolder", "%s is not a path in the repository", jsonc.Quote(r.Subfolder))
+			v.fail(CodeValue, "repository.subfolder", "%s is not a path in the repository", human.Quote(r.Subfolder))
 		}
 	}
 
@@ -263,7 +264,7 @@ func (v *validator) url(path, s string) {
 	u, err := url.Parse(s)
 	switch {
 	case err != nil || u.Host == "" || !httpRE.MatchString(s):
-		v.fail(CodeURL, path, "%s is not an http or https URL", jsonc.Quote(s))
+		v.fail(CodeURL, path, "%s is not an http or https URL", human.Quote(s))
 	case u.User != nil:
 		v.fail(CodeURL, path, "a URL must not contain a username or password")
 	case len(s) > 2048:

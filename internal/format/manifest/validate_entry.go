@@ -9,6 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/format/manifest/serverjson"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -23,7 +24,7 @@ var (
 func (v *validator) entry(key string, s ServerSpec) {
 	at := jsonc.Join("servers", key)
 	if !entryRE.MatchString(key) {
-		v.fail(CodeName, at, "the key %s may hold letters, digits, '.', '_' and '-', at most 64 characters", jsonc.Quote(key))
+		v.fail(CodeName, at, "the key %s may hold letters, digits, '.', '_' and '-', at most 64 characters", human.Quote(key))
 	}
 
 	var ways []string
@@ -57,7 +58,7 @@ func (v *validator) entry(key string, s ServerSpec) {
 	for _, name := range slices.Sorted(maps.Keys(s.Headers)) {
 		p := jsonc.Join(at+".headers", name)
 		if !headerRE.MatchString(name) || strings.ContainsAny(s.Headers[name], "\r\n") {
-			v.fail(CodeValue, p, "%s is not a header, or its value has a line break", jsonc.Quote(name))
+			v.fail(CodeValue, p, "%s is not a header, or its value has a line break", human.Quote(name))
 		}
 
 		v.variables(p, s.Headers[name])
@@ -107,7 +108,7 @@ func (v *validator) transport(at string, s ServerSpec) {
 			hint = "; did you mean \"" + near + "\"?"
 		}
 
-		v.fail(CodeValue, at, "%s is not one of %s%s", jsonc.Quote(s.Transport), strings.Join(allowed, ", "), hint)
+		v.fail(CodeValue, at, "%s is not one of %s%s", human.Quote(s.Transport), strings.Join(allowed, ", "), hint)
 
 		return
 	}
@@ -134,13 +135,13 @@ func (v *validator) command(at string, s ServerSpec) {
 	}
 
 	if strings.ContainsAny(s.Command, "\x00\r\n") || strings.TrimSpace(s.Command) != s.Command {
-		v.fail(CodeValue, at+".command", "%s is not the name or path of a program", jsonc.Quote(s.Command))
+		v.fail(CodeValue, at+".command", "%s is not the name or path of a program", human.Quote(s.Command))
 	} else if strings.Contains(s.Command, " ") && !strings.ContainsAny(s.Command, `/\`) {
-		v.fail(CodeValue, at+".command", "%s contains a space; put the arguments into args", jsonc.Quote(s.Command))
+		v.fail(CodeValue, at+".command", "%s contains a space; put the arguments into args", human.Quote(s.Command))
 	}
 
 	if v.publish && (path.IsAbs(s.Command) || strings.HasPrefix(path.Clean(s.Command), "../")) {
-		v.fail(CodeValue, at+".command", "%s is a path on your machine; use a program name or a file in the bundle", jsonc.Quote(s.Command))
+		v.fail(CodeValue, at+".command", "%s is a path on your machine; use a program name or a file in the bundle", human.Quote(s.Command))
 	}
 
 	if slices.Contains(shells, path.Base(s.Command)) {
@@ -159,7 +160,7 @@ func (v *validator) command(at string, s ServerSpec) {
 
 	if v.publish {
 		if p, ok := v.m.PackageOf(s); ok && !pinned(p) {
-			v.warn(CodePackage, at, "the package %s is not pinned to a version, so users get the latest", jsonc.Quote(p.Identifier))
+			v.warn(CodePackage, at, "the package %s is not pinned to a version, so users get the latest", human.Quote(p.Identifier))
 		}
 	}
 }
@@ -168,7 +169,7 @@ func (v *validator) environment(at string, s ServerSpec) {
 	for _, name := range slices.Sorted(maps.Keys(s.Env)) {
 		p := jsonc.Join(at+".env", name)
 		if !envRE.MatchString(name) {
-			v.fail(CodeName, p, "%s is not the name of an environment variable", jsonc.Quote(name))
+			v.fail(CodeName, p, "%s is not the name of an environment variable", human.Quote(name))
 		}
 
 		v.variables(p, s.Env[name])
@@ -217,9 +218,9 @@ func (v *validator) capabilities(at string, list []core.Capability) {
 		case len(c.Name) > 256:
 			v.fail(CodeTooLong, p+".name", "a name of %d bytes; at most 256 are allowed", len(c.Name))
 		case seen[c.Name]:
-			v.fail(CodeDuplicate, p+".name", "%s is declared twice", jsonc.Quote(c.Name))
+			v.fail(CodeDuplicate, p+".name", "%s is declared twice", human.Quote(c.Name))
 		case c.Type == core.Tool && !toolRE.MatchString(c.Name):
-			v.warn(CodeName, p+".name", "the tool name %s has characters that some hosts reject", jsonc.Quote(c.Name))
+			v.warn(CodeName, p+".name", "the tool name %s has characters that some hosts reject", human.Quote(c.Name))
 		}
 
 		seen[c.Name] = true

@@ -8,6 +8,8 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/format/semver"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
@@ -27,13 +29,13 @@ func (v *validator) configuration() {
 	for _, name := range slices.Sorted(maps.Keys(v.m.Configuration)) {
 		in, at := v.m.Configuration[name], jsonc.Join("configuration", name)
 		if !variableNameRE.MatchString(name) {
-			v.fail(CodeName, at, "%s cannot be written as ${...}: use letters, digits, '_', '.' and '-'", jsonc.Quote(name))
+			v.fail(CodeName, at, "%s cannot be written as ${...}: use letters, digits, '_', '.' and '-'", human.Quote(name))
 		} else if KnownVariable(name) {
 			v.warn(CodeName, at, "${%s} is set by mcpm; this input overrides it", name)
 		}
 
 		if !slices.Contains(types, in.Type) {
-			v.fail(CodeValue, at+".type", "%s is not one of %s", jsonc.Quote(in.Type), strings.Join(types[1:], ", "))
+			v.fail(CodeValue, at+".type", "%s is not one of %s", human.Quote(in.Type), strings.Join(types[1:], ", "))
 		}
 
 		v.length(at+".description", in.Description, MaxDescription)
@@ -47,15 +49,15 @@ func (v *validator) configuration() {
 		}
 
 		if len(in.Choices) > 0 && !slices.Contains(in.Choices, in.Default) {
-			v.fail(CodeValue, at+".default", "the default %s is not one of the choices", jsonc.Quote(in.Default))
+			v.fail(CodeValue, at+".default", "the default %s is not one of the choices", human.Quote(in.Default))
 		}
 
 		if _, err := strconv.ParseFloat(in.Default, 64); in.Type == "number" && err != nil {
-			v.fail(CodeValue, at+".default", "the default %s is not a number", jsonc.Quote(in.Default))
+			v.fail(CodeValue, at+".default", "the default %s is not a number", human.Quote(in.Default))
 		}
 
 		if in.Type == "boolean" && in.Default != "true" && in.Default != "false" {
-			v.fail(CodeValue, at+".default", "the default %s is neither true nor false", jsonc.Quote(in.Default))
+			v.fail(CodeValue, at+".default", "the default %s is neither true nor false", human.Quote(in.Default))
 		}
 
 		if in.Secret {
@@ -73,7 +75,7 @@ func (v *validator) permissions() {
 	if p.Network != nil {
 		for i, pattern := range p.Network.Outbound {
 			if msg := BadHostPort(pattern); msg != "" && !strings.Contains(pattern, "${") {
-				v.fail(CodePermission, jsonc.Index("permissions.network.outbound", i), "%s: %s", jsonc.Quote(pattern), msg)
+				v.fail(CodePermission, jsonc.Index("permissions.network.outbound", i), "%s: %s", human.Quote(pattern), msg)
 			}
 
 			v.variables(jsonc.Index("permissions.network.outbound", i), pattern)
@@ -85,11 +87,11 @@ func (v *validator) permissions() {
 		if f.Path == "" {
 			v.fail(CodeRequired, at+".path", "a path is required")
 		} else if !strings.HasPrefix(f.Path, "/") && !strings.HasPrefix(f.Path, "~") && !strings.HasPrefix(f.Path, "${") && !windowsPath(f.Path) {
-			v.fail(CodePermission, at+".path", "%s is relative; start it with ${workspace}, ~ or /", jsonc.Quote(f.Path))
+			v.fail(CodePermission, at+".path", "%s is relative; start it with ${workspace}, ~ or /", human.Quote(f.Path))
 		}
 
 		if f.Access != "read" && f.Access != "write" {
-			v.fail(CodePermission, at+".access", "%s is neither read nor write", jsonc.Quote(f.Access))
+			v.fail(CodePermission, at+".access", "%s is neither read nor write", human.Quote(f.Access))
 		}
 
 		v.variables(at+".path", f.Path)
@@ -100,7 +102,7 @@ func (v *validator) permissions() {
 
 	if r := p.Resources; r != nil {
 		if r.Memory != "" && !memoryRE.MatchString(r.Memory) {
-			v.fail(CodePermission, "permissions.resources.memory", "%s is not an amount of memory, such as 512Mi", jsonc.Quote(r.Memory))
+			v.fail(CodePermission, "permissions.resources.memory", "%s is not an amount of memory, such as 512Mi", human.Quote(r.Memory))
 		}
 
 		if r.CPUs < 0 || r.CPUs > 1024 {
@@ -116,7 +118,7 @@ func (v *validator) permissions() {
 func (v *validator) variableNames(path string, names []string) {
 	for i, name := range names {
 		if !envRE.MatchString(name) {
-			v.fail(CodePermission, jsonc.Index(path, i), "%s is not the name of an environment variable", jsonc.Quote(name))
+			v.fail(CodePermission, jsonc.Index(path, i), "%s is not the name of an environment variable", human.Quote(name))
 		}
 	}
 }
@@ -145,21 +147,21 @@ func (v *validator) dependencies() {
 		if name == "mcp" { // protocol versions are dates
 			for _, part := range strings.FieldsFunc(m.Engines[name], func(r rune) bool { return strings.ContainsRune(" ,|", r) }) {
 				if !mcpVersionRE.MatchString(strings.TrimLeft(part, "<>=")) {
-					v.fail(CodeRange, at, "%s is not a protocol version, such as >=2025-06-18", jsonc.Quote(part))
+					v.fail(CodeRange, at, "%s is not a protocol version, such as >=2025-06-18", human.Quote(part))
 				}
 			}
 
 			continue
 		}
 
-		if _, err := ParseRange(m.Engines[name]); err != nil {
+		if err := semver.CheckRange(m.Engines[name]); err != nil {
 			v.fail(CodeRange, at, "%s", messageOf(err))
 		}
 	}
 
 	for i, w := range m.Workspaces {
 		if bare := strings.TrimPrefix(w, "!"); strings.HasPrefix(bare, "/") || strings.Contains("/"+bare+"/", "/../") || bare == "" {
-			v.fail(CodeValue, jsonc.Index("workspaces", i), "%s is not a path in the project", jsonc.Quote(w))
+			v.fail(CodeValue, jsonc.Index("workspaces", i), "%s is not a path in the project", human.Quote(w))
 		}
 	}
 }
@@ -177,7 +179,7 @@ func (v *validator) dependency(at, name, rng string) {
 	}
 
 	if spec.Name.Unlisted() && v.publish {
-		v.fail(CodeName, at, "%s is not on a hub; published servers can only depend on servers of a hub", jsonc.Quote(rng))
+		v.fail(CodeName, at, "%s is not on a hub; published servers can only depend on servers of a hub", human.Quote(rng))
 	}
 
 	if own, err := core.ParseName(v.m.Name); err == nil && own.Claim() == spec.Name.Claim() {
@@ -187,6 +189,6 @@ func (v *validator) dependency(at, name, rng string) {
 	if err := checkRange(spec.Range); err != nil {
 		v.fail(CodeRange, at, "%s", messageOf(err))
 	} else if _, local := core.LocalRange(spec.Range); local && v.publish {
-		v.fail(CodeRange, at, "%s only works inside your workspace; use a version range", jsonc.Quote(rng))
+		v.fail(CodeRange, at, "%s only works inside your workspace; use a version range", human.Quote(rng))
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 // Max is the maximum length of a value, in bytes. Values must fit into environment variables.
@@ -24,7 +24,7 @@ type Rule struct {
 // Check returns an error unless v is a valid value for the input called name: of its type, one of its choices, and
 // usable as an argument or environment variable. It fails with TooLarge or Invalid.
 func (r Rule) Check(name, v string) error {
-	shown := jsonc.Quote(v)
+	shown := human.Quote(v)
 	if r.Secret {
 		shown = "invalid"
 	}

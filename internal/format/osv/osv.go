@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/input"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
@@ -281,11 +282,8 @@ func rangesOf(events []Range, order ordering) []Range {
 // firstWords returns the start of a text on one line.
 func firstWords(text string) string {
 	text = strings.Join(strings.Fields(text[:min(len(text), 8*maxSummary)]), " ")
-	if r := []rune(text); len(r) > maxSummary {
-		return string(r[:maxSummary-1]) + "…"
-	}
 
-	return strings.ToValidUTF8(text, "")
+	return human.Fit(strings.ToValidUTF8(text, ""), maxSummary, "…")
 }
 
 func btoi(b bool) int {

@@ -1,12 +1,13 @@
 package osv
 
 import (
-	"math"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	cvss20 "github.com/pandatix/go-cvss/20"
+	cvss31 "github.com/pandatix/go-cvss/31"
+	cvss40 "github.com/pandatix/go-cvss/40"
 )
 
 // named returns the severity for a database's own word, or "".
@@ -55,31 +56,30 @@ func Rate(text string) core.Risk {
 
 // version2 returns the base score of a vector of CVSS 2, such as AV:N/AC:L/Au:N/C:C/I:C/A:C.
 func version2(vector string) (float64, bool) {
-	valid, metrics := true, strings.Split(strings.TrimPrefix(strings.Trim(vector, "()"), "CVSS2#"), "/")
-	weight := func(metric, letters string, weights ...float64) float64 {
-		for i, letter := range letters {
-			if slices.Contains(metrics, metric+":"+string(letter)) {
-				return weights[i]
-			}
-		}
-
-		valid = false
-
-		return 0
+	v, err := cvss20.ParseVector(baseMetrics(strings.TrimPrefix(strings.Trim(vector, "()"), "CVSS2#"), "AV AC Au C I A"))
+	if err != nil {
+		return 0, false
 	}
 
-	harmless := 1.0
-	for _, metric := range []string{"C", "I", "A"} {
-		harmless *= 1 - weight(metric, "NPC", 0, 0.275, 0.66)
+	return v.BaseScore(), true
+}
+
+// baseMetrics returns some metrics of a vector in the order of names. Databases also publish vectors in other orders and with
+// incomplete groups of further metrics, which the library rejects.
+func baseMetrics(vector, names string) string {
+	values := map[string]string{}
+
+	for metric := range strings.SplitSeq(vector, "/") {
+		name, _, _ := strings.Cut(metric, ":")
+		values[name] = metric
 	}
 
-	ease := 20 * weight("AV", "LAN", 0.395, 0.646, 1) * weight("AC", "HML", 0.35, 0.61, 0.71) * weight("Au", "MSN", 0.45, 0.56, 0.704)
-
-	if harmless == 1 {
-		return 0, valid
+	metrics := strings.Fields(names)
+	for i, name := range metrics {
+		metrics[i] = values[name]
 	}
 
-	return math.Round((0.6*10.41*(1-harmless)+0.4*ease-1.5)*11.76) / 10, valid
+	return strings.Join(metrics, "/")
 }
 
 // RiskOf returns the severity for a CVSS score.
@@ -96,80 +96,18 @@ func RiskOf(score float64) core.Risk {
 	return core.Low
 }
 
-// CVSS returns the base score of a vector of version 3. For version 4 it is an estimate: the score of the nearest vector
-// of version 3.
+// CVSS returns the base score of a vector of version 3 or 4.
 func CVSS(vector string) (float64, bool) {
-	version, rest, _ := strings.Cut(vector, "/")
-	if version != "CVSS:3.0" && version != "CVSS:3.1" && version != "CVSS:4.0" {
-		return 0, false
-	}
-
-	m := map[string]string{}
-
-	for metric := range strings.SplitSeq(rest, "/") {
-		name, value, _ := strings.Cut(metric, ":")
-		m[name] = value
-	}
-
-	if version == "CVSS:4.0" {
-		toVersion3(m)
-	}
-
-	return baseScore(m)
-}
-
-func toVersion3(m map[string]string) {
-	if m["AT"] == "P" {
-		m["AC"] = "H"
-	}
-
-	if m["UI"] == "P" || m["UI"] == "A" {
-		m["UI"] = "R"
-	}
-
-	m["S"] = "U"
-
-	for _, impact := range []string{"C", "I", "A"} {
-		own, later := m["V"+impact], m["S"+impact]
-		if m[impact] = own; later == "H" || later == "L" {
-			m["S"] = "C"
+	switch version, metrics, _ := strings.Cut(vector, "/"); version {
+	case "CVSS:3.0", "CVSS:3.1": // Both versions have the same formula for the base score.
+		if v, err := cvss31.ParseVector("CVSS:3.1/" + baseMetrics(metrics, "AV AC PR UI S C I A")); err == nil {
+			return v.BaseScore(), true
 		}
-
-		if later == "H" || later == "L" && own == "N" {
-			m[impact] = later
+	case "CVSS:4.0":
+		if v, err := cvss40.ParseVector("CVSS:4.0/" + baseMetrics(metrics, "AV AC AT PR UI VC VI VA SC SI SA")); err == nil {
+			return v.Score(), true
 		}
 	}
-}
 
-func baseScore(m map[string]string) (float64, bool) {
-	valid, changed := m["S"] == "U" || m["S"] == "C", m["S"] == "C"
-
-	// weight returns the weight at the position of the metric's value among the letters.
-	weight := func(metric, letters string, weights ...float64) float64 {
-		i := strings.Index(letters, m[metric])
-		if len(m[metric]) != 1 || i < 0 {
-			valid = false
-			return 0
-		}
-
-		return weights[i]
-	}
-
-	harmless := 1.0
-	for _, metric := range []string{"C", "I", "A"} {
-		harmless *= 1 - weight(metric, "HLN", 0.56, 0.22, 0)
-	}
-
-	impact, privileges, scale := 6.42*(1-harmless), weight("PR", "NLH", 0.85, 0.62, 0.27), 1.0
-	if changed {
-		impact, privileges, scale = 7.52*(1-harmless-0.029)-3.25*math.Pow(1-harmless-0.02, 15), weight("PR", "NLH", 0.85, 0.68, 0.5), 1.08
-	}
-
-	ease := 8.22 * weight("AV", "NALP", 0.85, 0.62, 0.55, 0.2) * weight("AC", "LH", 0.77, 0.44) * privileges * weight("UI", "NR", 0.85, 0.62)
-
-	if !valid || impact <= 0 {
-		return 0, valid
-	}
-
-	return math.Ceil(math.Round(min(scale*(impact+ease), 10)*100_000)/10_000) / 10, true // rounded up, without errors of floating point
+	return 0, false
 }

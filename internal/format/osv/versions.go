@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/format/pep508"
-	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/format/semver"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
@@ -39,7 +39,7 @@ func Compare(ecosystem, a, b string) (int, bool) {
 }
 
 func compareSemver(a, b string) (int, bool) {
-	return resolve.Compare(a, b), resolve.Compare(a, "") > 0 && resolve.Compare(b, "") > 0 // other texts come first
+	return semver.Compare(a, b), semver.Compare(a, "") > 0 && semver.Compare(b, "") > 0 // other texts come first
 }
 
 func comparePython(a, b string) (int, bool) {

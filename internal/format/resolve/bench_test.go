@@ -8,6 +8,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/format/semver"
 )
 
 // catalog returns a hub with n servers that have many versions. Each version has up to four dependencies on later
@@ -113,7 +114,7 @@ func BenchmarkBacktracking(b *testing.B) {
 
 func BenchmarkParseRange(b *testing.B) {
 	for b.Loop() {
-		if _, err := resolve.ParseRange(">=1.2.3 <2 || ^3.1.0-beta.1"); err != nil {
+		if _, err := semver.ParseRange(">=1.2.3 <2 || ^3.1.0-beta.1"); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/format/semver"
 )
 
 // brute solves by the documentation of Solver, without optimization: it decides in the order of requirements, prefers
@@ -79,7 +80,7 @@ func (b *brute) candidates(name core.Name) []string {
 
 func (b *brute) fits(name core.Name, version string) bool {
 	for _, w := range b.wants[name] {
-		r, err := resolve.ParseRange(w)
+		r, err := semver.ParseRange(w)
 		if err != nil || !r.Fits(version, nil) {
 			return false
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/resolve/pubgrub"
+	"github.com/mcphub/mcphub/internal/format/semver"
 )
 
 // pack is a package in the search: a server with its name or alias. Its versions are in the order in which they are
@@ -17,7 +18,7 @@ type pack struct {
 	spec     core.Spec // without the range
 	offer    *Offer
 	versions []*Version
-	read     []semver
+	read     []core.SemVer
 	isSemver []bool
 	usable   pubgrub.Set            // available for new installs, or locked
 	locked   int                    // bit of the locked version; 0 for none
@@ -49,7 +50,7 @@ func newPack(id core.Name, spec core.Spec, o *Offer, locked string, prefer Prefe
 
 	type entry struct {
 		v    *Version
-		read semver
+		read core.SemVer
 		ok   bool
 		tier int
 	}
@@ -59,12 +60,12 @@ func newPack(id core.Name, spec core.Spec, o *Offer, locked string, prefer Prefe
 	for i := range o.Versions {
 		e := entry{v: &o.Versions[i]}
 
-		e.read, e.ok = parseSemver(e.v.Version)
+		e.read, e.ok = core.ParseSemVer(e.v.Version)
 		switch { // preferred versions first, whatever their number
 		case prefer == PreferLocked && locked == e.v.Version && e.v.State.Fetchable():
 		case !e.v.State.Resolvable():
 			e.tier = 5
-		case e.read.pre != "":
+		case e.read.Pre != "":
 			e.tier = 3
 		default:
 			e.tier = 1
@@ -86,7 +87,7 @@ func newPack(id core.Name, spec core.Spec, o *Offer, locked string, prefer Prefe
 
 		switch {
 		case a.ok && b.ok:
-			c = a.read.compare(b.read)
+			c = a.read.Compare(b.read)
 		case a.ok:
 			c = 1
 		case b.ok:
@@ -102,7 +103,7 @@ func newPack(id core.Name, spec core.Spec, o *Offer, locked string, prefer Prefe
 		return cmp.Or(c, a.v.PublishedAt.Compare(b.v.PublishedAt), strings.Compare(a.v.Version, b.v.Version))
 	})
 
-	p.versions, p.read, p.isSemver, p.usable = make([]*Version, n), make([]semver, n), make([]bool, n), pubgrub.NewSet(n)
+	p.versions, p.read, p.isSemver, p.usable = make([]*Version, n), make([]core.SemVer, n), make([]bool, n), pubgrub.NewSet(n)
 	for i, e := range all {
 		p.versions[i], p.read[i], p.isSemver[i] = e.v, e.read, e.ok
 
@@ -121,8 +122,8 @@ func newPack(id core.Name, spec core.Spec, o *Offer, locked string, prefer Prefe
 
 // set returns the versions in a range. With keep, a locked version still matches a tag that has changed, since only
 // updates follow tags. It fails with NotFound if the tag does not exist.
-func (p *pack) set(r Range, keep bool) (pubgrub.Set, error) {
-	if s, ok := p.sets[r.text]; ok {
+func (p *pack) set(r semver.Range, keep bool) (pubgrub.Set, error) {
+	if s, ok := p.sets[r.String()]; ok {
 		return s, nil
 	}
 
@@ -130,7 +131,7 @@ func (p *pack) set(r Range, keep bool) (pubgrub.Set, error) {
 	exact := false
 
 	for i := range p.versions {
-		if p.versions[i].Version == r.text {
+		if p.versions[i].Version == r.String() {
 			s.Put(i + 1)
 
 			exact = true
@@ -139,14 +140,14 @@ func (p *pack) set(r Range, keep bool) (pubgrub.Set, error) {
 
 	switch {
 	case exact:
-	case r.tag != "":
+	case r.Tag() != "":
 		if p.tags == nil {
 			p.tags = withLatest(p.offer)
 		}
 
-		tagged, ok := p.tags[r.tag]
-		if !ok && r.tag != "latest" {
-			return nil, p.noTag(r.tag)
+		tagged, ok := p.tags[r.Tag()]
+		if !ok && r.Tag() != "latest" {
+			return nil, p.noTag(r.Tag())
 		}
 
 		for i := range p.versions {
@@ -160,13 +161,13 @@ func (p *pack) set(r Range, keep bool) (pubgrub.Set, error) {
 		}
 	default:
 		for i := range p.versions {
-			if p.isSemver[i] && r.fits(p.read[i]) {
+			if p.isSemver[i] && r.Contains(p.read[i]) {
 				s.Put(i + 1)
 			}
 		}
 	}
 
-	p.sets[r.text] = s
+	p.sets[r.String()] = s
 
 	return s, nil
 }

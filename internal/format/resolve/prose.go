@@ -7,6 +7,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/resolve/pubgrub"
+	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 func (t *story) sentence(x fact) string {
@@ -146,9 +147,9 @@ func (p *pack) series(in, all []int, depth int) string {
 		case !p.isSemver[i]:
 			return ""
 		case depth == 1:
-			return fmt.Sprintf("%d.x", v.major)
+			return fmt.Sprintf("%d.x", v.Major)
 		default:
-			return fmt.Sprintf("%d.%d.x", v.major, v.minor)
+			return fmt.Sprintf("%d.%d.x", v.Major, v.Minor)
 		}
 	}
 
@@ -180,3 +181,6 @@ func (p *pack) series(in, all []int, depth int) string {
 
 	return core.List(words)
 }
+
+// clip shortens a text from a manifest for a message.
+func clip(s string) string { return human.Shorten(s, 80) }

@@ -5,6 +5,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/semver"
 )
 
 // barrier is the reason why a version cannot run here: the end of a sentence that starts with its name, and what it
@@ -86,20 +89,20 @@ func engineFits(name, rng string, here []string) (ok, known bool) {
 		return slices.ContainsFunc(here, func(v string) bool { return protocolFits(rng, v) }), len(here) > 0
 	}
 
-	r, err := ParseRange(rng)
-	if err != nil || r.tag != "" {
+	r, err := semver.ParseRange(rng)
+	if err != nil || r.Tag() != "" {
 		return true, false
 	}
 
 	for _, s := range here {
-		v, parsed := parseSemver(s)
+		v, parsed := core.ParseSemVer(s)
 		if !parsed {
 			continue
 		}
 
 		known = true
-		v.pre = "" // treat Node.js 23.0.0-nightly as 23
-		ok = ok || r.fits(v)
+		v.Pre = "" // treat Node.js 23.0.0-nightly as 23
+		ok = ok || r.Contains(v)
 	}
 
 	return ok, known

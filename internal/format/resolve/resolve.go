@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/semver"
 )
 
 // Version is an available version.
@@ -208,7 +209,7 @@ func (s Solver) Resolve(ctx context.Context, roots []Root, locked map[core.Name]
 }
 
 // Matching returns the installable versions of an offer in a range, highest first.
-func Matching(o *Offer, r Range) []string {
+func Matching(o *Offer, r semver.Range) []string {
 	tags := withLatest(o)
 
 	var out []string

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/format/semver"
 )
 
 const stock = `
@@ -129,7 +130,7 @@ func TestSave(t *testing.T) {
 		{"", "1.4.0", "^1.4.0"}, {"latest", "1.4.0", "^1.4.0"}, {"beta", "2.0.0-beta.1", "^2.0.0-beta.1"},
 		{"~1.4", "1.4.9", "~1.4"}, {"1.4.0", "1.4.0", "1.4.0"}, {"", "release-7", "latest"},
 	} {
-		r, err := resolve.ParseRange(tt.rng)
+		r, err := semver.ParseRange(tt.rng)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -146,7 +147,7 @@ func FuzzRange(f *testing.F) {
 	}
 
 	f.Fuzz(func(t *testing.T, rng, version string) {
-		r, err := resolve.ParseRange(rng)
+		r, err := semver.ParseRange(rng)
 		if err != nil {
 			if core.KindOf(err) != core.Invalid {
 				t.Errorf("%q: %v", rng, err)
@@ -157,7 +158,7 @@ func FuzzRange(f *testing.F) {
 
 		r.Fits(version, map[string]string{"latest": version})
 
-		if _, err := resolve.ParseRange(r.String()); err != nil {
+		if _, err := semver.ParseRange(r.String()); err != nil {
 			t.Errorf("%q became %q, which is refused: %v", rng, r.String(), err)
 		}
 	})

@@ -10,6 +10,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/resolve/pubgrub"
+	"github.com/mcphub/mcphub/internal/format/semver"
 )
 
 // Limits of a search, since the responses of a hub may be malicious.
@@ -40,7 +41,7 @@ type search struct {
 	packs  []*pack
 	byID   map[core.Name]map[core.Name]int // alias or name, then name
 	facts  []fact
-	ranges map[string]Range
+	ranges map[string]semver.Range
 	bad    map[string]error
 	waved  map[[2]int]bool
 	looked int
@@ -55,7 +56,7 @@ type failed struct {
 
 func (q *question) solve(ctx context.Context) (Solution, *failed, error) {
 	s := &search{
-		question: q, ctx: ctx, byID: map[core.Name]map[core.Name]int{}, ranges: map[string]Range{}, bad: map[string]error{},
+		question: q, ctx: ctx, byID: map[core.Name]map[core.Name]int{}, ranges: map[string]semver.Range{}, bad: map[string]error{},
 		waved: map[[2]int]bool{},
 	}
 
@@ -163,12 +164,12 @@ func missing(err error, r Root) error {
 		WithHint("mcpm search %s", r.Name.Base()).WithCause(fmt.Errorf("offer of %s: %w", r.Name, err))
 }
 
-func (s *search) parse(text string) (Range, error) {
+func (s *search) parse(text string) (semver.Range, error) {
 	if r, ok := s.ranges[text]; ok {
 		return r, s.bad[text]
 	}
 
-	r, err := ParseRange(text)
+	r, err := semver.ParseRange(text)
 
 	s.ranges[text] = r
 	if err != nil {

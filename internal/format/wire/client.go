@@ -14,11 +14,11 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/retry"
 	"github.com/mcphub/mcphub/internal/lib/certs"
 	"github.com/mcphub/mcphub/internal/lib/neterr"
 )
@@ -177,59 +177,53 @@ func (c *Client) do(ctx context.Context, r call, out any) error {
 }
 
 // send runs a call until it has an answer below 400, or gives up with a *core.Error.
-func (c *Client) send(ctx context.Context, r call) (*http.Response, error) {
-	attempts := 1
+func (c *Client) send(ctx context.Context, r call) (resp *http.Response, err error) {
+	policy := retry.Policy{Attempts: 1, FirstPause: c.opts.Backoff, MaxPause: maxRetryAfter, Jitter: rand.Float64}
 	if r.repeat || r.method == http.MethodGet {
-		attempts = c.opts.Attempts
+		policy.Attempts = c.opts.Attempts
 	}
 
-	rejected, renewed := "", false
-	for try := 1; ; try++ {
-		resp, token, err := c.once(ctx, r, rejected)
+	rejected := ""
 
-		var wait time.Duration
+	err = policy.Do(ctx, func() error {
+		resp, err = c.authorized(ctx, r, &rejected)
 
 		switch {
-		case err != nil:
-			if !connectionFailed(err) || try >= attempts || ctx.Err() != nil {
-				return nil, c.unreachable(ctx, err)
-			}
-
-			wait = c.backoff(try)
-		case resp.StatusCode < 400:
-			return resp, nil
-		case resp.StatusCode == http.StatusUnauthorized && token != "" && !renewed:
-			renewed, rejected = true, token
-
-			first := problemOf(resp)
-			if next, err := c.opts.Token(ctx, rejected); err != nil || next == "" || next == rejected {
-				return nil, first
-			}
-
-			try--
-
-			continue
-		case retryable(resp.StatusCode) && try < attempts:
-			wait = retryAfter(resp.Header.Get("Retry-After"))
-			if wait == 0 {
-				wait = c.backoff(try)
-			}
-
-			if wait > maxRetryAfter {
-				return nil, problemOf(resp)
-			}
-
-			drain(resp)
-		default:
-			return nil, problemOf(resp)
+		case err != nil && connectionFailed(err) && ctx.Err() == nil:
+			return &retry.Temporary{Err: err}
+		case err != nil || resp.StatusCode < 400:
+			return err
+		case retryable(resp.StatusCode):
+			return retry.Busy(resp, problemOf(resp))
 		}
 
-		select {
-		case <-ctx.Done():
-			return nil, c.unreachable(ctx, ctx.Err())
-		case <-time.After(wait):
-		}
+		return problemOf(resp)
+	})
+	if err != nil {
+		return nil, c.unreachable(ctx, err)
 	}
+
+	return resp, nil
+}
+
+// authorized makes a request. If the hub rejects the token for the first time, it stores the token in rejected, and repeats the
+// request with a new one.
+func (c *Client) authorized(ctx context.Context, r call, rejected *string) (*http.Response, error) {
+	resp, token, err := c.once(ctx, r, *rejected)
+	if err != nil || resp.StatusCode != http.StatusUnauthorized || token == "" || *rejected != "" {
+		return resp, err
+	}
+
+	*rejected = token
+	problem := problemOf(resp)
+
+	if next, err := c.opts.Token(ctx, token); err != nil || next == "" || next == token {
+		return nil, problem
+	}
+
+	resp, _, err = c.once(ctx, r, token)
+
+	return resp, err
 }
 
 // once makes one HTTP request. It returns the token it sent.
@@ -312,11 +306,6 @@ func segment(s string) string {
 	return strings.NewReplacer("@", "%40", "+", "%2B").Replace(url.PathEscape(s))
 }
 
-func (c *Client) backoff(try int) time.Duration {
-	d := c.opts.Backoff << (try - 1)
-	return d/2 + rand.N(d/2+1)
-}
-
 // unreachable turns a failure of transport into what a person should read.
 func (c *Client) unreachable(ctx context.Context, err error) error {
 	var e *core.Error
@@ -377,19 +366,6 @@ func retryable(status int) bool {
 	return false
 }
 
-// retryAfter reads seconds or a date; 0 when there is none.
-func retryAfter(h string) time.Duration {
-	if n, err := strconv.Atoi(h); err == nil && n >= 0 {
-		return time.Duration(n) * time.Second
-	}
-
-	if at, err := http.ParseTime(h); err == nil {
-		return max(time.Until(at), 0)
-	}
-
-	return 0
-}
-
 // problemOf reads an error answer and closes it.
 func problemOf(resp *http.Response) error {
 	defer resp.Body.Close()
@@ -424,11 +400,6 @@ func problemOf(resp *http.Response) error {
 
 	return core.Errorf(kind, "%s responded with %s", resp.Request.URL.Host, resp.Status).
 		WithHint("check that %s is an mcphub and that the path before /api is correct", resp.Request.URL.Host)
-}
-
-func drain(resp *http.Response) {
-	_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, 64<<10))
-	resp.Body.Close()
 }
 
 // readLimited reads all of r, and fails when that is more than limit bytes.

@@ -14,6 +14,7 @@ import (
 	"github.com/gin-gonic/gin"
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 // kindInternal is the kind of errors whose cause is only logged.
@@ -94,11 +95,7 @@ func newStatusError(requestID string, status int, msg string, errs []error) *sta
 func shownValue(v any) any {
 	switch v := v.(type) {
 	case string:
-		if len(v) > 200 {
-			return v[:197] + "..."
-		}
-
-		return v
+		return human.Fit(v, 200, "...")
 	case float64, bool, int:
 		return v
 	}

@@ -88,11 +88,11 @@ func (c *Config) LatestMcpm() string {
 // releaseOf returns the number of a release, without a v. It returns "" for other versions.
 func releaseOf(s string) string {
 	v, err := core.ParseVersion(strings.TrimPrefix(s, "v"))
-	if err != nil || v.Prerelease() != "" {
+	if err != nil || v.Pre != "" {
 		return ""
 	}
 
-	return v.String()
+	return strings.TrimPrefix(s, "v")
 }
 
 // ParseSize reads "32MiB", "1GiB" or a number of bytes.

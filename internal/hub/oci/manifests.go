@@ -13,10 +13,10 @@ import (
 	_ "github.com/distribution/distribution/v3/manifest/ocischema"
 	_ "github.com/distribution/distribution/v3/manifest/schema2"
 	"github.com/distribution/reference"
+	"github.com/mcphub/mcphub/internal/hub/oci/layout"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/opencontainers/go-digest"
 	v1 "github.com/opencontainers/image-spec/specs-go/v1"
-
-	"github.com/mcphub/mcphub/internal/hub/oci/layout"
 )
 
 // parseReference parses the last part of a manifest's path: a digest or a tag.
@@ -28,7 +28,7 @@ func parseReference(q *request) (tag string, dgst digest.Digest, err error) {
 
 	if _, err := reference.WithTag(q.repository, q.ref); err != nil {
 		return "", "", problemf(tagInvalid, "invalid tag %q: use up to 128 letters, digits, '_', '.' and '-', starting with a letter, digit or '_'",
-			short(q.ref))
+			human.Shorten(q.ref, 80))
 	}
 
 	return q.ref, "", nil
@@ -137,7 +137,7 @@ func (s *Service) putManifest(w http.ResponseWriter, r *http.Request, q *request
 
 	m, desc, err := distribution.UnmarshalManifest(kind, body)
 	if err != nil {
-		return &problem{code: manifestInvalid, message: "not a valid manifest of type " + strconv.Quote(short(kind)) + ": " + short(err.Error()), cause: err}
+		return &problem{code: manifestInvalid, message: "not a valid manifest of type " + strconv.Quote(human.Shorten(kind, 80)) + ": " + human.Shorten(err.Error(), 80), cause: err}
 	}
 
 	if _, err := layout.ReadReferences(body); err != nil {
@@ -208,7 +208,7 @@ func unfitManifest(err error) error {
 		}
 	}
 
-	return &problem{code: manifestInvalid, message: "the manifest was rejected: " + short(all.Error()), cause: err}
+	return &problem{code: manifestInvalid, message: "the manifest was rejected: " + human.Shorten(all.Error(), 80), cause: err}
 }
 
 // mayTag returns an error if a published version uses the tag with another manifest.

@@ -2,17 +2,16 @@ package oci
 
 import (
 	"context"
-	"fmt"
 	"path"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/distribution/distribution/v3/registry/storage/driver"
-	"github.com/opencontainers/go-digest"
-
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/oci/layout"
+	"github.com/mcphub/mcphub/internal/lib/human"
+	"github.com/opencontainers/go-digest"
 )
 
 // usages caches the storage usage of each namespace: the last measurement and later additions. Since measuring reads
@@ -92,27 +91,13 @@ func (s *Service) room(ctx context.Context, namespace string, n int64) error {
 	}
 
 	return problemf(denied, "storage limit exceeded: %s uses %s of %s, and this upload needs %s more; "+
-		"delete unused images, or ask an administrator for more storage", spelled(namespace), size(used), size(s.Quota), size(n))
+		"delete unused images, or ask an administrator for more storage", spelled(namespace), human.Bytes(used), human.Bytes(s.Quota), human.Bytes(n))
 }
 
 // spelled returns the display form of a namespace.
 func spelled(namespace string) string {
 	name := core.Name(namespace + "/x").String()
 	return name[:len(name)-len("/x")]
-}
-
-// size formats bytes with binary units.
-func size(n int64) string {
-	switch {
-	case n >= 1<<30:
-		return fmt.Sprintf("%.1f GiB", float64(n)/(1<<30))
-	case n >= 1<<20:
-		return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20))
-	case n >= 1<<10:
-		return fmt.Sprintf("%.1f KiB", float64(n)/(1<<10))
-	}
-
-	return fmt.Sprintf("%d bytes", n)
 }
 
 // measure returns the storage usage of a namespace. Blobs in several of its repositories count once, and unfinished

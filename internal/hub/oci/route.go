@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/distribution/reference"
-	"github.com/opencontainers/go-digest"
-
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/human"
+	"github.com/opencontainers/go-digest"
 )
 
 // TokenPath is the path of the token endpoint.
@@ -85,7 +85,7 @@ func parsePath(path string) (*request, error) {
 
 // parseName parses the name of a repository: a server name without "@", optionally with more parts.
 func parseName(name string) (reference.Named, string, error) {
-	invalid := problemf(nameInvalid, "invalid repository name %q: use NAMESPACE/NAME in lower case, such as acme/db or io.github.acme/db", short(name))
+	invalid := problemf(nameInvalid, "invalid repository name %q: use NAMESPACE/NAME in lower case, such as acme/db or io.github.acme/db", human.Shorten(name, 80))
 
 	scope, rest, ok := strings.Cut(name, "/")
 	if !ok || rest == "" || len(name) > 255 {
@@ -102,15 +102,6 @@ func parseName(name string) (reference.Named, string, error) {
 	}
 
 	return named, scope, nil
-}
-
-// short truncates client input for a message.
-func short(s string) string {
-	if len(s) > 80 {
-		return strings.ToValidUTF8(s[:80], "") + "..."
-	}
-
-	return s
 }
 
 type handler func(http.ResponseWriter, *http.Request, *request) error
@@ -174,7 +165,7 @@ func (s *Service) serve(w http.ResponseWriter, r *http.Request, q *request) erro
 func parseDigest(text string) (digest.Digest, error) {
 	d, err := digest.Parse(text)
 	if err != nil || d.Algorithm() != digest.SHA256 {
-		return "", problemf(digestInvalid, "invalid digest %q: use sha256: followed by 64 lowercase hexadecimal digits", short(text))
+		return "", problemf(digestInvalid, "invalid digest %q: use sha256: followed by 64 lowercase hexadecimal digits", human.Shorten(text, 80))
 	}
 
 	return d, nil

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/mcphub/mcphub/internal/hub/oci/layout"
+	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 // listTags handles GET for the tags of a repository. They are sorted by bytes, with at most maxTagsPage per page.
@@ -22,7 +23,7 @@ func (s *Service) listTags(w http.ResponseWriter, r *http.Request, q *request) e
 	if text := query.Get("n"); text != "" {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 0 {
-			return problemf(unsupported, "n=%s is not a valid number", short(text))
+			return problemf(unsupported, "n=%s is not a valid number", human.Shorten(text, 80))
 		}
 
 		most = min(most, n)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/auth"
+	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 // maxScopes is the maximum number of repositories per token. docker also requests those from which it may mount blobs.
@@ -30,7 +31,7 @@ func (s *Service) giveToken(w http.ResponseWriter, r *http.Request) error {
 
 	q := r.URL.Query()
 	if service := q.Get("service"); service != "" && service != s.host {
-		return problemf(denied, "unknown service %q; this hub is %s", short(service), s.host)
+		return problemf(denied, "unknown service %q; this hub is %s", human.Shorten(service, 80), s.host)
 	}
 
 	actor, err := s.basic(r)

@@ -13,10 +13,10 @@ import (
 
 	"github.com/distribution/distribution/v3"
 	"github.com/google/uuid"
+	"github.com/mcphub/mcphub/internal/hub/oci/layout"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/opencontainers/go-digest"
 	v1 "github.com/opencontainers/image-spec/specs-go/v1"
-
-	"github.com/mcphub/mcphub/internal/hub/oci/layout"
 )
 
 func mounted(err error) bool {
@@ -265,7 +265,7 @@ func checkRange(r *http.Request, size int64) error {
 
 	to, err2 := strconv.ParseInt(last, 10, 64)
 	if !ok || err1 != nil || err2 != nil || from > to {
-		return problemf(rangeInvalid, "invalid Content-Range %q: use FIRST-LAST", short(text))
+		return problemf(rangeInvalid, "invalid Content-Range %q: use FIRST-LAST", human.Shorten(text, 80))
 	}
 
 	if from != size {
@@ -273,7 +273,7 @@ func checkRange(r *http.Request, size int64) error {
 	}
 
 	if r.ContentLength >= 0 && to-from+1 != r.ContentLength {
-		return problemf(sizeInvalid, "Content-Range %q does not match Content-Length %d", short(text), r.ContentLength)
+		return problemf(sizeInvalid, "Content-Range %q does not match Content-Length %d", human.Shorten(text, 80), r.ContentLength)
 	}
 
 	return nil

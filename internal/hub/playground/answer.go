@@ -7,8 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-	"unicode/utf8"
 
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
@@ -90,16 +90,8 @@ func pieceOf(content mcp.Content) Piece {
 // short truncates a text at maxText bytes, and replaces invalid characters.
 func short(s string) (string, bool) {
 	s = strings.ToValidUTF8(s, "�")
-	if len(s) <= maxText {
-		return s, false
-	}
 
-	end := maxText
-	for !utf8.RuneStart(s[end]) {
-		end--
-	}
-
-	return s[:end], true
+	return human.Prefix(s, maxText), len(s) > maxText
 }
 
 // bounded returns an error after a number of bytes.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/semver"
 )
 
 // Facts are the facts of a server that its owner can change without a new version. nil keeps the current value.
@@ -120,7 +121,7 @@ func (s *Service) Tag(ctx context.Context, actor core.Actor, ref, tag, version s
 		return nil, err
 	}
 
-	if tag == "latest" || !validTag(tag) {
+	if tag == "latest" || !semver.ValidHubTag(tag) {
 		return nil, core.Errorf(core.Invalid, "invalid dist-tag %q: use letters, digits, and hyphens, starting with a letter. latest is reserved", tag)
 	}
 
@@ -147,14 +148,4 @@ func (s *Service) Tag(ctx context.Context, actor core.Actor, ref, tag, version s
 	srv.DistTags = tags
 
 	return srv, nil
-}
-
-func validTag(tag string) bool {
-	if tag == "" || len(tag) > 64 || tag[0] < 'a' || tag[0] > 'z' {
-		return false
-	}
-
-	return !slices.ContainsFunc([]rune(tag), func(r rune) bool {
-		return (r < 'a' || r > 'z') && (r < '0' || r > '9') && r != '-'
-	})
 }

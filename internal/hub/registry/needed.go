@@ -8,6 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/format/semver"
 )
 
 // notNeeded returns an error if v is the only installable version for the range of another server.
@@ -31,7 +32,7 @@ func (s *Service) notNeeded(ctx context.Context, v *core.Version) error {
 		}
 	}
 
-	names, err := s.whoNeeds(ctx, srv, func(r resolve.Range) bool {
+	names, err := s.whoNeeds(ctx, srv, func(r semver.Range) bool {
 		return len(resolve.Matching(alone, r)) > 0 && len(resolve.Matching(others, r)) == 0
 	})
 	if err != nil || len(names) == 0 {
@@ -44,7 +45,7 @@ func (s *Service) notNeeded(ctx context.Context, v *core.Version) error {
 
 // whoNeeds returns the sorted names of other servers on this hub with an installable version that depends on srv in a
 // range that counts. It reads all servers without an index, since versions are rarely unpublished.
-func (s *Service) whoNeeds(ctx context.Context, srv *core.Server, counts func(resolve.Range) bool) ([]string, error) {
+func (s *Service) whoNeeds(ctx context.Context, srv *core.Server, counts func(semver.Range) bool) ([]string, error) {
 	var names []string
 
 	for other, err := range core.AllServers(ctx, s.store, core.ServerQuery{Mirrored: new(false)}) {
@@ -72,7 +73,7 @@ func (s *Service) whoNeeds(ctx context.Context, srv *core.Server, counts func(re
 }
 
 // rangesFor returns the ranges in which a version depends on a server. There are several if it also uses aliases.
-func rangesFor(v *core.Version, name core.Name) []resolve.Range {
+func rangesFor(v *core.Version, name core.Name) []semver.Range {
 	if !bytes.Contains(v.Manifest, []byte(`"dependencies"`)) {
 		return nil
 	}
@@ -84,14 +85,14 @@ func rangesFor(v *core.Version, name core.Name) []resolve.Range {
 
 	specs, _ := core.ParseSpecs(m.Dependencies)
 
-	var out []resolve.Range
+	var out []semver.Range
 
 	for _, spec := range specs {
 		if spec.Name.Claim() != name.Claim() {
 			continue
 		}
 
-		if r, err := resolve.ParseRange(spec.Range); err == nil {
+		if r, err := semver.ParseRange(spec.Range); err == nil {
 			out = append(out, r)
 		}
 	}

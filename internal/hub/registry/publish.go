@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/digest"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/semver"
 )
 
 // settleWait is how long a repeated publish waits for the first one to be checked.
@@ -50,7 +51,7 @@ func (s *Service) Publish(ctx context.Context, actor core.Actor, p Publish) (*co
 		return nil, err
 	}
 
-	if p.Tag != "" && (p.Tag == "latest" || !validTag(p.Tag)) {
+	if p.Tag != "" && (p.Tag == "latest" || !semver.ValidHubTag(p.Tag)) {
 		return nil, core.Errorf(core.Invalid, "invalid dist-tag %q: use letters, digits, and hyphens, starting with a letter. latest is reserved", p.Tag)
 	}
 

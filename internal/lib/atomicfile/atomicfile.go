@@ -2,11 +2,12 @@
 // or the new one, never half of it, even after a power failure.
 //
 // Windows neither renames nor removes a file that is open, so all renames, and all removals of a file that was opened, go
-// through this package. layout_test.go checks that.
+// through this package. rules_test.go checks that.
 package atomicfile
 
 import (
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -14,6 +15,82 @@ import (
 	"syscall"
 	"time"
 )
+
+// TempPrefix starts the names of the temporary files of Write, WriteCache, and Place. A killed process leaves them behind.
+const TempPrefix = ".tmp-"
+
+// Content writes the content of a file.
+type Content func(io.Writer) error
+
+// Bytes returns the Content that consists of some parts.
+func Bytes(parts ...[]byte) Content {
+	return func(w io.Writer) error {
+		for _, part := range parts {
+			if _, err := w.Write(part); err != nil {
+				return err
+			}
+		}
+
+		return nil
+	}
+}
+
+// Write creates or replaces a file, and waits until the file and its name are on disk. After an error, path is unchanged.
+func Write(path string, perm fs.FileMode, content Content) error {
+	return Place(path, perm, content, func(temp, path string) error { return Rename(temp, path, filepath.Dir(path)) })
+}
+
+// Place is like Write, but calls put to give the complete and closed temporary file its name.
+func Place(path string, perm fs.FileMode, content Content, put func(temp, path string) error) error {
+	f, err := os.CreateTemp(filepath.Dir(path), TempPrefix+"*")
+	if err != nil {
+		return err
+	}
+	defer Discard(f)
+
+	if err := content(f); err != nil {
+		return err
+	}
+
+	if perm != 0o600 { // CreateTemp uses this mode, and some file systems refuse to change modes.
+		if err := f.Chmod(perm); err != nil {
+			return err
+		}
+	}
+
+	if err := errors.Join(f.Sync(), f.Close()); err != nil {
+		return err
+	}
+
+	return put(f.Name(), path)
+}
+
+// WriteCache creates or replaces a private file that can be created again, and its directory. It does not wait for the disk,
+// so readers must expect an empty file after a power failure.
+func WriteCache(path string, content Content) error {
+	dir := filepath.Dir(path)
+
+	f, err := os.CreateTemp(dir, TempPrefix+"*")
+	if errors.Is(err, fs.ErrNotExist) {
+		if err = os.MkdirAll(dir, 0o700); err == nil {
+			f, err = os.CreateTemp(dir, TempPrefix+"*")
+		}
+	}
+
+	if err != nil {
+		return err
+	}
+
+	if err = content(f); err == nil {
+		err = Replace(f, path)
+	}
+
+	if err != nil {
+		_ = Discard(f) // The first error is the important one.
+	}
+
+	return err
+}
 
 // Commit writes a temporary file to disk, closes it, and renames it to path. After an error, path is unchanged. See Rename
 // for root.

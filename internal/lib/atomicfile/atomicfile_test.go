@@ -1,6 +1,7 @@
 package atomicfile_test
 
 import (
+	"io"
 	"os"
 	"path/filepath"
 	"testing"
@@ -48,5 +49,22 @@ func TestCommit(t *testing.T) {
 
 	if got, err := os.ReadFile(path); err != nil || string(got) != "new" {
 		t.Errorf("after an error: %q, %v", got, err)
+	}
+}
+
+func TestWriteKeepsTheOldFileAfterAnError(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "new", "file")
+	if err := atomicfile.WriteCache(path, atomicfile.Bytes([]byte("o"), []byte("ld"))); err != nil {
+		t.Fatal(err)
+	}
+
+	fail := func(io.Writer) error { return io.ErrShortWrite }
+	if atomicfile.Write(path, 0o644, fail) == nil || atomicfile.WriteCache(path, fail) == nil {
+		t.Error("the error is lost")
+	}
+
+	text, _ := os.ReadFile(path)
+	if files, _ := os.ReadDir(filepath.Dir(path)); string(text) != "old" || len(files) != 1 {
+		t.Errorf("the file has %q, and the directory has %v", text, files)
 	}
 }

@@ -4,12 +4,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
-	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/spf13/cobra"
 )
 
 // suggestion matches a command in a message, up to the end of its clause.
@@ -41,11 +40,11 @@ func keepFlags(a *app.App, root *cobra.Command, from string) {
 			flags := ""
 			if a.DirFlag != "" && !slices.Contains(withoutProject, words[1]) && !slices.Contains(words, "-C") && !slices.Contains(words, "-g") &&
 				store.FindProject(from).Dir != store.FindProject(a.Dir).Dir {
-				flags += " -C " + progress.Quote(a.DirFlag)
+				flags += " -C " + shell.Quote(a.DirFlag)
 			}
 
 			if a.Registry != "" && slices.Contains(withHub, words[1]) && !slices.Contains(words, "--registry") && a.Registry != a.Getenv("MCPM_REGISTRY") {
-				flags += " --registry " + progress.Quote(a.Registry)
+				flags += " --registry " + shell.Quote(a.Registry)
 			}
 
 			return c.CommandPath() + flags + clause[len(c.CommandPath()):]

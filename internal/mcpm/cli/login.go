@@ -9,6 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/authcmd"
 	"github.com/spf13/cobra"
@@ -115,7 +116,7 @@ func (o *loginOptions) remember(ctx context.Context, registry string) error {
 		}
 	}
 
-	o.IO.Notef("Other commands use %s unless you add --registry. To change that: export MCPM_REGISTRY=%s\n", usual.Registry, progress.Quote(registry))
+	o.IO.Notef("Other commands use %s unless you add --registry. To change that: export MCPM_REGISTRY=%s\n", usual.Registry, shell.Quote(registry))
 
 	return nil
 }
@@ -185,7 +186,7 @@ func (o *loginOptions) withOAuth(ctx context.Context, registry string) (*wire.Se
 	issuer := c.Issuer(ctx)
 	if !authcmd.SameHub(issuer, c.Base()) {
 		if issuer != "" {
-			o.IO.Warnf("this hub only supports the browser at its public address: mcpm login --registry %s", progress.Quote(progress.Clean(issuer)))
+			o.IO.Warnf("this hub only supports the browser at its public address: mcpm login --registry %s", shell.Quote(progress.Clean(issuer)))
 		}
 
 		if chosen {

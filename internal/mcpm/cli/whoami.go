@@ -6,6 +6,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/spf13/cobra"
@@ -87,10 +88,10 @@ func whoami(ctx context.Context, a *app.App, images bool) error {
 	for _, u := range usage {
 		of := "without a limit"
 		if u.Quota > 0 {
-			of = "of " + app.Size(u.Quota)
+			of = "of " + human.Bytes(u.Quota)
 		}
 
-		a.IO.Fact("images", "%s: %s %s, %s", progress.Clean(u.Namespace), app.Size(u.Bytes), of, core.Plural(u.Tags, "tag"))
+		a.IO.Fact("images", "%s: %s %s, %s", progress.Clean(u.Namespace), human.Bytes(u.Bytes), of, core.Plural(u.Tags, "tag"))
 	}
 
 	return nil

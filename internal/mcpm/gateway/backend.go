@@ -15,6 +15,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
 const (
@@ -226,7 +227,7 @@ func (b *backend) start(ctx context.Context) (*serverConn, *greeting, error) {
 	}
 
 	if level := b.sess.logLevel(); level != nil && told.Capabilities["logging"] != nil {
-		_, _ = r.sendRequest("logging/setLevel", level, &pendingCall{answer: func(*message) {}})
+		_, _ = r.sendRequest("logging/setLevel", level, &pendingCall{answer: func(*jsonrpc.Message) {}})
 	}
 
 	b.record(instructionsKey, instructionsOf(told.Instructions))
@@ -257,7 +258,7 @@ func (b *backend) readAll(r *serverConn) error {
 		for _, m := range serverMessages(line) {
 			r.touch()
 
-			if m.response() {
+			if m.IsResponse() {
 				r.handleResponse(m)
 			} else if err := b.sess.handleServer(b, r, m); err != nil {
 				return err

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
 // maxBatch is the number of messages in a batch, whose responses wait in memory for the last one.
@@ -12,14 +14,14 @@ const maxBatch = 100
 
 // incoming is what a client sends at once: a message, or a batch of them (MCP 2025-03-26).
 type incoming struct {
-	messages []*message
+	messages []*jsonrpc.Message
 	batch    bool
 }
 
 func decodeIncoming(text []byte) (incoming, error) {
 	if !bytes.HasPrefix(bytes.TrimSpace(text), []byte("[")) {
-		m, err := decode(text)
-		return incoming{messages: []*message{m}}, err
+		m, err := jsonrpc.Decode(text)
+		return incoming{messages: []*jsonrpc.Message{m}}, err
 	}
 
 	var parts [maxBatch + 1]json.RawMessage // further ones are not kept
@@ -35,7 +37,7 @@ func decodeIncoming(text []byte) (incoming, error) {
 	in := incoming{batch: true}
 
 	for i, part := range parts[:n] {
-		m, err := decode(part)
+		m, err := jsonrpc.Decode(part)
 		if err != nil {
 			return incoming{}, fmt.Errorf("message %d of the batch: %w", i+1, err)
 		}
@@ -48,7 +50,7 @@ func decodeIncoming(text []byte) (incoming, error) {
 
 // id returns the ID of the first request, to which the answer is related, or nil if no answer is due.
 func (in incoming) id() json.RawMessage {
-	if i := slices.IndexFunc(in.messages, (*message).request); i >= 0 {
+	if i := slices.IndexFunc(in.messages, (*jsonrpc.Message).IsRequest); i >= 0 {
 		return in.messages[i].ID
 	}
 
@@ -84,7 +86,7 @@ func (s *session) expect(in incoming) *rpcError {
 	var ids []string
 
 	for _, m := range in.messages {
-		if !m.request() {
+		if !m.IsRequest() {
 			continue
 		}
 

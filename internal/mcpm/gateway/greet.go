@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
 // statelessVersion is the protocol version without initialize: each request says who sends it (SEP-2575).
@@ -30,7 +32,7 @@ func (b *backend) greet(ctx context.Context, r *serverConn) (*greeting, error) {
 			return nil, err
 		}
 
-		return &told, r.send(&message{Method: "notifications/initialized"})
+		return &told, r.send(&jsonrpc.Message{Method: "notifications/initialized"})
 	}
 
 	rejected := errors.New("it rejected initialize: " + string(answer.Error))

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
 const (
@@ -118,7 +119,7 @@ func (h *Handler) rejection(r *http.Request) (status int, text string) {
 	return 0, ""
 }
 
-func quotedText(s string) string { return string(encoded(s[:min(len(s), 40)])) }
+func quotedText(s string) string { return string(jsonrpc.Encode(s[:min(len(s), 40)])) }
 
 // find returns the session of a request, and sends an error if there is none.
 func (h *Handler) find(w http.ResponseWriter, r *http.Request) *httpSession {
@@ -160,14 +161,14 @@ func (h *Handler) post(w http.ResponseWriter, r *http.Request) {
 
 	in, err := decodeIncoming(body)
 	if err != nil {
-		answerError(w, http.StatusBadRequest, failed(parseError, "%v", err))
+		answerError(w, http.StatusBadRequest, failed(jsonrpc.ParseError, "%v", err))
 		return
 	}
 
 	var c *httpSession
 	if !in.batch && in.messages[0].Method == "initialize" && r.Header.Get(sessionHeader) == "" {
 		if c = h.newSession(); c == nil {
-			answerError(w, http.StatusServiceUnavailable, failed(internalError, "the limit of %d sessions is reached", maxSessions))
+			answerError(w, http.StatusServiceUnavailable, failed(jsonrpc.InternalError, "the limit of %d sessions is reached", maxSessions))
 			return
 		}
 
@@ -190,7 +191,7 @@ func (h *Handler) post(w http.ResponseWriter, r *http.Request) {
 func answerError(w http.ResponseWriter, status int, e *rpcError) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	_, _ = w.Write(e.line()) // the client is gone when this fails
+	_, _ = w.Write(e.Line()) // the client is gone when this fails
 }
 
 // newSession starts a session, or returns nil if there are too many.

@@ -5,6 +5,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
+	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 // instructionsKey is the method under which a Memory has the instructions of a server: one text, or none.
@@ -65,11 +68,7 @@ func instructionsOf(raw json.RawMessage) []json.RawMessage {
 		return []json.RawMessage{}
 	}
 
-	if len(text) > maxInstructions {
-		text = strings.ToValidUTF8(text[:maxInstructions], "") + "..."
-	}
-
-	return []json.RawMessage{encoded(text)}
+	return []json.RawMessage{jsonrpc.Encode(human.Shorten(text, maxInstructions))}
 }
 
 // holdUntil keeps all other messages from the client until release, because servers that start during initialize

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 	"github.com/mcphub/mcphub/internal/lib/input"
 )
 
@@ -35,16 +36,16 @@ func readLine(br *bufio.Reader) ([]byte, error) {
 }
 
 // serverMessages returns the messages in a line of a server. Other output is ignored.
-func serverMessages(line []byte) []*message {
-	if m, err := decode(line); err == nil {
-		return []*message{m}
+func serverMessages(line []byte) []*jsonrpc.Message {
+	if m, err := jsonrpc.Decode(line); err == nil {
+		return []*jsonrpc.Message{m}
 	}
 
-	var all []*message
+	var all []*jsonrpc.Message
 
 	answers, _ := input.Answers(line)
 	for _, answer := range answers {
-		if m, err := decode(answer); err == nil {
+		if m, err := jsonrpc.Decode(answer); err == nil {
 			all = append(all, m)
 		}
 	}

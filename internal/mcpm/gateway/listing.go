@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
 const (
@@ -188,21 +190,21 @@ func (b *backend) retryList(k kind) {
 
 func sameItems(a, b []json.RawMessage) bool {
 	return slices.EqualFunc(a, b, func(x, y json.RawMessage) bool {
-		return string(x) == string(y) || string(encoded(x)) == string(encoded(y)) // remembered items are compact
+		return string(x) == string(y) || string(jsonrpc.Encode(x)) == string(jsonrpc.Encode(y)) // remembered items are compact
 	})
 }
 
 // listChanged tells the client to request a list again.
 func (s *session) listChanged(k kind) {
-	s.write(outgoing{line: (&message{Method: "notifications/" + k.capability + "/list_changed"}).line()})
+	s.write(outgoing{line: (&jsonrpc.Message{Method: "notifications/" + k.capability + "/list_changed"}).Line()})
 }
 
 // reportFailure tells the client and the user that a server is left out.
 func (s *session) reportFailure(b *backend, err error) {
 	s.g.logf("%s is omitted: %v", b.member.Name, err)
-	s.write(outgoing{line: (&message{Method: "notifications/message", Params: encoded(map[string]any{
+	s.write(outgoing{line: (&jsonrpc.Message{Method: "notifications/message", Params: jsonrpc.Encode(map[string]any{
 		"level": "error", "logger": "mcpm", "data": b.member.Name + " is omitted: " + err.Error(),
-	})}).line()})
+	})}).Line()})
 }
 
 // waitForList waits until the server has given a list, for a request that needs it.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
 // kind is a kind of list that servers have.
@@ -24,7 +26,7 @@ const (
 )
 
 // list returns the merged list of all servers on one page. Servers that fail are left out.
-func (s *session) list(ctx context.Context, m *message) (any, error) {
+func (s *session) list(ctx context.Context, m *jsonrpc.Message) (any, error) {
 	k := kinds[m.Method]
 
 	var asked struct {
@@ -32,12 +34,12 @@ func (s *session) list(ctx context.Context, m *message) (any, error) {
 	}
 	if len(m.Params) > 0 {
 		if err := json.Unmarshal(m.Params, &asked); err != nil {
-			return nil, failed(invalidParams, "%v", err)
+			return nil, failed(jsonrpc.InvalidParams, "%v", err)
 		}
 	}
 
 	if asked.Cursor != "" {
-		return nil, failed(invalidParams, "unknown cursor %q: the list has only one page", asked.Cursor)
+		return nil, failed(jsonrpc.InvalidParams, "unknown cursor %q: the list has only one page", asked.Cursor)
 	}
 
 	items := s.mergeLists(ctx, k)
@@ -77,8 +79,8 @@ func (s *session) mergeLists(ctx context.Context, k kind) []json.RawMessage {
 			}
 
 			if here != name {
-				named[k.key] = encoded(here)
-				item = encoded(named)
+				named[k.key] = jsonrpc.Encode(here)
+				item = jsonrpc.Encode(named)
 			}
 
 			items = append(items, item)
@@ -179,7 +181,7 @@ func (r *serverConn) pages(ctx context.Context, k kind) ([]json.RawMessage, erro
 
 		var e rpcError
 		if len(m.Error) > 0 {
-			if json.Unmarshal(m.Error, &e) == nil && e.Code == methodNotFound {
+			if json.Unmarshal(m.Error, &e) == nil && e.Code == jsonrpc.MethodNotFound {
 				return items, nil // templates are optional
 			}
 
@@ -210,7 +212,7 @@ func (r *serverConn) pages(ctx context.Context, k kind) ([]json.RawMessage, erro
 			return items, nil // also if it repeats a page
 		}
 
-		seen[next], cursor = true, encoded(map[string]string{"cursor": next})
+		seen[next], cursor = true, jsonrpc.Encode(map[string]string{"cursor": next})
 	}
 
 	return nil, fmt.Errorf("%s: more than %d pages", k.method, maxPages)

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"strings"
 	"testing"
+
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
 func TestPrefixes(t *testing.T) {
@@ -34,18 +36,18 @@ func FuzzDecode(f *testing.F) {
 	}
 
 	f.Fuzz(func(t *testing.T, data []byte) {
-		m, err := decode(data)
+		m, err := jsonrpc.Decode(data)
 		if err != nil {
 			return
 		}
 
-		line := m.line()
+		line := m.Line()
 		if !json.Valid(line) || strings.ContainsAny(string(line), "\r\n") {
 			t.Fatalf("%q was written as %q", data, line)
 		}
 
-		again, err := decode(line)
-		if err != nil || again.request() != m.request() || again.response() != m.response() || again.Method != m.Method {
+		again, err := jsonrpc.Decode(line)
+		if err != nil || again.IsRequest() != m.IsRequest() || again.IsResponse() != m.IsResponse() || again.Method != m.Method {
 			t.Fatalf("%q was read again as %v, %v", line, again, err)
 		}
 	})

@@ -4,10 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"strings"
+
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
 // forward forwards a request to its server, whose response goes to the client when it arrives.
-func (s *session) forward(ctx context.Context, m *message) error {
+func (s *session) forward(ctx context.Context, m *jsonrpc.Message) error {
 	t, params, err := s.route(ctx, m)
 	if err != nil {
 		return err
@@ -17,7 +19,7 @@ func (s *session) forward(ctx context.Context, m *message) error {
 
 	r, err := t.backend.connectFor(ctx)
 	if err != nil {
-		return failed(internalError, "%s: %v", t.backend.member.Name, err)
+		return failed(jsonrpc.InternalError, "%s: %v", t.backend.member.Name, err)
 	}
 
 	if m.Method == "resources/subscribe" || m.Method == "resources/unsubscribe" {
@@ -32,16 +34,16 @@ func (s *session) forward(ctx context.Context, m *message) error {
 
 	_ = json.Unmarshal(m.Params, &meta) // optional
 
-	id, err := r.sendRequest(m.Method, params, &pendingCall{clientID: m.ID, token: meta.Meta.Token, answer: func(a *message) {
+	id, err := r.sendRequest(m.Method, params, &pendingCall{clientID: m.ID, token: meta.Meta.Token, answer: func(a *jsonrpc.Message) {
 		if a == nil {
-			s.refuse(m, failed(internalError, "%s: %v. The request may have taken effect; the next one starts the server again", t.backend.member.Name, r.cause))
+			s.refuse(m, failed(jsonrpc.InternalError, "%s: %v. The request may have taken effect; the next one starts the server again", t.backend.member.Name, r.cause))
 			return
 		}
 
-		s.reply(m.ID, &message{Result: a.Result, Error: a.Error})
+		s.reply(m.ID, &jsonrpc.Message{Result: a.Result, Error: a.Error})
 	}})
 	if err != nil {
-		return failed(internalError, "%s: %v", t.backend.member.Name, err)
+		return failed(jsonrpc.InternalError, "%s: %v", t.backend.member.Name, err)
 	}
 
 	s.mu.Lock()
@@ -60,7 +62,7 @@ func (s *session) forward(ctx context.Context, m *message) error {
 }
 
 // route returns the server for a request, and the params with the names that this server uses.
-func (s *session) route(ctx context.Context, m *message) (destination, json.RawMessage, error) {
+func (s *session) route(ctx context.Context, m *jsonrpc.Message) (destination, json.RawMessage, error) {
 	var p struct {
 		Name string `json:"name"`
 		URI  string `json:"uri"`
@@ -71,7 +73,7 @@ func (s *session) route(ctx context.Context, m *message) (destination, json.RawM
 		} `json:"ref"`
 	}
 	if err := json.Unmarshal(m.Params, &p); err != nil {
-		return destination{}, nil, failed(invalidParams, "%s: %v", m.Method, err)
+		return destination{}, nil, failed(jsonrpc.InvalidParams, "%s: %v", m.Method, err)
 	}
 
 	switch m.Method {
@@ -109,12 +111,12 @@ func (s *session) routeByName(ctx context.Context, list int, method string, para
 	}
 
 	if !ok {
-		return destination{}, nil, failed(invalidParams, "no server has %q", name)
+		return destination{}, nil, failed(jsonrpc.InvalidParams, "no server has %q", name)
 	}
 
 	params, err := withField(params, "name", t.name)
 	if err != nil {
-		return destination{}, nil, failed(invalidParams, "%v", err)
+		return destination{}, nil, failed(jsonrpc.InvalidParams, "%v", err)
 	}
 
 	return t, params, nil
@@ -177,12 +179,12 @@ func (s *session) routeCompletion(ctx context.Context, params json.RawMessage, r
 	URI  string `json:"uri"`
 }) (destination, json.RawMessage, error) {
 	if ref == nil {
-		return destination{}, nil, failed(invalidParams, "completion/complete needs a ref")
+		return destination{}, nil, failed(jsonrpc.InvalidParams, "completion/complete needs a ref")
 	}
 
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(params, &fields); err != nil {
-		return destination{}, nil, failed(invalidParams, "%v", err)
+		return destination{}, nil, failed(jsonrpc.InvalidParams, "%v", err)
 	}
 
 	var (
@@ -205,12 +207,12 @@ func (s *session) routeCompletion(ctx context.Context, params json.RawMessage, r
 
 	inner, err := withField(fields["ref"], key, t.name)
 	if err != nil {
-		return destination{}, nil, failed(invalidParams, "%v", err)
+		return destination{}, nil, failed(jsonrpc.InvalidParams, "%v", err)
 	}
 
 	fields["ref"] = inner
 
-	return t, encoded(fields), nil
+	return t, jsonrpc.Encode(fields), nil
 }
 
 // resource returns the server of a URI: the one that lists it, or else the one with the longest matching template.
@@ -257,7 +259,7 @@ func (s *session) resource(ctx context.Context, uri string) (destination, error)
 	}
 
 	if best == nil {
-		return destination{}, failed(resourceMissing, "no server has the resource %q", uri)
+		return destination{}, failed(jsonrpc.ResourceMissing, "no server has the resource %q", uri)
 	}
 
 	return destination{best, uri}, nil
@@ -285,5 +287,5 @@ func (s *session) cancelCall(r *serverConn, id int64, reason string) {
 		params["reason"] = reason
 	}
 
-	_ = r.send(&message{Method: "notifications/cancelled", Params: encoded(params)}) // it does not matter if the server has ended
+	_ = r.send(&jsonrpc.Message{Method: "notifications/cancelled", Params: jsonrpc.Encode(params)}) // it does not matter if the server has ended
 }

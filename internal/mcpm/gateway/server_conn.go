@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
 // serverConn is a connection to a running server.
@@ -33,7 +34,7 @@ type pendingCall struct {
 	id       int64
 	clientID json.RawMessage // request of the client that it belongs to, or nil
 	token    json.RawMessage // progress token
-	answer   func(*message)
+	answer   func(*jsonrpc.Message)
 }
 
 var errStopped = errors.New("the server was stopped")
@@ -66,7 +67,7 @@ func (r *serverConn) write() {
 }
 
 // send queues a message. It fails if the server does not read its input.
-func (r *serverConn) send(m *message) error {
+func (r *serverConn) send(m *jsonrpc.Message) error {
 	r.touch()
 
 	select {
@@ -76,7 +77,7 @@ func (r *serverConn) send(m *message) error {
 	}
 
 	select {
-	case r.out <- m.line():
+	case r.out <- m.Line():
 		return nil
 	default:
 		return errors.New("it does not read its input")
@@ -100,7 +101,7 @@ func (r *serverConn) sendRequest(method string, params json.RawMessage, c *pendi
 		params = withMeta(params, r.meta)
 	}
 
-	err := r.send(&message{ID: json.RawMessage(strconv.FormatInt(c.id, 10)), Method: method, Params: params})
+	err := r.send(&jsonrpc.Message{ID: json.RawMessage(strconv.FormatInt(c.id, 10)), Method: method, Params: params})
 	if err != nil && r.takePending(c.id) == nil {
 		return c.id, nil // already answered
 	}
@@ -109,10 +110,10 @@ func (r *serverConn) sendRequest(method string, params json.RawMessage, c *pendi
 }
 
 // call sends a request and waits for its response.
-func (r *serverConn) call(ctx context.Context, method string, params json.RawMessage) (*message, error) {
-	done, begun := make(chan *message, 1), time.Now()
+func (r *serverConn) call(ctx context.Context, method string, params json.RawMessage) (*jsonrpc.Message, error) {
+	done, begun := make(chan *jsonrpc.Message, 1), time.Now()
 
-	id, err := r.sendRequest(method, params, &pendingCall{answer: func(m *message) { done <- m }})
+	id, err := r.sendRequest(method, params, &pendingCall{answer: func(m *jsonrpc.Message) { done <- m }})
 	if err != nil {
 		return nil, err
 	}
@@ -131,7 +132,7 @@ func (r *serverConn) call(ctx context.Context, method string, params json.RawMes
 }
 
 // handleResponse passes a response to the caller.
-func (r *serverConn) handleResponse(m *message) {
+func (r *serverConn) handleResponse(m *jsonrpc.Message) {
 	id, err := strconv.ParseInt(string(m.ID), 10, 64)
 	if err != nil {
 		return

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"strconv"
 	"strings"
+
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
 // serverRequest is a request of a server that the client has not answered.
@@ -20,11 +22,11 @@ type serverRequest struct {
 const maxServerRequests = 1000
 
 // handleServer handles a request or notification of a server. After an error, the server is stopped.
-func (s *session) handleServer(b *backend, r *serverConn, m *message) error {
+func (s *session) handleServer(b *backend, r *serverConn, m *jsonrpc.Message) error {
 	switch {
 	case m.Method == "ping":
-		return r.send(&message{ID: m.ID, Result: json.RawMessage(`{}`)})
-	case m.request():
+		return r.send(&jsonrpc.Message{ID: m.ID, Result: json.RawMessage(`{}`)})
+	case m.IsRequest():
 		return s.forwardServerRequest(b, r, m)
 	}
 
@@ -67,7 +69,7 @@ func (s *session) handleServer(b *backend, r *serverConn, m *message) error {
 		m.Params = params
 	}
 
-	s.write(outgoing{line: (&message{Method: m.Method, Params: m.Params}).line(), related: related})
+	s.write(outgoing{line: (&jsonrpc.Message{Method: m.Method, Params: m.Params}).Line(), related: related})
 
 	return nil
 }
@@ -96,7 +98,7 @@ func (b *backend) clearLists(methods ...string) {
 }
 
 // forwardServerRequest forwards a request of a server to the client.
-func (s *session) forwardServerRequest(b *backend, r *serverConn, m *message) error {
+func (s *session) forwardServerRequest(b *backend, r *serverConn, m *jsonrpc.Message) error {
 	var p struct {
 		Meta struct {
 			Token json.RawMessage `json:"progressToken"`
@@ -115,14 +117,14 @@ func (s *session) forwardServerRequest(b *backend, r *serverConn, m *message) er
 	id := "s" + strconv.Itoa(s.next)
 	s.serverRequests[string(quoted(id))] = &serverRequest{backend: b, run: r, id: m.ID, token: p.Meta.Token}
 	s.mu.Unlock()
-	s.write(outgoing{line: (&message{ID: quoted(id), Method: m.Method, Params: b.signed(r, m)}).line(), related: r.latestRequest()})
+	s.write(outgoing{line: (&jsonrpc.Message{ID: quoted(id), Method: m.Method, Params: b.signed(r, m)}).Line(), related: r.latestRequest()})
 
 	return nil
 }
 
 // signed returns the params of a server's request. A question to the user begins with the name of the server, since the
 // application only knows the gateway, and so that a server cannot pose as another one or as mcpm.
-func (b *backend) signed(r *serverConn, m *message) json.RawMessage {
+func (b *backend) signed(r *serverConn, m *jsonrpc.Message) json.RawMessage {
 	own := r.conn.OwnRequests != "" && strings.HasPrefix(string(m.ID), `"`+r.conn.OwnRequests)
 
 	var params map[string]json.RawMessage
@@ -133,13 +135,13 @@ func (b *backend) signed(r *serverConn, m *message) json.RawMessage {
 	var question string
 
 	_ = json.Unmarshal(params["message"], &question) // the name is shown even without one
-	params["message"] = encoded(b.member.Name + " asks: " + question)
+	params["message"] = jsonrpc.Encode(b.member.Name + " asks: " + question)
 
-	return encoded(params)
+	return jsonrpc.Encode(params)
 }
 
 // cancelServerRequest tells the client that a server canceled its request.
-func (s *session) cancelServerRequest(b *backend, m *message, id json.RawMessage) error {
+func (s *session) cancelServerRequest(b *backend, m *jsonrpc.Message, id json.RawMessage) error {
 	s.mu.Lock()
 	ours := ""
 
@@ -162,25 +164,25 @@ func (s *session) cancelServerRequest(b *backend, m *message, id json.RawMessage
 		return nil
 	}
 
-	s.write(outgoing{line: (&message{Method: m.Method, Params: params}).line()})
+	s.write(outgoing{line: (&jsonrpc.Message{Method: m.Method, Params: params}).Line()})
 
 	return nil
 }
 
 // handleClientResponse forwards a response of the client to the server with the request.
-func (s *session) handleClientResponse(m *message) {
+func (s *session) handleClientResponse(m *jsonrpc.Message) {
 	s.mu.Lock()
 	q := s.serverRequests[string(m.ID)]
 	delete(s.serverRequests, string(m.ID))
 	s.mu.Unlock()
 
 	if q != nil {
-		_ = q.run.send(&message{ID: q.id, Result: m.Result, Error: m.Error}) // one that ended needs no answer
+		_ = q.run.send(&jsonrpc.Message{ID: q.id, Result: m.Result, Error: m.Error}) // one that ended needs no answer
 	}
 }
 
 // handleClientNotification handles a notification of the client.
-func (s *session) handleClientNotification(m *message) {
+func (s *session) handleClientNotification(m *jsonrpc.Message) {
 	var p struct {
 		Token   json.RawMessage `json:"progressToken"`
 		Request json.RawMessage `json:"requestId"`
@@ -221,10 +223,10 @@ func (s *session) handleClientNotification(m *message) {
 		s.mu.Unlock()
 
 		if run != nil {
-			_ = run.send(&message{Method: m.Method, Params: m.Params})
+			_ = run.send(&jsonrpc.Message{Method: m.Method, Params: m.Params})
 		}
 	case "notifications/roots/list_changed":
-		s.eachRunning(func(_ *backend, r *serverConn) { _ = r.send(&message{Method: m.Method, Params: m.Params}) })
+		s.eachRunning(func(_ *backend, r *serverConn) { _ = r.send(&jsonrpc.Message{Method: m.Method, Params: m.Params}) })
 	}
 }
 
@@ -243,8 +245,8 @@ func (s *session) cancelRequestsOf(b *backend) {
 	s.mu.Unlock()
 
 	for _, key := range keys {
-		s.write(outgoing{line: (&message{Method: "notifications/cancelled", Params: encoded(map[string]any{
+		s.write(outgoing{line: (&jsonrpc.Message{Method: "notifications/cancelled", Params: jsonrpc.Encode(map[string]any{
 			"requestId": json.RawMessage(key), "reason": b.member.Name + " ended",
-		})}).line()})
+		})}).Line()})
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
 // versions are the supported versions of MCP, newest first. Messages are forwarded unchanged, whatever differs between
@@ -70,11 +72,11 @@ type destination struct {
 }
 
 // handle handles one message of the client. It does not wait for servers.
-func (s *session) handle(m *message) {
+func (s *session) handle(m *jsonrpc.Message) {
 	switch {
-	case m.response():
+	case m.IsResponse():
 		s.handleClientResponse(m)
-	case m.notification():
+	case m.IsNotification():
 		s.handleClientNotification(m)
 	default:
 		key := string(m.ID)
@@ -92,7 +94,7 @@ func (s *session) handle(m *message) {
 		s.mu.Unlock()
 
 		if again {
-			s.write(outgoing{line: (&message{ID: m.ID, Error: encoded(inProgress(key))}).line()})
+			s.write(outgoing{line: (&jsonrpc.Message{ID: m.ID, Error: jsonrpc.Encode(inProgress(key))}).Line()})
 			return
 		}
 
@@ -106,7 +108,7 @@ func (s *session) handle(m *message) {
 }
 
 // request answers a request of the client.
-func (s *session) request(ctx context.Context, m *message) {
+func (s *session) request(ctx context.Context, m *jsonrpc.Message) {
 	var (
 		result any
 		err    error
@@ -126,7 +128,7 @@ func (s *session) request(ctx context.Context, m *message) {
 	case "logging/setLevel":
 		result, err = s.setLevel(m)
 	default:
-		err = failed(methodNotFound, "the gateway has no method %q", m.Method)
+		err = failed(jsonrpc.MethodNotFound, "the gateway has no method %q", m.Method)
 	}
 
 	if err != nil {
@@ -134,11 +136,11 @@ func (s *session) request(ctx context.Context, m *message) {
 		return
 	}
 
-	s.reply(m.ID, &message{Result: encoded(result)})
+	s.reply(m.ID, &jsonrpc.Message{Result: jsonrpc.Encode(result)})
 }
 
 // reply sends the response to a request of the client, unless it was canceled.
-func (s *session) reply(id json.RawMessage, m *message) {
+func (s *session) reply(id json.RawMessage, m *jsonrpc.Message) {
 	s.mu.Lock()
 	c, open := s.clientRequests[string(id)]
 	delete(s.clientRequests, string(id))
@@ -155,27 +157,27 @@ func (s *session) reply(id json.RawMessage, m *message) {
 	c.cancel()
 
 	m.ID = id
-	s.write(outgoing{line: m.line(), related: id, last: true})
+	s.write(outgoing{line: m.Line(), related: id, last: true})
 	s.mu.Lock()
 	s.writing--
 	s.mu.Unlock()
 }
 
-func (s *session) refuse(m *message, err error) {
+func (s *session) refuse(m *jsonrpc.Message, err error) {
 	e, ok := err.(*rpcError)
 	if !ok {
-		e = failed(internalError, "%v", err)
+		e = failed(jsonrpc.InternalError, "%v", err)
 	}
 
-	s.reply(m.ID, &message{Error: encoded(e)})
+	s.reply(m.ID, &jsonrpc.Message{Error: jsonrpc.Encode(e)})
 }
 
-func (s *session) initialize(ctx context.Context, m *message) (any, error) {
+func (s *session) initialize(ctx context.Context, m *jsonrpc.Message) (any, error) {
 	var asked struct {
 		Version string `json:"protocolVersion"`
 	}
 	if err := json.Unmarshal(m.Params, &asked); err != nil || asked.Version == "" {
-		return nil, failed(invalidParams, "initialize needs a protocolVersion")
+		return nil, failed(jsonrpc.InvalidParams, "initialize needs a protocolVersion")
 	}
 
 	version := agreed(asked.Version)
@@ -209,7 +211,7 @@ func (s *session) serverInitParams() json.RawMessage {
 
 	hello := s.initParams
 	if hello == nil {
-		hello = encoded(map[string]any{"capabilities": map[string]any{}, "clientInfo": map[string]string{"name": "mcpm-gateway", "version": s.g.Version}})
+		hello = jsonrpc.Encode(map[string]any{"capabilities": map[string]any{}, "clientInfo": map[string]string{"name": "mcpm-gateway", "version": s.g.Version}})
 	}
 
 	version := s.version
@@ -232,13 +234,13 @@ func (s *session) logLevel() json.RawMessage {
 	return s.level
 }
 
-func (s *session) setLevel(m *message) (any, error) {
+func (s *session) setLevel(m *jsonrpc.Message) (any, error) {
 	s.mu.Lock()
 	s.level = m.Params
 	s.mu.Unlock()
 	s.eachRunning(func(b *backend, r *serverConn) {
 		if b.supports("logging") {
-			_, _ = r.sendRequest("logging/setLevel", m.Params, &pendingCall{answer: func(*message) {}}) // if it fails, the server logs more than necessary
+			_, _ = r.sendRequest("logging/setLevel", m.Params, &pendingCall{answer: func(*jsonrpc.Message) {}}) // if it fails, the server logs more than necessary
 		}
 	})
 
@@ -308,7 +310,7 @@ func (s *session) reload(members []Member) {
 
 	if changed && begun {
 		for _, kind := range []string{"tools", "prompts", "resources"} {
-			s.write(outgoing{line: (&message{Method: "notifications/" + kind + "/list_changed"}).line()})
+			s.write(outgoing{line: (&jsonrpc.Message{Method: "notifications/" + kind + "/list_changed"}).Line()})
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
 // Shared is a server that several sessions use. It starts with the first session and ends with the last. It gets
@@ -49,8 +50,8 @@ type sharedServer struct {
 type pendingRequest struct {
 	client    *sharedClient // nil for requests of the gateway
 	id        json.RawMessage
-	token     json.RawMessage // progress token of the session
-	initReply chan *message   // for requests of the gateway
+	token     json.RawMessage       // progress token of the session
+	initReply chan *jsonrpc.Message // for requests of the gateway
 }
 
 var errSessionEnded = errors.New("the session ended")
@@ -97,8 +98,8 @@ func (s *Shared) start(ctx context.Context) (*sharedServer, error) {
 	go x.write()
 	go x.read()
 
-	params := encoded(map[string]any{"protocolVersion": versions[0], "capabilities": map[string]any{}, "clientInfo": map[string]string{"name": "mcpm-gateway", "version": s.Version}})
-	answered := make(chan *message, 1)
+	params := jsonrpc.Encode(map[string]any{"protocolVersion": versions[0], "capabilities": map[string]any{}, "clientInfo": map[string]string{"name": "mcpm-gateway", "version": s.Version}})
+	answered := make(chan *jsonrpc.Message, 1)
 
 	err = x.sendRequest(pendingRequest{initReply: answered}, "initialize", params)
 	if err == nil {
@@ -115,7 +116,7 @@ func (s *Shared) start(ctx context.Context) (*sharedServer, error) {
 	}
 
 	if err == nil {
-		err = x.send(&message{Method: "notifications/initialized"})
+		err = x.send(&jsonrpc.Message{Method: "notifications/initialized"})
 	}
 
 	if err != nil {
@@ -198,11 +199,11 @@ func (x *sharedServer) leave(g *sharedClient) {
 	}
 
 	for _, id := range ids {
-		_ = x.send(&message{Method: "notifications/cancelled", Params: encoded(map[string]any{"requestId": id})})
+		_ = x.send(&jsonrpc.Message{Method: "notifications/cancelled", Params: jsonrpc.Encode(map[string]any{"requestId": id})})
 	}
 
 	for _, uri := range unwatched {
-		_ = x.sendRequest(pendingRequest{}, "resources/unsubscribe", encoded(map[string]string{"uri": uri}))
+		_ = x.sendRequest(pendingRequest{}, "resources/unsubscribe", jsonrpc.Encode(map[string]string{"uri": uri}))
 	}
 }
 
@@ -224,12 +225,12 @@ func (x *sharedServer) sendRequest(a pendingRequest, method string, params json.
 
 		_ = json.Unmarshal(params, &p) // it was just read
 		_ = json.Unmarshal(p["_meta"], &meta)
-		meta["progressToken"] = encoded(id)
-		p["_meta"] = encoded(meta)
-		params = encoded(p)
+		meta["progressToken"] = jsonrpc.Encode(id)
+		p["_meta"] = jsonrpc.Encode(meta)
+		params = jsonrpc.Encode(p)
 	}
 
-	err := x.send(&message{ID: json.RawMessage(strconv.FormatInt(id, 10)), Method: method, Params: params})
+	err := x.send(&jsonrpc.Message{ID: json.RawMessage(strconv.FormatInt(id, 10)), Method: method, Params: params})
 	if err != nil {
 		x.mu.Lock()
 		delete(x.pending, id)
@@ -239,7 +240,7 @@ func (x *sharedServer) sendRequest(a pendingRequest, method string, params json.
 	return err
 }
 
-func (x *sharedServer) send(m *message) error {
+func (x *sharedServer) send(m *jsonrpc.Message) error {
 	select {
 	case <-x.closed:
 		return x.cause
@@ -247,7 +248,7 @@ func (x *sharedServer) send(m *message) error {
 	}
 
 	select {
-	case x.out <- m.line():
+	case x.out <- m.Line():
 		return nil
 	default:
 		return errors.New("it does not read its input")
@@ -279,20 +280,20 @@ func (x *sharedServer) read() {
 
 		for _, m := range serverMessages(line) {
 			switch {
-			case m.response():
+			case m.IsResponse():
 				x.handleResponse(m)
-			case m.notification():
+			case m.IsNotification():
 				x.handleNotification(m)
 			case m.Method == "ping":
-				_ = x.send(&message{ID: m.ID, Result: json.RawMessage("{}")})
+				_ = x.send(&jsonrpc.Message{ID: m.ID, Result: json.RawMessage("{}")})
 			default:
-				_ = x.send(&message{ID: m.ID, Error: encoded(failed(methodNotFound, "a shared server cannot request %s", m.Method))})
+				_ = x.send(&jsonrpc.Message{ID: m.ID, Error: jsonrpc.Encode(failed(jsonrpc.MethodNotFound, "a shared server cannot request %s", m.Method))})
 			}
 		}
 	}
 }
 
-func (x *sharedServer) handleResponse(m *message) {
+func (x *sharedServer) handleResponse(m *jsonrpc.Message) {
 	id, err := strconv.ParseInt(string(m.ID), 10, 64)
 	if err != nil {
 		return
@@ -315,7 +316,7 @@ func (x *sharedServer) handleResponse(m *message) {
 
 // handleNotification forwards progress to the session with the request, resource updates to subscribers, and other
 // notifications to all sessions.
-func (x *sharedServer) handleNotification(m *message) {
+func (x *sharedServer) handleNotification(m *jsonrpc.Message) {
 	var p struct {
 		Token json.RawMessage `json:"progressToken"`
 		URI   string          `json:"uri"`

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"io"
 	"sync"
+
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
 // sharedClient is a session of a shared server.
@@ -24,7 +26,7 @@ func (g *sharedClient) readLoop(from *io.PipeReader) {
 			break
 		}
 
-		if m, err := decode(line); err == nil {
+		if m, err := jsonrpc.Decode(line); err == nil {
 			g.server.handleClient(g, m)
 		}
 	}
@@ -60,9 +62,9 @@ func (g *sharedClient) writeLoop(to *io.PipeWriter) {
 }
 
 // queue queues a message for the session. If the session does not read, it is disconnected.
-func (g *sharedClient) queue(m *message) {
+func (g *sharedClient) queue(m *jsonrpc.Message) {
 	select {
-	case g.lines <- m.line():
+	case g.lines <- m.Line():
 	case <-g.closed:
 	default:
 		go g.server.leave(g)
@@ -70,15 +72,15 @@ func (g *sharedClient) queue(m *message) {
 }
 
 // handleClient handles a message of a session.
-func (x *sharedServer) handleClient(g *sharedClient, m *message) {
+func (x *sharedServer) handleClient(g *sharedClient, m *jsonrpc.Message) {
 	switch {
 	case m.Method == "notifications/cancelled":
 		x.cancel(g, m)
-	case !m.request(): // the server is initialized already and sends no requests
+	case !m.IsRequest(): // the server is initialized already and sends no requests
 	case m.Method == "initialize":
-		g.queue(&message{ID: m.ID, Result: x.initResult})
+		g.queue(&jsonrpc.Message{ID: m.ID, Result: x.initResult})
 	case !x.updateSubscription(g, m):
-		g.queue(&message{ID: m.ID, Result: json.RawMessage("{}")})
+		g.queue(&jsonrpc.Message{ID: m.ID, Result: json.RawMessage("{}")})
 	default:
 		a := pendingRequest{client: g, id: m.ID}
 		params := m.Params
@@ -91,13 +93,13 @@ func (x *sharedServer) handleClient(g *sharedClient, m *message) {
 		}
 
 		if err := x.sendRequest(a, m.Method, params); err != nil {
-			g.queue(&message{ID: m.ID, Error: encoded(failed(internalError, "%v", err))})
+			g.queue(&jsonrpc.Message{ID: m.ID, Error: jsonrpc.Encode(failed(jsonrpc.InternalError, "%v", err))})
 		}
 	}
 }
 
 // updateSubscription updates the subscribers of a resource, and reports whether the server must get the request.
-func (x *sharedServer) updateSubscription(g *sharedClient, m *message) bool {
+func (x *sharedServer) updateSubscription(g *sharedClient, m *jsonrpc.Message) bool {
 	if m.Method != "resources/subscribe" && m.Method != "resources/unsubscribe" {
 		return true
 	}
@@ -134,7 +136,7 @@ func (x *sharedServer) updateSubscription(g *sharedClient, m *message) bool {
 }
 
 // cancel forwards the cancellation of a request, with the ID that the server knows.
-func (x *sharedServer) cancel(g *sharedClient, m *message) {
+func (x *sharedServer) cancel(g *sharedClient, m *jsonrpc.Message) {
 	var p struct {
 		ID json.RawMessage `json:"requestId"`
 	}
@@ -154,6 +156,6 @@ func (x *sharedServer) cancel(g *sharedClient, m *message) {
 	x.mu.Unlock()
 
 	if params, err := withField(m.Params, "requestId", found); err == nil && found > 0 {
-		_ = x.send(&message{Method: m.Method, Params: params})
+		_ = x.send(&jsonrpc.Message{Method: m.Method, Params: params})
 	}
 }

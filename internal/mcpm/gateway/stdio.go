@@ -7,6 +7,8 @@ import (
 	"io"
 	"sync"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
 // ServeLines serves one client over stdio, until in ends, ctx is done, or w fails. All servers have ended when it
@@ -57,12 +59,12 @@ func (s *session) readAll(ctx context.Context, in io.Reader) error {
 
 		in, err := decodeIncoming(line)
 		if err != nil {
-			s.write(outgoing{line: failed(parseError, "%v", err).line()})
+			s.write(outgoing{line: failed(jsonrpc.ParseError, "%v", err).Line()})
 			continue
 		}
 
 		if e := s.receive(in); e != nil {
-			s.write(outgoing{line: e.line()})
+			s.write(outgoing{line: e.Line()})
 		}
 	}
 

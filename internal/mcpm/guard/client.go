@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/audit"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/pins"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/policy"
@@ -176,7 +177,7 @@ func (g *Guard) readCapabilities(e *envelope) {
 	defer g.mu.Unlock()
 
 	g.canElicit = len(elicitation) > 0 && string(elicitation) != "null"
-	g.clientKind = pins.Client(encoded(p.Params.Capabilities))
+	g.clientKind = pins.Client(jsonrpc.Encode(p.Params.Capabilities))
 	g.clientMeta = nil // the client may have tried the newest protocol first
 }
 
@@ -356,9 +357,8 @@ func (g *Guard) expire(r *request, timeout time.Duration) {
 	g.refuse(r, fmt.Sprintf("it did not answer within %s", timeout),
 		"Check whether it took effect before you call it again. \"timeout\" under guard in .mcpmrc gives it more time")
 
-	if line, err := json.Marshal(map[string]any{"jsonrpc": "2.0", "method": "notifications/cancelled", "params": map[string]any{"requestId": r.id, "reason": "timeout"}}); err == nil {
-		_ = g.server.line(line) // it may have ended
-	}
+	canceled := jsonrpc.Message{Method: "notifications/cancelled", Params: jsonrpc.Encode(map[string]any{"requestId": r.id, "reason": "timeout"})}
+	_ = g.server.line(canceled.Line()) // The server may have ended.
 }
 
 // block refuses a call of a blocked tool.

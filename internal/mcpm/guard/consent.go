@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"time"
+
+	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 const (
@@ -55,9 +57,7 @@ func (d consentAnswer) allowed() bool { return d.Action == "accept" && d.Content
 // consentForm returns the params of elicitation/create that ask whether a tool may be called.
 func (g *Guard) consentForm(tool string, args json.RawMessage) map[string]any {
 	text, _ := g.Vault.hide("", string(args))
-	if len(text) > maxShown {
-		text = text[:maxShown] + "..."
-	}
+	text = human.Shorten(text, maxShown)
 
 	message := fmt.Sprintf("mcpm: may the tool %s of %s be called?", escapeInvisible(tool), g.Server)
 	if text != "" {

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
 // envelope has the parts of a message that are needed to route it.
@@ -81,30 +83,16 @@ func batch(line []byte) ([]json.RawMessage, bool) {
 func forEachMessage(line []byte, fn func(line []byte) error) error {
 	parts, ok := batch(line)
 	if !ok {
-		return fn(oneLine(line))
+		return fn(jsonrpc.OneLine(line))
 	}
 
 	for _, part := range parts {
-		if err := fn(oneLine(part)); err != nil {
+		if err := fn(jsonrpc.OneLine(part)); err != nil {
 			return err
 		}
 	}
 
 	return nil
-}
-
-// oneLine removes carriage returns from a message, since some programs treat them as the end of a line.
-func oneLine(line []byte) []byte {
-	if bytes.IndexByte(line, '\r') < 0 {
-		return line
-	}
-
-	var b bytes.Buffer
-	if json.Compact(&b, line) != nil {
-		return line
-	}
-
-	return b.Bytes()
 }
 
 // escapeInvisible escapes all characters that are not printable ASCII, so that untrusted text cannot hide anything.

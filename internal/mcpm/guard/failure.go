@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
@@ -99,10 +100,10 @@ func withNotes(line []byte, notes []string) []byte {
 	}
 
 	if e, err := parseObject(top["error"]); err == nil && e["message"] != nil {
-		e["message"] = encoded(stringValue(e["message"]) + "\n" + strings.Join(notes, "\n"))
-		top["error"] = encoded(e)
+		e["message"] = jsonrpc.Encode(stringValue(e["message"]) + "\n" + strings.Join(notes, "\n"))
+		top["error"] = jsonrpc.Encode(e)
 
-		return encoded(top)
+		return jsonrpc.Encode(top)
 	}
 
 	var content []json.RawMessage
@@ -113,11 +114,11 @@ func withNotes(line []byte, notes []string) []byte {
 	}
 
 	for _, text := range notes {
-		content = append(content, encoded(map[string]string{"type": "text", "text": text}))
+		content = append(content, jsonrpc.Encode(map[string]string{"type": "text", "text": text}))
 	}
 
-	result["content"] = encoded(content)
-	top["result"] = encoded(result)
+	result["content"] = jsonrpc.Encode(content)
+	top["result"] = jsonrpc.Encode(result)
 
-	return encoded(top)
+	return jsonrpc.Encode(top)
 }

@@ -17,6 +17,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/audit"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/pins"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/policy"
@@ -277,11 +278,7 @@ func since(t time.Time) float64 { return float64(time.Since(t).Microseconds()) /
 
 // errorLine returns an error response.
 func errorLine(id json.RawMessage, text string) []byte {
-	line, _ := json.Marshal(map[string]any{ // an id that was read before, and a text
-		"jsonrpc": "2.0", "id": id, "error": map[string]any{"code": -32000, "message": text},
-	})
-
-	return line
+	return jsonrpc.ErrorLine(id, jsonrpc.ServerError, text)
 }
 
 // call sends a request of the guard, with an ID of its prefix, and waits for the answer.
@@ -300,12 +297,8 @@ func (g *Guard) call(ctx context.Context, to *sink, prefix, method string, param
 		g.mu.Unlock()
 	}()
 
-	line, err := json.Marshal(map[string]any{"jsonrpc": "2.0", "id": id, "method": method, "params": params})
-	if err != nil {
-		return nil, err
-	}
-
-	if err := to.line(line); err != nil {
+	request := jsonrpc.Message{ID: jsonrpc.Encode(id), Method: method, Params: jsonrpc.Encode(params)}
+	if err := to.line(request.Line()); err != nil {
 		return nil, err
 	}
 

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/audit"
 )
 
@@ -72,13 +73,11 @@ func (g *Guard) requestConsent(r *request, form map[string]any, permission strin
 	g.logEntry(audit.Entry{Tool: r.tool, Decision: audit.Asked, Direction: "call", BytesIn: r.size, Millis: since(r.begun)})
 
 	form["mode"] = "form"
-	line, _ := json.Marshal(map[string]any{ // cannot fail for strings and valid JSON
-		"jsonrpc": "2.0", "id": r.id, "result": map[string]any{
-			"resultType": "input_required", "requestState": state,
-			"inputRequests": map[string]any{consentKey: map[string]any{"method": "elicitation/create", "params": form}},
-		},
-	})
-	_ = g.client.line(line) // it does not matter if the client has disconnected
+	response := jsonrpc.Message{ID: r.id, Result: jsonrpc.Encode(map[string]any{
+		"resultType": "input_required", "requestState": state,
+		"inputRequests": map[string]any{consentKey: map[string]any{"method": "elicitation/create", "params": form}},
+	})}
+	_ = g.client.line(response.Line()) // it does not matter if the client has disconnected
 }
 
 // consentedParams returns the original params of a call that the user allowed. It returns nil if the user did not allow

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
 const (
@@ -123,7 +124,7 @@ func (g *Guard) repeatSetup(ctx context.Context) error {
 			continue
 		}
 
-		if err := g.server.line([]byte(`{"jsonrpc":"2.0","method":"notifications/initialized"}`)); err != nil {
+		if err := g.server.line((&jsonrpc.Message{Method: "notifications/initialized"}).Line()); err != nil {
 			return err
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 )
 
 // maxTokens limits the number of tokens that are removed from one text.
@@ -45,20 +47,9 @@ func withParams(line []byte, params map[string]json.RawMessage) []byte {
 	var top map[string]json.RawMessage
 
 	_ = json.Unmarshal(line, &top) // it was parsed before
-	top["params"] = encoded(params)
+	top["params"] = jsonrpc.Encode(params)
 
-	return encoded(top)
-}
-
-// encoded encodes maps and lists from parsed JSON.
-func encoded(v any) json.RawMessage {
-	var b strings.Builder
-
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	_ = e.Encode(v) // these types always marshal
-
-	return json.RawMessage(strings.TrimSuffix(b.String(), "\n"))
+	return jsonrpc.Encode(top)
 }
 
 // list formats what was found.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 	"github.com/mcphub/mcphub/internal/lib/input"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/audit"
@@ -85,7 +86,7 @@ func (g *Guard) handleServer(line []byte) error {
 		g.print(text)
 
 		for _, answer := range answers {
-			if err := g.handleServer(oneLine(answer)); err != nil {
+			if err := g.handleServer(jsonrpc.OneLine(answer)); err != nil {
 				return err
 			}
 		}
@@ -202,7 +203,7 @@ func (g *Guard) print(line []byte) {
 
 // dropUnreadable drops a message that is invalid or ambiguous. Lines that are no messages are shown to the user.
 func (g *Guard) dropUnreadable(line []byte, err error) {
-	if !bytes.Contains(line, []byte(`"jsonrpc"`)) || line[0] != '{' && line[0] != '[' {
+	if !jsonrpc.Resembles(line) {
 		g.print(line)
 		return
 	}

@@ -1,6 +1,10 @@
 package guard
 
-import "encoding/json"
+import (
+	"encoding/json"
+
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
+)
 
 // subscription marks a notification that belongs to a subscriptions/listen request (MCP 2026-07-28).
 const subscription = "io.modelcontextprotocol/subscriptionId"
@@ -27,14 +31,13 @@ func (g *Guard) toolsChanged() error {
 
 	g.mu.Lock()
 	if g.clientMeta == nil {
-		lines = append(lines, encoded(map[string]string{"jsonrpc": "2.0", "method": method}))
+		lines = append(lines, (&jsonrpc.Message{Method: method}).Line())
 	}
 
 	for _, r := range g.pending {
 		if g.clientMeta != nil && r.listens {
-			lines = append(lines, encoded(map[string]any{
-				"jsonrpc": "2.0", "method": method, "params": map[string]any{"_meta": map[string]any{subscription: r.id}},
-			}))
+			params := jsonrpc.Encode(map[string]any{"_meta": map[string]any{subscription: r.id}})
+			lines = append(lines, (&jsonrpc.Message{Method: method, Params: params}).Line())
 		}
 	}
 	g.mu.Unlock()

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/format/jsonrpc"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/audit"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/pins"
 )
@@ -237,12 +238,12 @@ func (g *Guard) filterTools(e *envelope, r *request) error {
 
 	if next != "" && g.repeatsPage(r.cursor, next, tools) {
 		tools, next = g.withoutEarlier(r.cursor, tools), ""
-		result["tools"] = encoded(tools)
+		result["tools"] = jsonrpc.Encode(tools)
 
 		delete(result, "nextCursor")
 
-		top["result"] = encoded(result)
-		e.line = encoded(top)
+		top["result"] = jsonrpc.Encode(result)
+		e.line = jsonrpc.Encode(top)
 	}
 
 	whole := r.complete && next == ""
@@ -316,10 +317,10 @@ func encodeWithout(top, result map[string]json.RawMessage, tools []json.RawMessa
 		}
 	}
 
-	result["tools"] = encoded(kept)
-	top["result"] = encoded(result)
+	result["tools"] = jsonrpc.Encode(kept)
+	top["result"] = jsonrpc.Encode(result)
 
-	return encoded(top)
+	return jsonrpc.Encode(top)
 }
 
 // watchPins notifies the client when the user accepts tools.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
 // maxWrappers is how many wrappers around a command are removed.
@@ -168,43 +169,12 @@ func shellWords(script string) []string {
 		}
 	}
 
-	var (
-		words []string
-		word  strings.Builder
-		quote rune
-		began bool
-	)
-
-	for _, r := range last {
-		switch {
-		case quote != 0 && r == quote:
-			quote = 0
-		case quote == 0 && (r == '\'' || r == '"'):
-			quote, began = r, true
-		case quote == 0 && strings.ContainsRune("|&<>()`\\*?", r), quote == '"' && strings.ContainsRune("`\\", r):
-			return nil // it does more than to start a program
-		case quote == 0 && (r == ' ' || r == '\t'):
-			if began {
-				words = append(words, word.String())
-				word.Reset()
-			}
-
-			began = false
-		default:
-			word.WriteRune(r)
-
-			began = true
-		}
-	}
-
-	if began {
-		words = append(words, word.String())
-	}
-
-	if quote != 0 {
+	line, err := shell.Split(last)
+	if err != nil || line.NeedsShell {
 		return nil
 	}
 
+	words := line.Words
 	if len(words) > 1 && words[0] == "exec" {
 		words = words[1:]
 	}

@@ -11,7 +11,7 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
@@ -190,7 +190,7 @@ func (r *Remote) download(ctx context.Context, name string, offered osv.File) er
 
 	r.removeLeftovers()
 
-	packed, err := os.CreateTemp(r.dir, "new-*")
+	packed, err := os.CreateTemp(r.dir, atomicfile.TempPrefix+"*")
 	if err != nil {
 		return writeError(err)
 	}
@@ -232,17 +232,10 @@ func (r *Remote) unpack(packed io.Reader, name string) error {
 		return err
 	}
 
-	f, err := os.CreateTemp(r.dir, "new-*")
-	if err != nil {
+	return atomicfile.Write(r.path(name), 0o600, func(w io.Writer) error {
+		_, err := io.Copy(w, io.LimitReader(content, osv.MaxFile))
 		return err
-	}
-	defer atomicfile.Discard(f)
-
-	if _, err := io.Copy(f, io.LimitReader(content, osv.MaxFile)); err != nil {
-		return err
-	}
-
-	return atomicfile.Commit(f, r.path(name), r.dir)
+	})
 }
 
 // removeLeftovers removes the downloads of processes that were killed.
@@ -250,7 +243,7 @@ func (r *Remote) removeLeftovers() {
 	files, _ := os.ReadDir(r.dir) // the download reports a missing directory
 
 	for _, f := range files {
-		temporary, _ := filepath.Match("new-*", f.Name())
+		temporary := strings.HasPrefix(f.Name(), atomicfile.TempPrefix) || strings.HasPrefix(f.Name(), "new-") // Earlier builds used "new-".
 		if info, err := f.Info(); err == nil && temporary && time.Since(info.ModTime()) > daily {
 			os.Remove(r.path(f.Name()))
 		}

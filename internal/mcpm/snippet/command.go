@@ -6,6 +6,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/migrate"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -107,7 +108,7 @@ func (d *draft) start(words []string, depth int) error {
 	}
 
 	if len(words) == 1 && strings.Contains(words[0], " ") { // a quoted command
-		if lines := commands(commandLines(words[0])); len(lines) > 0 {
+		if lines := commands(shell.Commands(words[0])); len(lines) > 0 {
 			return d.start(lines[0], depth+1)
 		}
 	}
@@ -277,12 +278,12 @@ func (d *draft) shell(args []string) error {
 		return local("sh", nil)
 	}
 
-	lines := commands(commandLines(args[1]))
+	lines := commands(shell.Commands(args[1]))
 	if len(lines) == 0 {
 		return local("sh", nil)
 	}
 
-	if d.Args = lines[0]; len(commandLines(args[1])) > 1 {
+	if d.Args = lines[0]; len(shell.Commands(args[1])) > 1 {
 		d.skip("the other commands of the shell")
 	}
 

@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/hosts"
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/migrate"
 )
 
@@ -397,7 +398,7 @@ func (d *draft) entry(n *jsonc.Node) error {
 	}
 
 	words := append([]string{e.Command}, e.Args...)
-	if lines := commandLines(e.Command); !isProgram(e.Command) && len(lines) == 1 && startsCommand(lines[0]) { // "npx -y package"
+	if lines := shell.Commands(e.Command); !isProgram(e.Command) && len(lines) == 1 && startsCommand(lines[0]) { // "npx -y package"
 		words = append(lines[0], e.Args...)
 	}
 

@@ -3,7 +3,7 @@ package snippet
 import (
 	"strings"
 
-	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/mcphub/mcphub/internal/mcpm/migrate"
 )
@@ -55,9 +55,5 @@ func shown(s string) string {
 		s = name
 	}
 
-	if r := []rune(s); len(r) > 80 {
-		s = string(r[:80]) + "..."
-	}
-
-	return jsonc.Quote(s)
+	return human.Quote(s)
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/name"
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
-	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/migrate"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -76,7 +76,7 @@ func (d *draft) reference(s string) error {
 	case webLike(s) && gitLink("https://"+s):
 		return d.page("https://" + s)
 	case webLike(s):
-		return core.Errorf(core.Invalid, "%s can be a URL or a container image", shown(s)).WithHint("mcpm install %s or mcpm install %s", progress.Quote("https://"+s), progress.Quote("oci:"+s))
+		return core.Errorf(core.Invalid, "%s can be a URL or a container image", shown(s)).WithHint("mcpm install %s or mcpm install %s", shell.Quote("https://"+s), shell.Quote("oci:"+s))
 	}
 
 	return core.Errorf(core.Invalid, "%s is not a package, command or URL", shown(s)).WithHint(examples)

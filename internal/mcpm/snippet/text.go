@@ -8,6 +8,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/migrate"
 )
 
@@ -92,7 +93,7 @@ func pieces(texts []string) []piece {
 	out := make([]piece, len(texts))
 	for i, t := range texts {
 		t = strings.TrimSpace(t)
-		out[i] = piece{t, commandLines(t), len(texts) == 1}
+		out[i] = piece{t, shell.Commands(t), len(texts) == 1}
 	}
 
 	return out

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/Masterminds/semver/v3"
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/resolve"
 )
@@ -50,19 +49,19 @@ func (p *Source) Newer(ctx context.Context, name core.Name, a, b string) bool {
 // Leap returns the type of an update: major, minor, patch, prerelease or "older". It returns "" if the numbers do not
 // tell.
 func Leap(from, to string) string {
-	a, errA := semver.StrictNewVersion(from)
+	a, errA := core.ParseVersion(from)
+	b, errB := core.ParseVersion(to)
 
-	b, errB := semver.StrictNewVersion(to)
 	switch {
 	case errA != nil || errB != nil:
 		return ""
-	case b.LessThan(a):
+	case b.Compare(a) < 0:
 		return "older"
-	case a.Major() != b.Major():
+	case a.Major != b.Major:
 		return "major"
-	case a.Minor() != b.Minor():
+	case a.Minor != b.Minor:
 		return "minor"
-	case a.Patch() != b.Patch():
+	case a.Patch != b.Patch:
 		return "patch"
 	}
 

@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/format/semver"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/verify"
@@ -329,7 +330,7 @@ func checkManifest(raw json.RawMessage, want string) (*manifest.Manifest, []byte
 }
 
 // Find returns the version of a server for a range. Exact versions are found in any state.
-func (p *Source) Find(ctx context.Context, name core.Name, r resolve.Range) (string, error) {
+func (p *Source) Find(ctx context.Context, name core.Name, r semver.Range) (string, error) {
 	o, err := p.Offer(ctx, name)
 	if err != nil {
 		return "", err

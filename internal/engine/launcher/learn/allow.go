@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/engine/sandbox/egress"
-	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
 // Outcome describes whether the server could connect to the host.
@@ -25,7 +25,7 @@ func (h Host) Outcome() string {
 func (l *Learned) Allow() string {
 	var flags []string
 
-	add := func(kind, value string) { flags = append(flags, " "+progress.Quote(kind+"="+value)) }
+	add := func(kind, value string) { flags = append(flags, " "+shell.Quote(kind+"="+value)) }
 
 	if l.Permissions.Network != nil {
 		for _, rule := range l.Permissions.Network.Outbound {

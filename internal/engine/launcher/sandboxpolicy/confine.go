@@ -18,7 +18,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox/mask"
 	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/format/manifest"
-	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
 // Machine has the directories and variables of the machine on which a server runs.
@@ -334,7 +334,7 @@ func (at Machine) mount(f manifest.PathPermission, grants Grants) (sandbox.Mount
 	if _, err := os.Stat(path); err != nil {
 		e := core.Errorf(core.Invalid, "the server has the permission to %s %s, which does not exist", f.Access, path)
 		if own := f.Access + "=" + f.Path; slices.Contains(grants, own) {
-			return sandbox.Mount{}, e.WithHint("create it, or remove the permission: %s --remove %s", at.Allow, progress.Quote(own))
+			return sandbox.Mount{}, e.WithHint("create it, or remove the permission: %s --remove %s", at.Allow, shell.Quote(own))
 		}
 
 		return sandbox.Mount{}, e.WithHint("create it")

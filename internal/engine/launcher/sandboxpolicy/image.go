@@ -16,6 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
 // asked is the time limit for asking an engine for an image.
@@ -263,7 +264,7 @@ func (at Machine) grantContainer(m *manifest.Manifest, s *transport.Server, c co
 			access := map[bool]string{true: "write", false: "read"}[wish.Write]
 
 			return core.Errorf(core.Forbidden, "its command mounts %s to %s, which is not allowed", progress.Clean(wish.Path), access).
-				WithHint("to allow it, use --allow %s", progress.Quote(access+"="+wish.Path))
+				WithHint("to allow it, use --allow %s", shell.Quote(access+"="+wish.Path))
 		}
 
 		spec.Mounts = append(spec.Mounts, wish)

@@ -17,7 +17,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/bundle"
 	"github.com/mcphub/mcphub/internal/format/manifest/mcpb"
-	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/format/semver"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -128,7 +128,7 @@ func (k Keeper) checkRuntimes(s *mcpb.Start) error {
 			continue // doctor and the start report missing runtimes
 		}
 
-		r, err := resolve.ParseRange(want)
+		r, err := semver.ParseRange(want)
 		if err != nil || r.Tag() != "" {
 			k.Warnf("cannot check the required version of %s: %s", name, progress.Clean(want))
 			continue

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/retry"
 	"github.com/mcphub/mcphub/internal/lib/neterr"
 )
 
@@ -49,44 +50,16 @@ const (
 
 // send sends a request, and repeats it while the registry is busy or does not respond. The answer has one of the wanted
 // statuses.
-func (c *Client) send(ctx context.Context, r Request, header http.Header, wanted ...int) (*http.Response, error) {
-	pause := firstPause
+func (c *Client) send(ctx context.Context, r Request, header http.Header, wanted ...int) (res *http.Response, err error) {
+	policy := retry.Policy{Attempts: attempts, FirstPause: firstPause, MaxPause: longestPause, Sleep: c.Sleep}
 
-	for attempt := 1; ; attempt++ {
-		res, err := c.once(ctx, r, header, wanted)
-		if err == nil {
-			return res, nil
-		}
+	err = policy.Do(ctx, func() error {
+		res, err = c.once(ctx, r, header, wanted)
+		return err
+	})
 
-		var busy *busyError
-		if !errors.As(err, &busy) || attempt == attempts || busy.after > longestPause {
-			return nil, err
-		}
-
-		if err := c.sleep(ctx, max(pause, busy.after)); err != nil {
-			return nil, err
-		}
-
-		pause *= 2
-	}
+	return res, err
 }
-
-func (c *Client) sleep(ctx context.Context, d time.Duration) error {
-	if c.Sleep != nil {
-		return c.Sleep(ctx, d)
-	}
-
-	return core.Sleep(ctx, d)
-}
-
-// busyError is the cause of failures that another attempt may solve.
-type busyError struct {
-	after time.Duration // requested delay
-	cause error
-}
-
-func (e *busyError) Error() string { return e.cause.Error() }
-func (e *busyError) Unwrap() error { return e.cause }
 
 func (c *Client) once(ctx context.Context, r Request, header http.Header, wanted []int) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, r.URL, nil)
@@ -153,7 +126,7 @@ func unreachable(ctx context.Context, at *url.URL, err error) error {
 	}
 
 	return core.Errorf(core.Unavailable, "cannot reach the registry %s: %v", at.Host, err).
-		WithHint("check your connection, proxy, and registry settings").WithCause(&busyError{cause: err})
+		WithHint("check your connection, proxy, and registry settings").WithCause(&retry.Temporary{Err: err})
 }
 
 // refused converts the status of an answer.
@@ -172,7 +145,7 @@ func refused(at *url.URL, res *http.Response) error {
 		cause := fmt.Errorf("status %d", code)
 
 		return core.Errorf(core.Unavailable, "the registry %s does not work at the moment (status %d)", at.Host, code).WithHint("try again later").
-			WithCause(&busyError{after: core.ParseRetryAfter(res.Header.Get("Retry-After"), time.Now()), cause: cause})
+			WithCause(retry.Busy(res, cause))
 	default:
 		_, hint := neterr.Status(res)
 

@@ -3,13 +3,10 @@ package fetch
 import (
 	"bytes"
 	"context"
-	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"io"
-	"io/fs"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -162,29 +159,7 @@ func save(path string, k *kept) {
 		return
 	}
 
-	next := path + ".new-" + rand.Text()
-
-	f, err := os.OpenFile(next, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if errors.Is(err, fs.ErrNotExist) && os.MkdirAll(filepath.Dir(path), 0o700) == nil {
-		f, err = os.OpenFile(next, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	}
-
-	if err != nil {
-		return
-	}
-
-	_, err = f.Write(append(head, '\n'))
-	if err == nil {
-		_, err = f.Write(k.raw)
-	}
-
-	if err == nil {
-		err = atomicfile.Replace(f, path)
-	}
-
-	if err != nil {
-		_ = atomicfile.Discard(f) // the cleanup of the cache removes leftovers
-	}
+	_ = atomicfile.WriteCache(path, atomicfile.Bytes(append(head, '\n'), k.raw)) // The document can be requested again.
 }
 
 // freshUntil returns until when a document may be used without a request, by Cache-Control and Age.

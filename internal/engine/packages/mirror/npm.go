@@ -13,6 +13,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 )
 
 var npmName = regexp.MustCompile(`^(@[a-zA-Z0-9~_][\w.~-]{0,99}/)?[a-zA-Z0-9_][\w.~-]{0,213}$`)
@@ -39,7 +41,7 @@ func (c npmCache) findRegistry(ctx context.Context) (string, error) {
 
 	registry := strings.TrimSuffix(u.String(), "/")
 
-	return registry, writeFile(file, []byte(registry))
+	return registry, atomicfile.WriteCache(file, atomicfile.Bytes([]byte(registry)))
 }
 
 // serveNPM serves documents at NAME and tarballs at NAME/-/FILE.

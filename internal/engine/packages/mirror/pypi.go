@@ -109,7 +109,7 @@ func (c *pypiCache) fillPages(ctx context.Context, names []string) error {
 			return fmt.Errorf("pip lists no files of %s", name)
 		}
 
-		if err := writeFile(c.page(name), mustJSON(project{Name: name, Files: files[name]})); err != nil {
+		if err := atomicfile.WriteCache(c.page(name), atomicfile.Bytes(mustJSON(project{Name: name, Files: files[name]}))); err != nil {
 			return err
 		}
 	}
@@ -237,25 +237,10 @@ func extractMetadata(wheel string) error {
 			return err
 		}
 
-		return writeFile(wheel+".metadata", text)
+		return atomicfile.WriteCache(wheel+".metadata", atomicfile.Bytes(text))
 	}
 
 	return fmt.Errorf("%s has no METADATA", filepath.Base(wheel))
-}
-
-// writeFile replaces a file at once, because another mirror may read it.
-func writeFile(path string, text []byte) error {
-	f, err := os.CreateTemp(filepath.Dir(path), ".new-*")
-	if err != nil {
-		return err
-	}
-	defer atomicfile.Discard(f)
-
-	if _, err := f.Write(text); err != nil {
-		return err
-	}
-
-	return atomicfile.Replace(f, path)
 }
 
 // moveFiles moves what pip has downloaded, and returns the names of the projects.

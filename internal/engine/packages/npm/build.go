@@ -8,12 +8,12 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/packages/build"
 	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
 	"github.com/mcphub/mcphub/internal/lib/atomicfile"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
 // Programs are the programs of this machine that scripts need. Those that are missing are "".
@@ -61,7 +61,7 @@ func (e *Engine) run(ctx context.Context, s *scripted, b *contentstore.Builder) 
 		return nil, err
 	}
 
-	gyp := fmt.Sprintf("#!/bin/sh\nexec %s %s \"$@\"\n", quoted(p.Node), quoted(p.NodeGyp))
+	gyp := fmt.Sprintf("#!/bin/sh\nexec %s %s \"$@\"\n", shell.QuotePOSIX(p.Node), shell.QuotePOSIX(p.NodeGyp))
 	if err := errors.Join(os.WriteFile(filepath.Join(bin, "node-gyp"), []byte(gyp), 0o755), os.Symlink(p.Node, filepath.Join(bin, "node"))); err != nil { //nolint:gosec // a program
 		return nil, err
 	}
@@ -139,9 +139,6 @@ func (s *scripted) environment(p Programs, home string) []string {
 		"JOBS=max", "npm_config_build_from_source=true", // otherwise many scripts first try to download compiled files
 	}
 }
-
-// quoted quotes a path for a shell.
-func quoted(path string) string { return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'" }
 
 // copyFiles copies a directory without its links, which archives do not have.
 func copyFiles(from, to string) error {

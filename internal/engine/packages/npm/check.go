@@ -1,6 +1,8 @@
 package npm
 
-import "github.com/mcphub/mcphub/internal/format/resolve"
+import (
+	"github.com/mcphub/mcphub/internal/format/semver"
+)
 
 // verdict says what happens to a package at a place in the tree.
 type verdict int
@@ -234,5 +236,5 @@ func deepestFor(n *node, name string) *node {
 }
 
 func newerOrSame(a, b *Manifest) bool {
-	return a != nil && b != nil && resolve.Compare(a.Version, b.Version) >= 0
+	return a != nil && b != nil && semver.Compare(a.Version, b.Version) >= 0
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/format/semver"
 )
 
 // commonText lists packages that many servers need, each with its dependencies:
@@ -54,7 +54,7 @@ func (c common) below(s spec, seen map[string]bool) (names []string) {
 	best := ""
 
 	for version := range c[s.name] {
-		if s.rng.Fits(version, nil) && (best == "" || resolve.Compare(version, best) > 0) {
+		if s.rng.Fits(version, nil) && (best == "" || semver.Compare(version, best) > 0) {
 			best = version
 		}
 	}

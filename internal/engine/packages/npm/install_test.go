@@ -15,7 +15,7 @@ import (
 )
 
 // engine returns an engine for a registry with all packages.
-func engine(t *testing.T, host Host, files npmtest.Files) *Engine {
+func engine(t testing.TB, host Host, files npmtest.Files) *Engine {
 	t.Helper()
 
 	e := &Engine{

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/format/semver"
 )
 
 // preferences decide between versions that fit.
@@ -59,7 +59,7 @@ func (p *packument) best(s spec, by preferences) (*Manifest, error) {
 		}
 
 		// the newest that is old enough, at most the tagged one
-		s.rng, _ = resolve.ParseRange("<=" + version) // valid, since the registry accepted the version
+		s.rng, _ = semver.ParseRange("<=" + version) // valid, since the registry accepted the version
 	}
 
 	if latest := p.Tags["latest"]; s.any || s.rng.Fits(latest, nil) {
@@ -82,7 +82,7 @@ func (p *packument) best(s spec, by preferences) (*Manifest, error) {
 		}
 	}
 
-	slices.SortFunc(fits, func(a, b string) int { return resolve.Compare(b, a) })
+	slices.SortFunc(fits, func(a, b string) int { return semver.Compare(b, a) })
 
 	var (
 		best *Manifest

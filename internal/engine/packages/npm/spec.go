@@ -4,7 +4,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/format/semver"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
@@ -14,7 +14,7 @@ type spec struct {
 	name  string // of the package, which may be installed under another name
 	alias bool
 	any   bool // "*" also accepts prereleases that are installed
-	rng   resolve.Range
+	rng   semver.Range
 	bad   bool // not from a registry: a URL, a repository, or a directory
 	rare  bool // the package is hardly ever installed, so it is not downloaded ahead of need
 }
@@ -54,7 +54,7 @@ func newSpec(name, text string) spec {
 
 	var err error
 
-	s.rng, err = resolve.ParseRange(text)
+	s.rng, err = semver.ParseRange(text)
 	s.bad = err != nil || !nameRE.MatchString(s.name) || strings.ContainsAny(text, "/:")
 
 	return s

@@ -71,16 +71,3 @@ func TestFunctionsOfGoPrograms(t *testing.T) {
 		t.Error(present)
 	}
 }
-
-func FuzzImports(f *testing.F) {
-	f.Add("from a import b; import c as d\nrequire(/**/'x')")
-	f.Fuzz(func(t *testing.T, text string) {
-		for _, ecosystem := range []string{"npm", "PyPI"} {
-			importsOf(ecosystem, text, func(_ string, at int) {
-				if at > len(text) {
-					t.Error(at)
-				}
-			})
-		}
-	})
-}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/imports"
 	"github.com/mcphub/mcphub/internal/format/osv"
 )
 
@@ -357,4 +358,24 @@ func (u *unit) use() use {
 	}
 
 	return out
+}
+
+// importsOf calls found for each package or top-level module that a source may import. It returns false if the source may
+// import others.
+func importsOf(ecosystem, text string, found func(name string, offset int)) (complete bool) {
+	if ecosystem == osv.PyPI {
+		return imports.Python(text, func(i imports.Import) {
+			top, _, _ := strings.Cut(i.Name, ".")
+			found(top, i.Offset)
+		})
+	}
+
+	return imports.Node(text, func(i imports.Import) {
+		name, _ := nodePackage(i.Name)
+		if name == "" {
+			name, _ = cutPackage(i.Name)
+		}
+
+		found(name, i.Offset)
+	})
 }

@@ -147,22 +147,11 @@ func (s Store) list(id string, x *index, parts []part) error {
 
 // writeIndex replaces an index. With sync it is complete after a power failure, too, which takes milliseconds.
 func writeIndex(path string, x *index, sync bool) error {
-	f, err := os.CreateTemp(filepath.Dir(path), ".index-*")
-	if err != nil {
-		return err
-	}
-	defer atomicfile.Discard(f)
-
-	_, err = f.Write(x.bytes())
-	if err == nil && sync {
-		err = f.Sync()
+	if sync {
+		return atomicfile.Place(path, 0o600, atomicfile.Bytes(x.bytes()), atomicfile.Move)
 	}
 
-	if err != nil {
-		return err
-	}
-
-	return atomicfile.Replace(f, path)
+	return atomicfile.WriteCache(path, atomicfile.Bytes(x.bytes()))
 }
 
 // Remove removes a tree. GC removes the files in "files".

@@ -7,27 +7,10 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/cyclonedx"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/osv"
 )
-
-type component struct {
-	Ref                 string `json:"bom-ref"`
-	Name, Version, PURL string
-	Components          []component
-}
-
-type vulnerability struct {
-	ID, Description, Detail, Recommendation string
-
-	References []struct{ ID string }
-	Ratings    []struct {
-		Severity, Vector string
-		Score            *float64
-	}
-	Analysis struct{ State, Justification, Detail string }
-	Affects  []struct{ Ref string }
-}
 
 // cycloneStates has the status for each state of an analysis.
 var cycloneStates = map[string]Status{
@@ -39,17 +22,17 @@ func (r *Report) readCycloneDX(text []byte) error {
 	var doc struct {
 		Metadata struct {
 			Tools     json.RawMessage
-			Component component
+			Component cyclonedx.Node
 		}
-		Components      []component
-		Vulnerabilities []vulnerability
+		Components      []cyclonedx.Node
+		Vulnerabilities []cyclonedx.Vulnerability
 	}
 
 	if err := decode(text, &doc); err != nil {
 		return err
 	}
 
-	var tools component
+	var tools cyclonedx.Node
 	if json.Unmarshal(doc.Metadata.Tools, &tools) != nil {
 		_ = json.Unmarshal(doc.Metadata.Tools, &tools.Components) // the list of version 1.4, if there are any
 	}
@@ -76,14 +59,14 @@ func (r *Report) readCycloneDX(text []byte) error {
 }
 
 // label adds the packages of components by their references.
-func label(components []component, labels map[string]string) {
+func label(components []cyclonedx.Node, labels map[string]string) {
 	for _, c := range components {
-		labels[c.Ref] = cmp.Or(labelOf(c.PURL), strings.TrimSuffix(c.Name+"@"+c.Version, "@"), c.Ref)
+		labels[c.Ref] = cmp.Or(labelOf(c.PackageURL), strings.TrimSuffix(c.Name+"@"+c.Version, "@"), c.Ref)
 		label(c.Components, labels)
 	}
 }
 
-func (r *Report) readVulnerability(v *vulnerability, labels map[string]string) error {
+func (r *Report) readVulnerability(v *cyclonedx.Vulnerability, labels map[string]string) error {
 	status, analyzed := cycloneStates[word(v.Analysis.State)]
 	if v.ID = strings.TrimSpace(v.ID); v.ID == "" || !analyzed && v.Analysis.State != "" {
 		return invalid("the vulnerability %.80q has no ID, or the unknown state %.40q", v.ID, v.Analysis.State)
@@ -98,7 +81,7 @@ func (r *Report) readVulnerability(v *vulnerability, labels map[string]string) e
 		v.Affects = append(v.Affects, struct{ Ref string }{})
 	}
 
-	risk := v.risk()
+	risk := highestRating(v)
 
 	for _, affected := range v.Affects {
 		ref := affected.Ref
@@ -125,8 +108,8 @@ func (r *Report) readVulnerability(v *vulnerability, labels map[string]string) e
 	return nil
 }
 
-// risk returns the highest rating.
-func (v *vulnerability) risk() (risk core.Risk) {
+// highestRating returns the highest rating.
+func highestRating(v *cyclonedx.Vulnerability) (risk core.Risk) {
 	for _, rating := range v.Ratings {
 		r := cmp.Or(osv.Rate(rating.Severity), osv.Rate(rating.Vector))
 

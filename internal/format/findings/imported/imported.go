@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/osv"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/input"
 	"github.com/package-url/packageurl-go"
 )
@@ -199,12 +200,12 @@ func (r *Report) readClair(text []byte) error {
 			}
 
 			p := doc.Packages[key]
-			name, _, _ := strings.Cut(short(v.Name), " ")
-			f := findings.Finding{Rule: name, Advisory: name, Severity: osv.Rate(short(v.Severity)), Message: cmp.Or(v.Description, v.Name),
-				Package: osv.Label(short(cmp.Or(v.Distribution.DID, v.Repository.Name, "package")), short(p.Name), short(p.Version))}
+			name, _, _ := strings.Cut(human.Prefix(v.Name, 500), " ")
+			f := findings.Finding{Rule: name, Advisory: name, Severity: osv.Rate(human.Prefix(v.Severity, 500)), Message: cmp.Or(v.Description, v.Name),
+				Package: osv.Label(human.Prefix(cmp.Or(v.Distribution.DID, v.Repository.Name, "package"), 500), human.Prefix(p.Name, 500), human.Prefix(p.Version, 500))}
 
 			if v.Fixed != "" {
-				f.Advice = "Update " + short(p.Name) + " to " + short(v.Fixed) + " or later."
+				f.Advice = "Update " + human.Prefix(p.Name, 500) + " to " + human.Prefix(v.Fixed, 500) + " or later."
 			}
 
 			r.add(f)
@@ -213,6 +214,3 @@ func (r *Report) readClair(text []byte) error {
 
 	return nil
 }
-
-// short cuts a text that many results can refer to, so that the work for each stays small.
-func short(text string) string { return text[:min(len(text), 500)] }

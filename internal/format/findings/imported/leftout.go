@@ -9,6 +9,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 // maxNamed is how many of the results that are left out for one reason are named.
@@ -16,7 +17,7 @@ const maxNamed = 10
 
 // word returns a keyword as the formats spell it: "Not Affected" is not_affected.
 func word(text string) string {
-	return strings.NewReplacer(" ", "_", "-", "_").Replace(strings.ToLower(strings.TrimSpace(short(text))))
+	return strings.NewReplacer(" ", "_", "-", "_").Replace(strings.ToLower(strings.TrimSpace(human.Prefix(text, 500))))
 }
 
 // leaveOut notes a result that does not become a finding.
@@ -25,7 +26,7 @@ func (r *Report) leaveOut(why, name string) {
 		r.left = map[string][]string{}
 	}
 
-	r.left[why] = append(r.left[why], cmp.Or(short(name), "unnamed"))
+	r.left[why] = append(r.left[why], cmp.Or(human.Prefix(name, 500), "unnamed"))
 }
 
 // LeftOut counts and names the results that are no findings, by reason.

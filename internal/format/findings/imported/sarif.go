@@ -10,6 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/osv"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
@@ -136,7 +137,7 @@ var (
 
 func (s *sarifResult) finding(rule *sarifRule) findings.Finding {
 	f := findings.Finding{
-		Rule:    short(cmp.Or(s.RuleID, s.Rule.ID, rule.ID)),
+		Rule:    human.Prefix(cmp.Or(s.RuleID, s.Rule.ID, rule.ID), 500),
 		Message: cmp.Or(s.Message.Text, rule.MessageStrings[s.Message.ID].Text, rule.ShortDescription.Text),
 		Advice:  cmp.Or(rule.Help.Text, rule.HelpURI),
 	}
@@ -163,7 +164,7 @@ func (s *sarifResult) finding(rule *sarifRule) findings.Finding {
 		f.Advisory = f.Rule
 	}
 
-	if m := trivyRE.FindStringSubmatch(short(f.Message)); m != nil { // it does not name the ecosystem
+	if m := trivyRE.FindStringSubmatch(human.Prefix(f.Message, 500)); m != nil { // it does not name the ecosystem
 		f.Package = m[1] + "@" + m[2]
 	}
 

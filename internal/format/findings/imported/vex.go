@@ -9,6 +9,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/format/findings"
 	"github.com/mcphub/mcphub/internal/format/osv"
+	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 // Status says whether a vulnerability affects a server.
@@ -39,7 +40,7 @@ func (r *Report) state(ids []string, pkg string, status Status, justification, d
 		return
 	}
 
-	s := Statement{Package: findings.Shown(pkg), Status: status, Reason: findings.Shown(strings.Trim(short(justification)+": "+short(detail), ": "))}
+	s := Statement{Package: findings.Shown(pkg), Status: status, Reason: findings.Shown(strings.Trim(human.Prefix(justification, 500)+": "+human.Prefix(detail, 500), ": "))}
 
 	for _, id := range ids[:min(len(ids), maxIDs)] {
 		if id = strings.TrimSpace(id); strings.Contains(id, "://") { // the page of the advisory

@@ -1,19 +1,20 @@
-// Package edit changes an mcp.json and preserves comments, order, indentation and line endings. It only handles syntax;
-// callers validate names and ranges.
+// Package edit changes the dependencies, options, and lists of an mcp.json, in the formatting of its author. It only handles
+// syntax; callers validate names and ranges.
 package edit
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/jsonedit"
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/lib/input"
-	"github.com/tailscale/hujson"
 )
 
-// Dependency groups.
+// These are the groups of dependencies.
 const (
 	Dependencies    = "dependencies"
 	DevDependencies = "devDependencies"
@@ -28,353 +29,243 @@ func Set(src []byte, group, key, value string) ([]byte, error) {
 		other = Dependencies
 	}
 
-	e, err := newEditor(src)
-	if err != nil {
-		return nil, err
-	}
+	e := open(src)
+	e.remove(other, key)
+	e.set(group, key, value)
 
-	if m := member(e.root, other); m != nil {
-		obj, ok := m.Value.Value.(*hujson.Object)
-		if !ok {
-			return nil, notObject(other)
-		}
-
-		removeKey(obj, key)
-	}
-
-	m := member(e.root, group)
-	if m == nil {
-		e.insert(e.root, len(e.root.Members), group, &hujson.Object{}, e.indent(1), e.indent(0))
-		m = member(e.root, group)
-	}
-
-	obj, ok := m.Value.Value.(*hujson.Object)
-	if !ok {
-		return nil, notObject(group)
-	}
-
-	e.set(obj, key, value)
-
-	return e.bytes()
+	return e.result()
 }
 
 // Remove removes key from both groups, with comments on the same line. Other comments are preserved. It returns src
 // unchanged if the key does not exist. It fails like Set.
 func Remove(src []byte, key string) ([]byte, error) {
-	e, err := newEditor(src)
-	if err != nil {
-		return nil, err
-	}
+	e := open(src)
+	e.remove(Dependencies, key)
+	e.remove(DevDependencies, key)
 
-	found := false
-
-	for _, group := range []string{Dependencies, DevDependencies} {
-		m := member(e.root, group)
-		if m == nil {
-			continue
-		}
-
-		obj, ok := m.Value.Value.(*hujson.Object)
-		if !ok {
-			return nil, notObject(group)
-		}
-
-		found = removeKey(obj, key) || found
-	}
-
-	if !found {
-		return src, nil
-	}
-
-	return e.bytes()
+	return e.result()
 }
 
-func notObject(group string) error {
-	return core.Errorf(core.Invalid, "mcp.json: %s is not an object", group).WithHint("write \"%s\": {}", group)
+// SetMember sets the member key of the object field to a value, or removes it if the value is nil. It removes the field with
+// its last member. It fails like Set.
+func SetMember(src []byte, field, key string, value any) ([]byte, error) {
+	e := open(src)
+
+	if value != nil {
+		e.set(field, key, value)
+	} else if e.remove(field, key) && strings.TrimSpace(e.object(field).Body()) == "" {
+		e.apply(e.root.Delete(e.root.Index(field)))
+	}
+
+	return e.result()
 }
 
-// editor changes the syntax tree of a file in its author's formatting style. It writes UTF-8.
+// Item is a list item. Its name is the "name" of an object, or the string itself.
+type Item struct {
+	Name  string
+	Value any // Value is encoded as JSON. If it is nil, the existing item stays unchanged.
+}
+
+// SetList replaces the items of the list at a path of keys. It creates the list if needed. Existing items keep their
+// position and comments; new ones are appended. It fails like Set.
+func SetList(src []byte, path []string, items []Item) ([]byte, error) {
+	e := open(src)
+	if e.list(path) == nil {
+		return e.result()
+	}
+
+	wanted := map[string]Item{}
+	for _, item := range items {
+		wanted[item.Name] = item
+	}
+
+	if slices.ContainsFunc(items, func(item Item) bool { return item.Value != nil }) {
+		e.apply(e.list(path).Spread())
+	}
+
+	var unwanted []int
+
+	changed := map[int][]byte{}
+
+	for i, old := range e.list(path).Items {
+		if item, ok := wanted[old.Name]; !ok {
+			unwanted = append(unwanted, i)
+		} else if item.Value != nil {
+			changed[i] = e.encode(item.Value)
+		}
+
+		delete(wanted, old.Name)
+	}
+
+	e.apply(e.list(path).Replace(changed))
+
+	for _, i := range slices.Backward(unwanted) {
+		e.apply(e.list(path).Delete(i))
+	}
+
+	var added [][]byte
+
+	for _, item := range items {
+		if _, missing := wanted[item.Name]; missing && item.Value != nil {
+			added = append(added, e.encode(item.Value))
+			delete(wanted, item.Name)
+		}
+	}
+
+	if list := e.list(path); len(added) > 0 {
+		e.apply(list.Insert(len(list.Items), "", added...))
+	}
+
+	return e.result()
+}
+
+const byteOrderMark = "\uFEFF"
+
+// editor applies a series of edits. It keeps the first error for result.
 type editor struct {
-	bom     bool
-	value   hujson.Value
-	root    *hujson.Object
-	newline string // "\n" or "\r\n"; "" if the file has one line
-	unit    string // one level of indentation
+	src  []byte
+	text string // The text is empty until the first edit.
+	root *jsonedit.Container
+	err  error
 }
 
-func newEditor(src []byte) (*editor, error) {
-	bom := bytes.HasPrefix(src, []byte("\xef\xbb\xbf"))
+func open(src []byte) *editor {
+	e := &editor{src: src}
 
 	text, err := input.Text(src)
 	if err == nil && len(bytes.TrimSpace(text)) == 0 {
 		text = []byte("{\n}\n")
-	} else if _, err := jsonc.Parse("mcp.json", src, true); err != nil {
+	} else if _, e.err = jsonc.Parse("mcp.json", src, true); e.err != nil {
+		return e
+	}
+
+	if e.root, err = jsonedit.Parse(string(text), jsonedit.Terse); err != nil {
+		e.err = core.Errorf(core.Invalid, "mcp.json is not an object").WithHint("a minimal mcp.json is {}")
+	}
+
+	return e
+}
+
+func (e *editor) apply(text string) {
+	if root, err := jsonedit.Parse(text, jsonedit.Terse); err != nil {
+		e.err = cmp.Or(e.err, err)
+	} else {
+		e.root, e.text = root, text
+	}
+}
+
+func (e *editor) encode(value any) []byte {
+	text, err := jsonedit.Encode(value)
+	e.err = cmp.Or(e.err, err)
+
+	return text
+}
+
+// result returns the edited file in UTF-8. It fails if the edits made the file exceed a limit.
+func (e *editor) result() ([]byte, error) {
+	if e.err != nil {
+		return nil, e.err
+	}
+
+	if e.text == "" {
+		return e.src, nil
+	}
+
+	if bytes.HasPrefix(e.src, []byte(byteOrderMark)) {
+		e.text = byteOrderMark + e.text
+	}
+
+	if _, err := jsonc.Parse("mcp.json", []byte(e.text), true); err != nil {
 		return nil, err
 	}
 
-	v, err := input.JSON(bytes.Clone(text))
+	return []byte(e.text), nil
+}
+
+// object returns the object at a path, or nil if it is missing or an error has occurred.
+func (e *editor) object(path ...string) *jsonedit.Container {
+	object := e.root
+
+	for i := 0; i < len(path) && object != nil; i++ {
+		var err error
+		if object, err = object.Object(path[i]); err != nil && e.err == nil {
+			name := strings.Join(path[:i+1], ".")
+			e.err = core.Errorf(core.Invalid, "mcp.json: %s is not an object", name).WithHint("write \"%s\": {}", name)
+		}
+	}
+
+	return object
+}
+
+// create adds the missing members of a path. The last member gets the value empty, and the others are objects.
+func (e *editor) create(path []string, empty string) {
+	for i, key := range path {
+		value := "{}"
+		if i == len(path)-1 {
+			value = empty
+		}
+
+		if parent := e.object(path[:i]...); parent != nil && parent.Index(key) < 0 {
+			e.apply(parent.Insert(len(parent.Items), key, []byte(value)))
+		}
+	}
+}
+
+// list returns the list at a path, which it creates if needed. It returns nil if the path leads to another value.
+func (e *editor) list(path []string) *jsonedit.Container {
+	e.create(path, "[]")
+
+	parent := e.object(path[:len(path)-1]...)
+	if parent == nil {
+		return nil
+	}
+
+	list, err := parent.List(path[len(path)-1])
 	if err != nil {
-		return nil, core.Errorf(core.Malformed, "mcp.json: %v", err)
+		e.err = core.Errorf(core.Invalid, "mcp.json: %s is not a list", strings.Join(path, "."))
 	}
 
-	root, ok := v.Value.(*hujson.Object)
-	if !ok {
-		return nil, core.Errorf(core.Invalid, "mcp.json is not an object").WithHint("a minimal mcp.json is {}")
-	}
-
-	e := &editor{bom: bom, value: v, root: root, unit: "  "}
-	if bytes.Contains(text, []byte("\r\n")) {
-		e.newline = "\r\n"
-	} else if bytes.Contains(bytes.TrimSpace(text), []byte("\n")) || len(root.Members) == 0 {
-		e.newline = "\n"
-	}
-
-	if len(root.Members) > 0 {
-		first := string(root.Members[0].Name.BeforeExtra)
-		if i := strings.LastIndexByte(first, '\n'); i >= 0 && strings.Trim(first[i+1:], " \t") == "" && first[i+1:] != "" {
-			e.unit = first[i+1:]
-		}
-	}
-
-	return e, nil
+	return list
 }
 
-// indent returns the line break and indentation at a depth.
-func (e *editor) indent(depth int) string {
-	if e.newline == "" {
-		return ""
-	}
-
-	return e.newline + strings.Repeat(e.unit, depth)
+// index returns the position of a dependency, whose key may be written with or without "@".
+func index(group *jsonedit.Container, key string) int {
+	return slices.IndexFunc(group.Items, func(item jsonedit.Item) bool {
+		return strings.TrimPrefix(item.Name, "@") == strings.TrimPrefix(key, "@")
+	})
 }
 
-func (e *editor) bytes() ([]byte, error) {
-	out := e.value.Pack()
-	if e.bom {
-		out = append([]byte("\xef\xbb\xbf"), out...)
-	}
+func (e *editor) set(field, key string, value any) {
+	e.create([]string{field}, "{}")
 
-	if _, err := jsonc.Parse("mcp.json", out, true); err != nil {
-		return nil, err // the change exceeded a limit
-	}
-
-	return out, nil
-}
-
-func member(obj *hujson.Object, key string) *hujson.ObjectMember {
-	for i := range obj.Members {
-		if keyOf(obj.Members[i]) == key {
-			return &obj.Members[i]
-		}
-	}
-
-	return nil
-}
-
-func keyOf(m hujson.ObjectMember) string {
-	lit, ok := m.Name.Value.(hujson.Literal)
-	if !ok {
-		return ""
-	}
-
-	return lit.String()
-}
-
-// sameName reports whether a key refers to a dependency, with or without "@".
-func sameName(have, key string) bool {
-	return strings.TrimPrefix(have, "@") == strings.TrimPrefix(key, "@")
-}
-
-func (e *editor) set(obj *hujson.Object, key, rng string) {
-	at, sorted := len(obj.Members), true
-	for i := range obj.Members {
-		have := keyOf(obj.Members[i])
-		if sameName(have, key) {
-			obj.Members[i].Value.Value = hujson.String(rng)
-			return
-		}
-
-		if i > 0 && keyOf(obj.Members[i-1]) > have {
-			sorted = false
-		}
-
-		if have > key && at == len(obj.Members) {
-			at = i
-		}
-	}
-
-	if !sorted {
-		at = len(obj.Members)
-	}
-
-	before, closing := e.indent(2), e.indent(1)
-	if len(obj.Members) > 0 {
-		before = lastLine(obj.Members[0].Name.BeforeExtra)
-		if e.newline != "" && !strings.Contains(before, "\n") {
-			closing = "" // a one-line group in a multi-line file
-		}
-	}
-
-	e.insert(obj, at, key, hujson.String(rng), before, closing)
-}
-
-// lastLine returns the line break and indentation right before a key, without comments.
-func lastLine(extra hujson.Extra) string {
-	s := string(extra)
-
-	i := strings.LastIndexByte(s, '\n')
-	if i < 0 {
-		return " "
-	}
-
-	if i > 0 && s[i-1] == '\r' {
-		i--
-	}
-
-	return strings.TrimRight(s[i:], "/*") // only whitespace can follow a line comment
-}
-
-// insert inserts a member into obj at an index. before is the whitespace in front of it, and closing the whitespace in
-// front of the closing brace if the object was empty.
-func (e *editor) insert(obj *hujson.Object, at int, key string, value hujson.ValueTrimmed, before, closing string) {
-	m := hujson.ObjectMember{Name: hujson.Value{Value: hujson.String(key)}, Value: hujson.Value{Value: value}}
-
-	m.Value.BeforeExtra = hujson.Extra(" ")
-	if len(obj.Members) > 0 {
-		if sib := obj.Members[0].Value.BeforeExtra; len(bytes.TrimSpace(sib)) == 0 {
-			m.Value.BeforeExtra = bytes.Clone(sib)
-		}
-	}
-
-	if at < len(obj.Members) {
-		next := &obj.Members[at].Name
-		line, rest := splitLine(next.BeforeExtra)
-
-		m.Name.BeforeExtra = closed(line + before)
-		if next.BeforeExtra = hujson.Extra(rest); rest == "" {
-			next.BeforeExtra = hujson.Extra(before)
-		}
-
-		obj.Members = slices.Insert(obj.Members, at, m)
-
+	group := e.object(field)
+	if group == nil {
 		return
 	}
 
-	line, rest := splitLine(obj.AfterExtra)
-	if strings.TrimSpace(line) == "" {
-		line = ""
+	if i := index(group, key); i >= 0 {
+		e.apply(group.Replace(map[int][]byte{i: e.encode(value)}))
+		return
 	}
 
-	m.Name.BeforeExtra = closed(line + before)
+	byName := func(a, b jsonedit.Item) int { return strings.Compare(a.Name, b.Name) }
 
-	if len(obj.Members) == 0 && strings.TrimSpace(rest) == "" {
-		rest = closing
+	position := len(group.Items)
+	if slices.IsSortedFunc(group.Items, byName) {
+		position, _ = slices.BinarySearchFunc(group.Items, jsonedit.Item{Name: key}, byName)
 	}
 
-	if n := len(obj.Members); n > 0 && obj.Members[n-1].Value.AfterExtra != nil {
-		m.Value.AfterExtra = hujson.Extra{} // the list has a trailing comma
-	}
-
-	obj.AfterExtra = hujson.Extra(rest)
-	obj.Members = append(obj.Members, m)
+	e.apply(group.Insert(position, key, e.encode(value)))
 }
 
-// splitLine splits the text between two values after its first line: a comment on that line belongs to the first value.
-func splitLine(extra hujson.Extra) (line, rest string) {
-	s := string(extra)
-	for i := 0; i < len(s); i++ {
-		switch {
-		case strings.HasPrefix(s[i:], "/*"):
-			end := strings.Index(s[i:], "*/")
-			if end < 0 {
-				return s, ""
-			}
-
-			i += end + 1
-		case s[i] == '\n':
-			if i > 0 && s[i-1] == '\r' {
-				i--
-			}
-
-			return s[:i], s[i:]
-		case strings.HasPrefix(s[i:], "//"):
-			end := strings.IndexByte(s[i:], '\n')
-			if end < 0 {
-				return s, ""
-			}
-
-			i += end
-			if s[i-1] == '\r' {
-				i--
-			}
-
-			return s[:i], s[i:]
-		}
-	}
-
-	if strings.TrimSpace(s) == "" {
-		return "", s
-	}
-
-	return s, ""
-}
-
-// closed terminates a line comment, so that it does not include the text that follows.
-func closed(s string) hujson.Extra {
-	for i := 0; i < len(s); i++ {
-		var end int
-
-		switch {
-		case strings.HasPrefix(s[i:], "/*"):
-			end = strings.Index(s[i:], "*/") + 1
-		case strings.HasPrefix(s[i:], "//"):
-			if end = strings.IndexByte(s[i:], '\n'); end < 0 {
-				return hujson.Extra(s + "\n")
-			}
-		}
-
-		i += end
-	}
-
-	return hujson.Extra(s)
-}
-
-// removeKey removes a key from obj and reports whether it existed.
-func removeKey(obj *hujson.Object, key string) bool {
-	at := slices.IndexFunc(obj.Members, func(m hujson.ObjectMember) bool { return sameName(keyOf(m), key) })
-	if at < 0 {
+// remove removes a key from the object field, and reports whether the key existed.
+func (e *editor) remove(field, key string) bool {
+	group := e.object(field)
+	if group == nil || index(group, key) < 0 {
 		return false
 	}
 
-	gone := obj.Members[at]
-	kept, own := splitLine(gone.Name.BeforeExtra) // belongs to the previous member
-	own = strings.TrimSuffix(own, lastLine(gone.Name.BeforeExtra))
-	last := at == len(obj.Members)-1
-
-	obj.Members = slices.Delete(obj.Members, at, at+1)
-	if !last {
-		next := &obj.Members[at].Name
-		_, rest := splitLine(next.BeforeExtra)
-		next.BeforeExtra = closed(kept + own + rest)
-
-		return true
-	}
-
-	_, rest := splitLine(obj.AfterExtra)
-
-	after := kept + own + rest
-	if n := len(obj.Members); n == 0 {
-		if strings.TrimSpace(after) == "" {
-			after = ""
-		}
-	} else if prev := &obj.Members[n-1].Value; gone.Value.AfterExtra == nil {
-		after = string(prev.AfterExtra) + after
-		prev.AfterExtra = nil
-	} else if prev.AfterExtra == nil {
-		prev.AfterExtra = hujson.Extra{} // the trailing comma of the list
-	}
-
-	obj.AfterExtra = closed(after)
+	e.apply(group.Delete(index(group, key)))
 
 	return true
 }

@@ -27,7 +27,7 @@ func TestSetList(t *testing.T) {
 			"{\r\n\t\"servers\": {\r\n\t\t\"a\": {\r\n\t\t\t\"command\": \"x\"\r\n\t\t}\r\n\t}\r\n}",
 			"{\r\n\t\"servers\": {\r\n\t\t\"a\": {\r\n\t\t\t\"command\": \"x\",\r\n\t\t\t\"tools\": [\r\n\t\t\t\t{\r\n\t\t\t\t\t\"name\": \"one\"\r\n\t\t\t\t}\r\n\t\t\t]\r\n\t\t}\r\n\t}\r\n}",
 			[]edit.Item{{Name: "one", Value: tool{Name: "one"}}}},
-		{"on one line, with a last comma", `{"servers": {"a": {"tools": ["one",]}}}`, `{"servers": {"a": {"tools": ["one",{"name":"two"},]}}}`,
+		{"on one line, with a last comma", `{"servers": {"a": {"tools": ["one",]}}}`, `{"servers": {"a": {"tools": ["one", {"name":"two"},]}}}`,
 			[]edit.Item{{Name: "one"}, {Name: "two", Value: tool{Name: "two"}}}},
 		{"none is left", "{\n  \"servers\": {\"a\": {\"tools\": [\"one\"]}}\n}", "{\n  \"servers\": {\"a\": {\"tools\": []}}\n}", nil},
 	} {

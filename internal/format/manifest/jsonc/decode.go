@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 // Codes of the issues that Decode reports.
@@ -209,7 +210,7 @@ func (d *Decoder) object(n *Node, v reflect.Value, path string) {
 const fewFields = 4
 
 func (d *Decoder) unknown(path string, m Member, fields map[string][]int) {
-	msg := "unknown field " + Quote(m.Name) + " is ignored"
+	msg := "unknown field " + human.Quote(m.Name) + " is ignored"
 	if d.hints++; d.hints > MaxHints {
 		d.Add(core.SeverityWarning, CodeUnknownField, Join(path, m.Name), m.Line, "%s", msg)
 		return

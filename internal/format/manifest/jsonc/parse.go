@@ -9,10 +9,10 @@ import (
 	"fmt"
 	"io"
 	"sort"
-	"strconv"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/input"
 	"github.com/tailscale/hujson"
 )
@@ -242,7 +242,7 @@ func (r *reader) members(n *Node, x *hujson.Object) error {
 
 		if first > 0 {
 			return core.Errorf(core.Malformed, "%s line %d: duplicate key %s; the first is on line %d",
-				r.file, key.Line, Quote(key.Text), first).WithHint("remove one of them")
+				r.file, key.Line, human.Quote(key.Text), first).WithHint("remove one of them")
 		}
 
 		if err := r.read(&values[i], &x.Members[i].Value); err != nil {
@@ -282,21 +282,12 @@ func (r *reader) tooMany(line, have int, what string) error {
 	return core.Errorf(core.TooLarge, "%s line %d: %d %s; at most %d are allowed", r.file, line, have, what, MaxItems)
 }
 
-// Quote quotes and escapes an untrusted string for messages, and cuts it at 80 bytes.
-func Quote(s string) string {
-	if len(s) > 80 {
-		s = strings.ToValidUTF8(s[:80], "") + "..."
-	}
-
-	return strconv.Quote(s)
-}
-
 // Join returns the path of a key below path: "servers.db", or dependencies["io.github.x/y"] if the key has a dot or a
 // bracket.
 func Join(path, key string) string {
 	switch {
 	case strings.ContainsAny(key, ".[]") || key == "":
-		return path + "[" + Quote(key) + "]"
+		return path + "[" + human.Quote(key) + "]"
 	case path == "":
 		return key
 	}

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+
+	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 // Any returns the value as encoding/json would decode it into an any, with numbers as json.Number.
@@ -83,9 +85,9 @@ func (n *Node) describe() string {
 	case Bool:
 		return fmt.Sprintf("a boolean (%t)", n.Bool)
 	case Number:
-		return fmt.Sprintf("a number (%s)", cut(n.Text))
+		return fmt.Sprintf("a number (%s)", human.Shorten(n.Text, 40))
 	case String:
-		return fmt.Sprintf("a string (%s)", Quote(n.Text))
+		return fmt.Sprintf("a string (%s)", human.Quote(n.Text))
 	case Array:
 		return "a list"
 	case Object:
@@ -93,12 +95,4 @@ func (n *Node) describe() string {
 	}
 
 	return "null"
-}
-
-func cut(s string) string {
-	if len(s) > 40 {
-		return s[:40] + "..."
-	}
-
-	return s
 }

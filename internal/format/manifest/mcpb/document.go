@@ -6,7 +6,7 @@ import (
 	"net/url"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -37,11 +37,11 @@ func ParseDocument(raw []byte) (*Document, error) {
 
 	switch {
 	case d.Type != model.RegistryTypeMCPB:
-		return nil, core.Errorf(core.Invalid, "%s is not an archive type", jsonc.Quote(d.Type))
+		return nil, core.Errorf(core.Invalid, "%s is not an archive type", human.Quote(d.Type))
 	case !integrityRE.MatchString(d.Integrity) || !sha256RE.MatchString(d.SHA256) || d.Size <= 0:
-		return nil, core.Errorf(core.Invalid, "invalid digests for the archive %s", jsonc.Quote(d.URL))
+		return nil, core.Errorf(core.Invalid, "invalid digests for the archive %s", human.Quote(d.URL))
 	case d.Start == nil:
-		return nil, core.Errorf(core.Invalid, "the lockfile has no start command for the archive %s", jsonc.Quote(d.URL))
+		return nil, core.Errorf(core.Invalid, "the lockfile has no start command for the archive %s", human.Quote(d.URL))
 	}
 
 	_, local := core.FilePath(d.URL)
@@ -72,7 +72,7 @@ func (d *Document) Is(p *model.Package) bool {
 func CheckURL(s string) error {
 	u, err := url.Parse(s)
 	if err != nil || u.Scheme != "https" || u.Host == "" || u.User != nil {
-		return core.Errorf(core.Invalid, "%s is not a valid https URL for an archive", jsonc.Quote(s))
+		return core.Errorf(core.Invalid, "%s is not a valid https URL for an archive", human.Quote(s))
 	}
 
 	return nil

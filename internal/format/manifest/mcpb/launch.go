@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -75,7 +75,7 @@ func (s *Start) Program(goos string) (file, program string, err error) {
 		return "", base, nil
 	case s.Type == "binary" && path.Clean(c) == path.Clean(s.EntryPoint):
 	case !strings.HasPrefix(c, "${__dirname}") && (!strings.HasPrefix(c, "./") || strings.Contains(c, "${")):
-		return "", "", core.Errorf(core.Forbidden, "it runs %s, which is not Node.js, Python or a file in the archive, so it cannot be locked", jsonc.Quote(c)).
+		return "", "", core.Errorf(core.Forbidden, "it runs %s, which is not Node.js, Python or a file in the archive, so it cannot be locked", human.Quote(c)).
 			WithHint("try another version or another server")
 	}
 
@@ -89,7 +89,7 @@ func (s *Start) Program(goos string) (file, program string, err error) {
 
 	file = path.Clean(strings.TrimPrefix(strings.ReplaceAll(c, `\`, "/"), "/"))
 	if !filepath.IsLocal(filepath.FromSlash(file)) || file == "." || strings.Contains(file, "${") {
-		return "", "", core.Errorf(core.Forbidden, "it runs %s, which is not a file in the archive", jsonc.Quote(c)).WithHint("try another version or another server")
+		return "", "", core.Errorf(core.Forbidden, "it runs %s, which is not a file in the archive", human.Quote(c)).WithHint("try another version or another server")
 	}
 
 	return file, "", nil

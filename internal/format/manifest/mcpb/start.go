@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/input"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
@@ -100,7 +100,7 @@ func Parse(raw []byte) (*Start, error) {
 	}
 
 	if v := f.ManifestVersion + f.DXTVersion; f.ManifestVersion != "" && f.DXTVersion != "" && f.ManifestVersion != f.DXTVersion || !versionRE.MatchString(first(f.ManifestVersion, f.DXTVersion)) {
-		return nil, core.Errorf(core.Invalid, "its manifest_version is %s; supported are 0.1 to 0.4", jsonc.Quote(v)).
+		return nil, core.Errorf(core.Invalid, "its manifest_version is %s; supported are 0.1 to 0.4", human.Quote(v)).
 			WithHint("update mcpm, or try another version of the server")
 	}
 
@@ -113,7 +113,7 @@ func Parse(raw []byte) (*Start, error) {
 
 		var err error
 		if ask.Default, err = defaultOf(u.Default); err != nil {
-			return nil, core.Errorf(core.Invalid, "the default of its setting %s %s", jsonc.Quote(key), err.Error())
+			return nil, core.Errorf(core.Invalid, "the default of its setting %s %s", human.Quote(key), err.Error())
 		}
 
 		switch {
@@ -184,7 +184,7 @@ func (s *Start) check() error {
 		return bad("its server.type is uv, which resolves packages at every start, so they cannot be locked").
 			WithHint("try a version that is published to PyPI or includes its packages")
 	case !slices.Contains([]string{"node", "python", "binary"}, s.Type):
-		return bad("its server.type is %s; supported are node, python, and binary", jsonc.Quote(s.Type))
+		return bad("its server.type is %s; supported are node, python, and binary", human.Quote(s.Type))
 	case s.Command == "" && s.EntryPoint == "":
 		return bad("its manifest.json has neither a command nor an entry_point")
 	case len(s.UserConfig) > maxWords || len(s.Overrides) > maxWords || len(s.Runtimes) > maxWords || len(s.Platforms) > maxWords:
@@ -193,7 +193,7 @@ func (s *Start) check() error {
 
 	for _, p := range s.Platforms {
 		if !slices.Contains([]string{"darwin", "linux", "win32"}, p) {
-			return bad("its platform %s is not one of darwin, linux, win32", jsonc.Quote(p))
+			return bad("its platform %s is not one of darwin, linux, win32", human.Quote(p))
 		}
 	}
 
@@ -214,9 +214,9 @@ func (s *Start) check() error {
 		ask := s.UserConfig[key]
 		switch {
 		case !keyRE.MatchString(key):
-			return bad("its setting %s has an invalid name", jsonc.Quote(key))
+			return bad("its setting %s has an invalid name", human.Quote(key))
 		case !slices.Contains([]string{"string", "number", "boolean", "directory", "file"}, ask.Type):
-			return bad("its setting %s has the type %s; supported are string, number, boolean, directory, and file", key, jsonc.Quote(ask.Type))
+			return bad("its setting %s has the type %s; supported are string, number, boolean, directory, and file", key, human.Quote(ask.Type))
 		case len(ask.Default) > maxWord || strings.ContainsRune(ask.Default, 0):
 			return bad("the default of its setting %s is too long", key)
 		case names[inputName(key)] != "":
@@ -241,13 +241,13 @@ func (s *Start) checkCommand(c Command) error {
 
 		for _, key := range asked(word) {
 			if _, ok := s.UserConfig[key]; !ok {
-				return core.Errorf(core.Invalid, "its command uses the setting %s, which it does not declare", jsonc.Quote(key))
+				return core.Errorf(core.Invalid, "its command uses the setting %s, which it does not declare", human.Quote(key))
 			}
 		}
 	}
 
 	if len(asked(c.Command)) > 0 {
-		return core.Errorf(core.Invalid, "its command %s contains a user setting", jsonc.Quote(c.Command))
+		return core.Errorf(core.Invalid, "its command %s contains a user setting", human.Quote(c.Command))
 	}
 
 	return nil

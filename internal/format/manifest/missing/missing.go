@@ -12,9 +12,11 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/imports"
 	"github.com/mcphub/mcphub/internal/format/manifest"
-	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/input"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
 // Limits. Beyond them, nothing is reported as missing.
@@ -96,9 +98,9 @@ func (f *Files) Add(name string, size int64, body io.Reader) error {
 func sourceReader(name string) func(*file, []byte) {
 	switch path.Ext(name) {
 	case ".js", ".mjs", ".cjs":
-		return func(f *file, text []byte) { f.imports = nodeImports(text) }
+		return func(f *file, text []byte) { f.imports = certainImports(imports.Node, text) }
 	case ".py":
-		return func(f *file, text []byte) { f.imports = pythonImports(text) }
+		return func(f *file, text []byte) { f.imports = certainImports(imports.Python, text) }
 	}
 
 	if path.Base(name) != "package.json" {
@@ -116,6 +118,33 @@ func sourceReader(name string) func(*file, []byte) {
 			}
 		}
 	}
+}
+
+// moduleRE matches valid names of modules.
+var moduleRE = lazyregexp.New(`^[\w@.~#:/-]{1,214}$`)
+
+// certainImports returns the modules that a source surely imports when it starts, in the order of the source.
+func certainImports(scan func(string, func(imports.Import)) bool, text []byte) (modules []imported) {
+	var certain []imports.Import
+
+	scan(string(text), func(i imports.Import) {
+		if i.Certainty() != imports.Uncertain && moduleRE.MatchString(i.Name) {
+			certain = append(certain, i)
+		}
+	})
+	slices.SortStableFunc(certain, func(a, b imports.Import) int { return a.Offset - b.Offset })
+
+	seen := map[imported]bool{}
+
+	for _, i := range certain {
+		// The copy of the name lets the garbage collector free the source.
+		if module := (imported{strings.Clone(i.Name), i.Certainty() == imports.Static}); !seen[module] {
+			seen[module] = true
+			modules = append(modules, module)
+		}
+	}
+
+	return modules
 }
 
 func (f *Files) has(name string) bool { return f.files[name] != nil || f.dirs[name] }
@@ -146,7 +175,7 @@ func (f *Files) server(at string, s manifest.ServerSpec) error {
 		}
 
 		if name = path.Clean(name); inBundle && !strings.Contains(name, "${") && !f.has(name) && name != "." {
-			return core.Errorf(core.Invalid, "%s starts %s, which would not be published", at, jsonc.Quote(word)).
+			return core.Errorf(core.Invalid, "%s starts %s, which would not be published", at, human.Quote(word)).
 				WithHint("build it first; if .gitignore excludes it, add !%s to .mcpmignore", name)
 		}
 	}
@@ -179,6 +208,6 @@ func outside(at string, s manifest.ServerSpec, name, written string) error {
 		return nil
 	}
 
-	return core.Errorf(core.Invalid, "%s starts %s, which would not be published", at, jsonc.Quote(written)).
+	return core.Errorf(core.Invalid, "%s starts %s, which would not be published", at, human.Quote(written)).
 		WithHint(`use "${bundle}/%s" to include the project's files`, name)
 }

@@ -7,8 +7,8 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest"
-	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
-	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/human"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
 // builtins are the Node.js modules that can be imported without "node:".
@@ -53,12 +53,12 @@ func (f *Files) node(at string, s manifest.ServerSpec) error {
 
 // lacks returns the error for a missing import, with ways to include it.
 func lacks(at, written, from, module string) error {
-	e := core.Errorf(core.Invalid, "%s starts %s, but the bundle lacks %s, imported by %s", at, jsonc.Quote(written), jsonc.Quote(module), from)
+	e := core.Errorf(core.Invalid, "%s starts %s, but the bundle lacks %s, imported by %s", at, human.Quote(written), human.Quote(module), from)
 	if strings.HasPrefix(module, ".") {
 		return e.WithHint("build it first; if an ignore file excludes it, add it to .mcpmignore with a leading !")
 	}
 
-	return e.WithCause(ErrPackage).WithHint("add it to the dependencies in package.json: npm install %s", progress.Quote(module))
+	return e.WithCause(ErrPackage).WithHint("add it to the dependencies in package.json: npm install %s", shell.Quote(module))
 }
 
 // resolve returns the file of a relative import, or "". Directories are assumed to be complete.

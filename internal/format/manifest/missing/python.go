@@ -7,8 +7,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest"
-	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
-	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 // python checks the imports of the script or module that Python starts, and of the files that it imports.
@@ -49,7 +48,7 @@ func (f *Files) pythonModule(at string, s manifest.ServerSpec, module string) er
 		}
 	}
 
-	return core.Errorf(core.Invalid, "%s starts the Python module %s, which would not be published", at, jsonc.Quote(module)).
+	return core.Errorf(core.Invalid, "%s starts the Python module %s, which would not be published", at, human.Quote(module)).
 		WithHint(`to publish it, add "env": {"PYTHONPATH": "${bundle}"}, or "${bundle}/src"`)
 }
 
@@ -64,7 +63,7 @@ func (f *Files) followPython(at, written, entry string) error {
 
 		for _, i := range f.files[from].imports {
 			if top, _, _ := strings.Cut(i.name, "."); top != "" && !f.modules[top] && !standard(top) && f.locked.Type != "pypi" { // names of modules and packages differ
-				return core.Errorf(core.Invalid, "%s starts %s, but the bundle lacks the module %s, imported by %s", at, jsonc.Quote(written), jsonc.Quote(top), from).
+				return core.Errorf(core.Invalid, "%s starts %s, but the bundle lacks the module %s, imported by %s", at, human.Quote(written), human.Quote(top), from).
 					WithCause(ErrPackage).WithHint("add its package to the dependencies in pyproject.toml or requirements.txt")
 			}
 
@@ -105,66 +104,6 @@ func (f *Files) besides(entry, from, module string) []string {
 	}
 
 	return out
-}
-
-var pythonRE = lazyregexp.New(`^(?:from\s+([\w.]+)\s+import\b|import\s+([\w.]+(?:\s+as\s+\w+)?(?:\s*,\s*[\w.]+(?:\s+as\s+\w+)?)*)\s*$)`)
-
-// pythonImports returns the modules that a source always imports: those on lines without indentation, which are not in
-// a function, condition or try.
-func pythonImports(src []byte) []imported {
-	var out []imported
-
-	seen := map[string]bool{}
-
-	quote := "" // in a multi-line string
-	for line := range strings.Lines(string(src)) {
-		if quote == "" {
-			code, _, _ := strings.Cut(line, "#")
-
-			code, _, _ = strings.Cut(code, ";")
-			if m := pythonRE.FindStringSubmatch(strings.TrimRight(code, " \t\r\n")); m != nil {
-				for _, name := range strings.Split(m[1]+m[2], ",") {
-					if name = strings.Fields(name)[0]; !seen[name] {
-						seen[name] = true
-						out = append(out, imported{name, true})
-					}
-				}
-			}
-		}
-
-		quote = openQuote(line, quote)
-	}
-
-	return out
-}
-
-// openQuote returns the triple quote that is open after a line, given the one that was open before.
-func openQuote(line, quote string) string {
-	for i := 0; i < len(line); i++ {
-		switch {
-		case line[i] == '\\':
-			i++
-		case quote != "":
-			if strings.HasPrefix(line[i:], quote) {
-				i += 2
-				quote = ""
-			}
-		case line[i] == '#':
-			return ""
-		case strings.HasPrefix(line[i:], `"""`), strings.HasPrefix(line[i:], "'''"):
-			quote = line[i : i+3]
-			i += 2
-		case line[i] == '"' || line[i] == '\'':
-			end := line[i]
-			for i++; i < len(line) && line[i] != end; i++ {
-				if line[i] == '\\' {
-					i++
-				}
-			}
-		}
-	}
-
-	return quote
 }
 
 // standard reports whether a module belongs to the standard library.

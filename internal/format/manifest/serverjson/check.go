@@ -10,6 +10,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	apiv0 "github.com/modelcontextprotocol/registry/pkg/api/v0"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -131,9 +132,9 @@ func (c *checker) schemaVersion(schema string) {
 	p := schemaRE.FindStringSubmatch(schema)
 	switch {
 	case p == nil:
-		c.schema("$schema", "schema-version-extraction-error", "%s is not the URL of a server.json schema; write %q", jsonc.Quote(schema), model.CurrentSchemaURL)
+		c.schema("$schema", "schema-version-extraction-error", "%s is not the URL of a server.json schema; write %q", human.Quote(schema), model.CurrentSchemaURL)
 	case !slices.Contains(SchemaVersions, p[1]):
-		c.schema("$schema", "schema-version-not-available", "unknown schema version %s; the current one is %s", jsonc.Quote(p[1]), model.CurrentSchemaVersion)
+		c.schema("$schema", "schema-version-not-available", "unknown schema version %s; the current one is %s", human.Quote(p[1]), model.CurrentSchemaVersion)
 	case p[1] != model.CurrentSchemaVersion:
 		c.warn(TypeSemantic, "$schema", "schema-version-deprecated", "the schema version %s is outdated; the current one is %s", p[1], model.CurrentSchemaVersion)
 	}
@@ -150,19 +151,19 @@ func (c *checker) name(name string) {
 	}
 
 	if strings.Count(name, "/") > 1 {
-		c.semantic("name", "invalid-server-name", "the name %s has more than one slash", jsonc.Quote(name))
+		c.semantic("name", "invalid-server-name", "the name %s has more than one slash", human.Quote(name))
 		return
 	}
 
 	if !nameRE.MatchString(name) {
-		c.schema("name", "name-pattern", "the name %s must be namespace/name of letters, digits, '.', '-' (and '_' after the slash)", jsonc.Quote(name))
+		c.schema("name", "name-pattern", "the name %s must be namespace/name of letters, digits, '.', '-' (and '_' after the slash)", human.Quote(name))
 		return
 	}
 
 	ns, base, _ := strings.Cut(name, "/")
 	for _, part := range []string{ns, base} {
 		if !nameSideRE.MatchString(part) {
-			c.semantic("name", "invalid-server-name", "in the name %s, %q must have at least 2 characters and start and end with a letter or digit", jsonc.Quote(name), part)
+			c.semantic("name", "invalid-server-name", "in the name %s, %q must have at least 2 characters and start and end with a letter or digit", human.Quote(name), part)
 		}
 	}
 }
@@ -182,7 +183,7 @@ func (c *checker) website(s string) {
 	}
 
 	if i := strings.IndexAny(s, "\"'<> \t\n\r"); i >= 0 {
-		c.semantic("websiteUrl", "website-url-invalid-characters", "the URL %s has the character %q, which must be percent-encoded", jsonc.Quote(s), s[i])
+		c.semantic("websiteUrl", "website-url-invalid-characters", "the URL %s has the character %q, which must be percent-encoded", human.Quote(s), s[i])
 		return
 	}
 
@@ -194,11 +195,11 @@ func (c *checker) httpsURL(path, ref, s string) {
 	u, err := url.Parse(s)
 	switch {
 	case err != nil:
-		c.semantic(path, ref+"-invalid", "%s is not a URL", jsonc.Quote(s))
+		c.semantic(path, ref+"-invalid", "%s is not a URL", human.Quote(s))
 	case !u.IsAbs() || u.Host == "":
-		c.semantic(path, ref+"-must-be-absolute", "%s must be an absolute URL, with https:// and a host", jsonc.Quote(s))
+		c.semantic(path, ref+"-must-be-absolute", "%s must be an absolute URL, with https:// and a host", human.Quote(s))
 	case u.Scheme != "https":
-		c.semantic(path, ref+"-invalid-scheme", "%s must start with https://", jsonc.Quote(s))
+		c.semantic(path, ref+"-invalid-scheme", "%s must start with https://", human.Quote(s))
 	case u.User != nil:
 		c.semantic(path, ref+"-userinfo", "a URL must not contain a username or password")
 	}
@@ -224,22 +225,22 @@ func (c *checker) repository(r *model.Repository) {
 	switch r.Source {
 	case "github":
 		if !githubRE.MatchString(r.URL) {
-			c.semantic("repository.url", "invalid-repository-url", "%s is not the root of a GitHub repository", jsonc.Quote(r.URL))
+			c.semantic("repository.url", "invalid-repository-url", "%s is not the root of a GitHub repository", human.Quote(r.URL))
 		}
 	case "gitlab":
 		if !gitlabRE.MatchString(r.URL) || strings.Contains(r.URL+"/", "/-/") {
-			c.semantic("repository.url", "invalid-repository-url", "%s is not the root of a GitLab repository", jsonc.Quote(r.URL))
+			c.semantic("repository.url", "invalid-repository-url", "%s is not the root of a GitLab repository", human.Quote(r.URL))
 		}
 	default:
-		c.warn(TypeSemantic, "repository.source", "repository-source-unknown", "the source %s is not supported by the official registry; use github or gitlab", jsonc.Quote(r.Source))
+		c.warn(TypeSemantic, "repository.source", "repository-source-unknown", "the source %s is not supported by the official registry; use github or gitlab", human.Quote(r.Source))
 
 		if u, err := url.Parse(r.URL); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
-			c.semantic("repository.url", "invalid-repository-url", "%s is not an http or https URL", jsonc.Quote(r.URL))
+			c.semantic("repository.url", "invalid-repository-url", "%s is not an http or https URL", human.Quote(r.URL))
 		}
 	}
 
 	if r.Subfolder != "" && !cleanSubfolder(r.Subfolder) {
-		c.semantic("repository.subfolder", "invalid-subfolder-path", "%s is not a clean relative path", jsonc.Quote(r.Subfolder))
+		c.semantic("repository.subfolder", "invalid-subfolder-path", "%s is not a clean relative path", human.Quote(r.Subfolder))
 	}
 }
 
@@ -271,17 +272,17 @@ func (c *checker) icon(path string, icon model.Icon) {
 
 	types := []string{"image/png", "image/jpeg", "image/jpg", "image/svg+xml", "image/webp"}
 	if icon.MimeType != nil && !slices.Contains(types, *icon.MimeType) {
-		c.schema(path+".mimeType", "icon-mime-type", "%s is not one of %s", jsonc.Quote(*icon.MimeType), strings.Join(types, ", "))
+		c.schema(path+".mimeType", "icon-mime-type", "%s is not one of %s", human.Quote(*icon.MimeType), strings.Join(types, ", "))
 	}
 
 	for i, size := range icon.Sizes {
 		if !iconSizeRE.MatchString(size) {
-			c.schema(jsonc.Index(path+".sizes", i), "icon-size", "%s is neither WxH, such as 48x48, nor \"any\"", jsonc.Quote(size))
+			c.schema(jsonc.Index(path+".sizes", i), "icon-size", "%s is neither WxH, such as 48x48, nor \"any\"", human.Quote(size))
 		}
 	}
 
 	if icon.Theme != nil && *icon.Theme != "light" && *icon.Theme != "dark" {
-		c.schema(path+".theme", "icon-theme", "%s is neither light nor dark", jsonc.Quote(*icon.Theme))
+		c.schema(path+".theme", "icon-theme", "%s is neither light nor dark", human.Quote(*icon.Theme))
 	}
 }
 

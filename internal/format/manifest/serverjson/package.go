@@ -9,6 +9,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/input"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -67,11 +68,11 @@ func (c *checker) version(path, v string) {
 	case utf8.RuneCountInString(v) > core.MaxVersion:
 		c.schema(path, "version-length", "the version has %d characters; at most %d are allowed", utf8.RuneCountInString(v), core.MaxVersion)
 	case input.Unseen(v) != "":
-		c.semantic(path, "version-invisible-character", "%s %s; remove that character", jsonc.Quote(v), input.Unseen(v))
+		c.semantic(path, "version-invisible-character", "%s %s; remove that character", human.Quote(v), input.Unseen(v))
 	case v == "latest":
 		c.semantic(path, "reserved-version-string", "\"latest\" is not a version; use an exact version")
 	case LooksLikeRange(v):
-		c.semantic(path, "version-looks-like-range", "%s is a range; use an exact version", jsonc.Quote(v))
+		c.semantic(path, "version-looks-like-range", "%s is a range; use an exact version", human.Quote(v))
 	}
 }
 
@@ -81,7 +82,7 @@ func (c *checker) pkg(path string, p *model.Package) {
 	case p.RegistryType == "":
 		c.schema(path+".registryType", "registry-type-required", "a package needs a registryType")
 	case !known:
-		c.semantic(path+".registryType", "unsupported-registry-type", "the registryType %s is not one of npm, pypi, nuget, cargo, oci, mcpb", jsonc.Quote(p.RegistryType))
+		c.semantic(path+".registryType", "unsupported-registry-type", "the registryType %s is not one of npm, pypi, nuget, cargo, oci, mcpb", human.Quote(p.RegistryType))
 	}
 
 	form := identifiers[p.RegistryType]
@@ -90,21 +91,21 @@ func (c *checker) pkg(path string, p *model.Package) {
 	case p.Identifier == "":
 		c.schema(path+".identifier", "identifier-required", "a package needs an identifier")
 	case strings.ContainsAny(p.Identifier, " \t\r\n"):
-		c.semantic(path+".identifier", "package-name-has-spaces", "the identifier %s has spaces", jsonc.Quote(p.Identifier))
+		c.semantic(path+".identifier", "package-name-has-spaces", "the identifier %s has spaces", human.Quote(p.Identifier))
 	case strings.HasPrefix(p.Identifier, "-"):
-		c.semantic(path+".identifier", "identifier-is-flag", "the identifier %s starts with '-', which a package runner reads as an option", jsonc.Quote(p.Identifier))
+		c.semantic(path+".identifier", "identifier-is-flag", "the identifier %s starts with '-', which a package runner reads as an option", human.Quote(p.Identifier))
 	case form.re != nil && !form.re.MatchString(p.Identifier):
-		c.semantic(path+".identifier", "identifier-invalid", "%s is not %s, such as %s", jsonc.Quote(p.Identifier), form.name, form.example)
+		c.semantic(path+".identifier", "identifier-invalid", "%s is not %s, such as %s", human.Quote(p.Identifier), form.name, form.example)
 	}
 
 	c.version(path+".version", p.Version)
 
 	if p.Version != "" && !versionRE.MatchString(p.Version) && !LooksLikeRange(p.Version) {
-		c.semantic(path+".version", "package-version-invalid", "%s is not the version of a package", jsonc.Quote(p.Version))
+		c.semantic(path+".version", "package-version-invalid", "%s is not the version of a package", human.Quote(p.Version))
 	}
 
 	if p.FileSHA256 != "" && !sha256RE.MatchString(p.FileSHA256) {
-		c.schema(path+".fileSha256", "file-sha256-pattern", "%s is not a SHA-256 of 64 lower case hex digits", jsonc.Quote(p.FileSHA256))
+		c.schema(path+".fileSha256", "file-sha256-pattern", "%s is not a SHA-256 of 64 lower case hex digits", human.Quote(p.FileSHA256))
 	}
 
 	if known {
@@ -143,7 +144,7 @@ func (c *checker) perType(path string, p *model.Package, base string) {
 		}
 
 		if !Tagged(p.Identifier) {
-			c.warn(TypeLinter, path+".identifier", "oci-untagged", "the image %s has no tag or digest, so it can change at any time", jsonc.Quote(p.Identifier))
+			c.warn(TypeLinter, path+".identifier", "oci-untagged", "the image %s has no tag or digest, so it can change at any time", human.Quote(p.Identifier))
 		}
 	case model.RegistryTypeMCPB:
 		c.mcpb(path, p)
@@ -153,7 +154,7 @@ func (c *checker) perType(path string, p *model.Package, base string) {
 		}
 
 		if p.RegistryBaseURL != "" && strings.TrimRight(p.RegistryBaseURL, "/") != base {
-			c.warn(TypeSemantic, path+".registryBaseUrl", "private-registry", "the package comes from %s, not from the public registry", jsonc.Quote(p.RegistryBaseURL))
+			c.warn(TypeSemantic, path+".registryBaseUrl", "private-registry", "the package comes from %s, not from the public registry", human.Quote(p.RegistryBaseURL))
 			c.plainURL(path+".registryBaseUrl", p.RegistryBaseURL)
 		}
 	}
@@ -178,17 +179,17 @@ func (c *checker) mcpb(path string, p *model.Package) {
 
 	u, err := url.Parse(p.Identifier)
 	if err != nil || u.Scheme != "https" || u.Host == "" {
-		c.semantic(path+".identifier", "mcpb-url", "%s is not an https URL of the file", jsonc.Quote(p.Identifier))
+		c.semantic(path+".identifier", "mcpb-url", "%s is not an https URL of the file", human.Quote(p.Identifier))
 		return
 	}
 
 	if !strings.Contains(p.Identifier, "mcp") {
-		c.semantic(path+".identifier", "mcpb-url-mcp", "the URL %s must contain \"mcp\"", jsonc.Quote(p.Identifier))
+		c.semantic(path+".identifier", "mcpb-url-mcp", "the URL %s must contain \"mcp\"", human.Quote(p.Identifier))
 	}
 
 	hosts := []string{model.RegistryURLGitHub, model.RegistryURLGitLab}
 	if !slices.Contains(hosts, "https://"+strings.TrimPrefix(strings.ToLower(u.Host), "www.")) {
-		c.warn(TypeSemantic, path+".identifier", "mcpb-host", "the official registry accepts mcpb files only from GitHub and GitLab releases, not from %s", jsonc.Quote(u.Host))
+		c.warn(TypeSemantic, path+".identifier", "mcpb-host", "the official registry accepts mcpb files only from GitHub and GitLab releases, not from %s", human.Quote(u.Host))
 	}
 }
 
@@ -205,14 +206,14 @@ func (c *checker) argument(path string, a *model.Argument) {
 		case a.Name == "":
 			c.semantic(path, "named-argument-name-required", "a named argument needs a name with its dashes, such as --port")
 		case strings.ContainsAny(a.Name, " <>$"):
-			c.semantic(path+".name", "invalid-named-argument-name", "the name %s must not contain spaces, <, > or $; set value instead", jsonc.Quote(a.Name))
+			c.semantic(path+".name", "invalid-named-argument-name", "the name %s must not contain spaces, <, > or $; set value instead", human.Quote(a.Name))
 		default:
 			if a.Value != "" && strings.HasPrefix(a.Value, a.Name) {
-				c.semantic(path+".value", "argument-value-starts-with-name", "the value %s repeats the name %s", jsonc.Quote(a.Value), a.Name)
+				c.semantic(path+".value", "argument-value-starts-with-name", "the value %s repeats the name %s", human.Quote(a.Value), a.Name)
 			}
 
 			if a.Default != "" && strings.HasPrefix(a.Default, a.Name) {
-				c.semantic(path+".default", "argument-default-starts-with-name", "the default %s repeats the name %s", jsonc.Quote(a.Default), a.Name)
+				c.semantic(path+".default", "argument-default-starts-with-name", "the default %s repeats the name %s", human.Quote(a.Default), a.Name)
 			}
 		}
 	case model.ArgumentTypePositional:
@@ -220,7 +221,7 @@ func (c *checker) argument(path string, a *model.Argument) {
 			c.semantic(path, "positional-argument-value-or-hint-required", "a positional argument needs a value or a valueHint")
 		}
 	default:
-		c.semantic(path+".type", "invalid-argument-type", "the argument type %s is neither positional nor named", jsonc.Quote(string(a.Type)))
+		c.semantic(path+".type", "invalid-argument-type", "the argument type %s is neither positional nor named", human.Quote(string(a.Type)))
 	}
 
 	c.inputs(path, &a.InputWithVariables)
@@ -230,7 +231,7 @@ func (c *checker) keyValue(path string, kv *model.KeyValueInput) {
 	if kv.Name == "" {
 		c.schema(path+".name", "name-required", "a name is required")
 	} else if strings.ContainsAny(kv.Name, "=\r\n\x00 ") {
-		c.semantic(path+".name", "invalid-name", "the name %s must not contain '=', spaces or line breaks", jsonc.Quote(kv.Name))
+		c.semantic(path+".name", "invalid-name", "the name %s must not contain '=', spaces or line breaks", human.Quote(kv.Name))
 	}
 
 	c.inputs(path, &kv.InputWithVariables)
@@ -251,6 +252,6 @@ func (c *checker) format(path string, f model.Format) {
 	switch f {
 	case "", model.FormatString, model.FormatNumber, model.FormatBoolean, model.FormatFilePath:
 	default:
-		c.schema(path, "input-format", "%s is not one of string, number, boolean, filepath", jsonc.Quote(string(f)))
+		c.schema(path, "input-format", "%s is not one of string, number, boolean, filepath", human.Quote(string(f)))
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
@@ -23,20 +24,20 @@ func (c *checker) packageTransport(path string, t *model.Transport, available []
 	switch t.Type {
 	case model.TransportTypeStdio:
 		if t.URL != "" {
-			c.semantic(path+".url", "stdio-transport-url-not-empty", "a stdio transport must not have a url (%s)", jsonc.Quote(t.URL))
+			c.semantic(path+".url", "stdio-transport-url-not-empty", "a stdio transport must not have a url (%s)", human.Quote(t.URL))
 		}
 	case model.TransportTypeStreamableHTTP, model.TransportTypeSSE:
 		c.transportURL(path, t, available)
 	case "":
 		c.schema(path+".type", "transport-type-required", "a package needs a transport with a type: stdio, streamable-http or sse")
 	default:
-		c.semantic(path+".type", "unsupported-transport-type", "the transport %s is not one of stdio, streamable-http, sse", jsonc.Quote(t.Type))
+		c.semantic(path+".type", "unsupported-transport-type", "the transport %s is not one of stdio, streamable-http, sse", human.Quote(t.Type))
 	}
 }
 
 func (c *checker) remote(path string, t *model.Transport) {
 	if t.Type != model.TransportTypeStreamableHTTP && t.Type != model.TransportTypeSSE {
-		c.semantic(path+".type", "unsupported-remote-transport-type", "the transport %s of a remote is neither streamable-http nor sse", jsonc.Quote(t.Type))
+		c.semantic(path+".type", "unsupported-remote-transport-type", "the transport %s of a remote is neither streamable-http nor sse", human.Quote(t.Type))
 		return
 	}
 
@@ -74,7 +75,7 @@ func (c *checker) transportURL(path string, t *model.Transport, available []stri
 
 	u, err := url.Parse(filled(t.URL))
 	if err != nil || u.Host == "" || !urlRE.MatchString(filled(t.URL)) {
-		c.semantic(at, "invalid-transport-url", "%s is not an http or https URL", jsonc.Quote(t.URL))
+		c.semantic(at, "invalid-transport-url", "%s is not an http or https URL", human.Quote(t.URL))
 		return false
 	}
 
@@ -99,7 +100,7 @@ func (c *checker) plainURL(path, s string) {
 	u, err := url.Parse(s)
 	switch {
 	case err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http":
-		c.semantic(path, "invalid-url", "%s is not an http or https URL", jsonc.Quote(s))
+		c.semantic(path, "invalid-url", "%s is not an http or https URL", human.Quote(s))
 	case u.User != nil:
 		c.semantic(path, "url-userinfo", "a URL must not contain a username or password")
 	}

@@ -1,12 +1,14 @@
 package workspace
 
 import (
+	"cmp"
 	"iter"
 	"maps"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/semver"
 )
 
 func keys(m map[core.Name]string) iter.Seq[core.Name] { return maps.Keys(m) }
@@ -59,12 +61,16 @@ func Real(rng, version string) (string, error) {
 	case "^", "~":
 		return text + version, nil
 	default:
-		c, err := manifest.ParseRange(local)
+		if err := semver.CheckRange(local); err != nil {
+			return "", err
+		}
+
+		r, err := semver.ParseRange(cmp.Or(strings.TrimSpace(local), "*"))
 		if err != nil {
 			return "", err
 		}
 
-		if text != version && !c.Check(v) {
+		if text != version && !r.Contains(v) {
 			return "", core.Errorf(core.Conflict, "%s does not include its version %s", rng, version).WithHint("use workspace:^ or a range that includes it")
 		}
 

@@ -9,8 +9,8 @@ import (
 	"testing/fstest"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/manifest/workspace"
+	"github.com/mcphub/mcphub/internal/format/semver"
 )
 
 func TestFind(t *testing.T) {
@@ -197,7 +197,7 @@ func FuzzReal(f *testing.F) {
 			t.Errorf("%q of %q is %q", rng, version, got)
 		}
 
-		if _, err := manifest.ParseRange(got); err != nil {
+		if err := semver.CheckRange(got); err != nil {
 			t.Errorf("%q of %q is %q: %v", rng, version, got, err)
 		}
 	})

@@ -7,6 +7,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/hub/search"
+	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 func asHub(err error, e **core.Error) bool { return errors.As(err, e) }
@@ -77,7 +78,7 @@ func (t *tools) search(ctx context.Context, in searchIn) (searchOut, error) {
 
 func (t *tools) found(s *core.Server) found {
 	return found{
-		Name: s.Name.String(), Title: s.Title, Version: s.Latest.Version, Description: short(s.Description), Tools: s.Latest.Tools,
+		Name: s.Name.String(), Title: s.Title, Version: s.Latest.Version, Description: human.Shorten(s.Description, maxText), Tools: s.Latest.Tools,
 		Runs: s.Latest.PackageTypes, Score: s.Score, Installs: s.Installs, Deprecated: s.Latest.State == core.Deprecated, Page: t.page(s.Name),
 	}
 }
@@ -85,12 +86,3 @@ func (t *tools) found(s *core.Server) found {
 func (t *tools) page(n core.Name) string { return t.BaseURL + "/servers/" + n.String() }
 
 const maxText = 600 // maximum length of a description in a result, in bytes
-
-// short truncates a text at a character boundary.
-func short(s string) string {
-	if len(s) <= maxText {
-		return s
-	}
-
-	return strings.ToValidUTF8(s[:maxText], "") + " ..."
-}

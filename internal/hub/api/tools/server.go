@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/hosts"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/hub/registry"
+	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 type serverIn struct {
@@ -102,7 +103,7 @@ func (t *tools) server(ctx context.Context, in serverIn) (serverOut, error) {
 	out.MoreCapabilities = more
 
 	for _, c := range capabilities {
-		out.Capabilities = append(out.Capabilities, capability{string(c.Type), c.Name, short(c.Description)})
+		out.Capabilities = append(out.Capabilities, capability{string(c.Type), c.Name, human.Shorten(c.Description, maxText)})
 	}
 
 	if out.Security, err = t.Security(ctx, v); err != nil {
@@ -129,7 +130,7 @@ func valuesOf(m *manifest.Manifest) []value {
 
 	for _, name := range slices.Sorted(maps.Keys(m.Configuration)) {
 		in := m.Configuration[name]
-		out = append(out, value{Name: name, Description: short(in.Description), Required: in.Required, Secret: in.Secret, Default: in.Default, Choices: in.Choices})
+		out = append(out, value{Name: name, Description: human.Shorten(in.Description, maxText), Required: in.Required, Secret: in.Secret, Default: in.Default, Choices: in.Choices})
 	}
 
 	return out

@@ -14,12 +14,12 @@ import (
 	"strings"
 	"syscall"
 
-	"gocloud.dev/blob"
-	"gocloud.dev/gcerrors"
-
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lib/atomicfile"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/neterr"
+	"gocloud.dev/blob"
+	"gocloud.dev/gcerrors"
 )
 
 const (
@@ -35,11 +35,7 @@ func keyOf(digest string) (string, error) {
 		return keyPrefix + h[:2] + "/" + h, nil
 	}
 
-	if len(digest) > 80 {
-		digest = strings.ToValidUTF8(digest[:80], "") + "..."
-	}
-
-	return "", core.Errorf(core.Invalid, "invalid digest %q: expected %q and 64 lowercase hexadecimal digits", digest, digestPrefix)
+	return "", core.Errorf(core.Invalid, "invalid digest %s: expected %q and 64 lowercase hexadecimal digits", human.Quote(digest), digestPrefix)
 }
 
 // Write implements core.Blobs.

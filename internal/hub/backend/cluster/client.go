@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/retry"
 	"github.com/mcphub/mcphub/internal/lib/neterr"
 )
 
@@ -136,27 +137,16 @@ func (c *Client) WriteOnce(ctx context.Context, method, path string, body, out a
 
 // Retry repeats a change a few times while the engine rejects it.
 func (c *Client) Retry(ctx context.Context, change func() error) error {
-	pause := firstPause
+	policy := retry.Policy{Attempts: writeTries, FirstPause: firstPause, MaxPause: longestWait, Sleep: c.Wait}
 
-	for try := 1; ; try++ {
+	return policy.Do(ctx, func() error {
 		err := change()
-		if try == writeTries || !Rejected(err) {
-			return err
+		if e, ok := errors.AsType[*ResponseError](err); ok && e.rejected() {
+			return &retry.Temporary{Err: err, After: e.RetryAfter}
 		}
 
-		e := (*ResponseError)(nil)
-		errors.As(err, &e)
-
-		if e.RetryAfter > longestWait {
-			return err
-		}
-
-		if err := c.Wait(ctx, max(pause, e.RetryAfter)); err != nil {
-			return err
-		}
-
-		pause *= 2
-	}
+		return err
+	})
 }
 
 func (c *Client) do(ctx context.Context, limit time.Duration, method, path string, body, out any) error {

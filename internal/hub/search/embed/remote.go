@@ -16,6 +16,7 @@ import (
 	"unicode"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/retry"
 	"github.com/mcphub/mcphub/internal/lib/neterr"
 )
 
@@ -25,9 +26,9 @@ const (
 	maxDimensions = 8192 // maxDimensions is the number of dimensions of a vector.
 	maxNumber     = 32   // maxNumber is the number of bytes of a number in a response.
 	attempts      = 4
-	firstWait     = 250     // firstWait is the pause before the second attempt in milliseconds, and doubles each time.
-	longestWait   = 10_000  // longestWait is in milliseconds. The caller handles longer delays.
-	answerExtra   = 1 << 16 // answerExtra is the number of bytes of a response in addition to the vectors.
+	firstWait     = 250 * time.Millisecond
+	longestWait   = 10 * time.Second // The caller handles longer delays.
+	answerExtra   = 1 << 16          // answerExtra is the number of bytes of a response in addition to the vectors.
 )
 
 // RemoteOptions configure a Remote.
@@ -76,10 +77,6 @@ func NewRemote(opts RemoteOptions) (*Remote, error) {
 
 	if opts.Batch <= 0 {
 		opts.Batch = 64
-	}
-
-	if opts.Wait == nil {
-		opts.Wait = core.Sleep
 	}
 
 	base := strings.TrimSuffix(strings.TrimRight(u.String(), "/"), "/v1")
@@ -173,35 +170,32 @@ func (r *Remote) batch(ctx context.Context, texts []string) ([][]float32, error)
 		return nil, f.err
 	}
 
-	pause := firstWait * time.Millisecond
+	var (
+		vectors [][]float32
+		failed  *failure
+	)
 
-	for attempt := 1; ; attempt++ {
-		vectors, failed := r.ask(ctx, body, len(texts))
-		if failed == nil {
-			return vectors, nil
+	policy := retry.Policy{Attempts: attempts, FirstPause: firstWait, MaxPause: longestWait, Sleep: r.opts.Wait}
+
+	err = policy.Do(ctx, func() error {
+		if vectors, failed = r.ask(ctx, body, len(texts)); failed != nil && failed.again {
+			return &retry.Temporary{Err: failed.err, After: failed.after}
 		}
 
-		if ctx.Err() != nil {
-			return nil, ctx.Err()
-		}
+		return nil
+	})
 
-		if !failed.again {
-			return nil, failed.err
-		}
-
-		if attempt == attempts || failed.after > longestWait*time.Millisecond {
-			failed.err.RetryAfter = max(failed.after, longestWait*time.Millisecond)
-			r.rests.Store(time.Now().Add(failed.err.RetryAfter).UnixNano())
-
-			return nil, failed.err
-		}
-
-		if err := r.opts.Wait(ctx, max(pause, failed.after)); err != nil {
-			return nil, err
-		}
-
-		pause *= 2
+	switch {
+	case failed == nil:
+		return vectors, nil
+	case ctx.Err() != nil:
+		return nil, ctx.Err()
+	case err != nil:
+		failed.err.RetryAfter = max(failed.after, longestWait)
+		r.rests.Store(time.Now().Add(failed.err.RetryAfter).UnixNano())
 	}
+
+	return nil, failed.err
 }
 
 // failure is a failed attempt.

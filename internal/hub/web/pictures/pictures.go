@@ -237,21 +237,9 @@ func (s *Store) store(name string, p *Picture) {
 		s.size = s.prune(maxDisk * 3 / 4)
 	}
 
-	f, err := os.CreateTemp(s.Dir, "new-*")
-	if err != nil {
-		return
+	if atomicfile.WriteCache(filepath.Join(s.Dir, name), atomicfile.Bytes(body)) == nil {
+		s.size += int64(len(body))
 	}
-
-	if _, err = f.Write(body); err == nil {
-		err = atomicfile.Replace(f, filepath.Join(s.Dir, name))
-	}
-
-	if err != nil {
-		_ = atomicfile.Discard(f) // the next prune removes what is left
-		return
-	}
-
-	s.size += int64(len(body))
 }
 
 // prune removes the oldest files until the others have at most limit bytes, and returns their size.

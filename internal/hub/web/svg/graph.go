@@ -1,6 +1,10 @@
 package svg
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/mcphub/mcphub/internal/lib/human"
+)
 
 // Graph is a picture of what depends on what: dependents, the server, its dependencies, in three columns.
 type Graph struct {
@@ -38,19 +42,19 @@ func Dependencies(self string, on, by []string) Graph {
 	if left > 0 {
 		selfX = boxWidth + columnGap
 		for i, n := range by[:left] {
-			b := Box{X: x, Y: top(left) + i*(boxHeight+boxGap), W: boxWidth, H: boxHeight, Label: short(n)}
+			b := Box{X: x, Y: top(left) + i*(boxHeight+boxGap), W: boxWidth, H: boxHeight, Label: human.FitMiddle(n, 30)}
 			g.Boxes = append(g.Boxes, b)
 			g.Lines = append(g.Lines, curve(boxWidth, b.Y+boxHeight/2, selfX, middle))
 		}
 	}
 
-	g.Boxes = append(g.Boxes, Box{X: selfX, Y: top(1), W: boxWidth, H: boxHeight, Label: short(self), Self: true})
+	g.Boxes = append(g.Boxes, Box{X: selfX, Y: top(1), W: boxWidth, H: boxHeight, Label: human.FitMiddle(self, 30), Self: true})
 
 	g.Width = selfX + boxWidth + 1
 	if right > 0 {
 		x = selfX + boxWidth + columnGap
 		for i, n := range on[:right] {
-			b := Box{X: x, Y: top(right) + i*(boxHeight+boxGap), W: boxWidth, H: boxHeight, Label: short(n)}
+			b := Box{X: x, Y: top(right) + i*(boxHeight+boxGap), W: boxWidth, H: boxHeight, Label: human.FitMiddle(n, 30)}
 			g.Boxes = append(g.Boxes, b)
 			g.Lines = append(g.Lines, curve(selfX+boxWidth, middle, x, b.Y+boxHeight/2))
 		}
@@ -64,13 +68,4 @@ func Dependencies(self string, on, by []string) Graph {
 func curve(x1, y1, x2, y2 int) string {
 	m := (x1 + x2) / 2
 	return fmt.Sprintf("M%d %dC%d %d %d %d %d %d", x1, y1, m, y1, m, y2, x2, y2)
-}
-
-// short cuts a name to what fits into a box.
-func short(s string) string {
-	if r := []rune(s); len(r) > 30 {
-		return string(r[:14]) + "…" + string(r[len(r)-15:])
-	}
-
-	return s
 }

@@ -4,15 +4,16 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/format/semver"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
 // Ref is an argument NAME or NAME@RANGE.
 type Ref struct {
 	Name  core.Name // its name in the project, which can be an alias
 	Of    core.Name // the server behind a new alias, otherwise empty
-	Rng   resolve.Range
+	Rng   semver.Range
 	Local string // the range, where it is one for a member of the workspace: "workspace:^"
 	Given bool   // a range was given
 }
@@ -57,7 +58,7 @@ func ParseAsked(s string) (Ref, error) {
 		return Ref{}, err
 	}
 
-	r, err := resolve.ParseRange(spec.Range)
+	r, err := semver.ParseRange(spec.Range)
 
 	return Ref{Name: spec.ID(), Of: spec.Name, Rng: r, Given: true}, err
 }
@@ -85,7 +86,7 @@ func parseRef(s string, parse func(string) (core.Name, error)) (Ref, error) {
 		return Ref{}, err
 	}
 
-	r, err := resolve.ParseRange(rng)
+	r, err := semver.ParseRange(rng)
 	if err != nil {
 		return Ref{}, err
 	}
@@ -97,7 +98,7 @@ func parseRef(s string, parse func(string) (core.Name, error)) (Ref, error) {
 func NoScope(s string) error {
 	if core.Name(s).Unlisted() {
 		return Usage("%s is a package, not a server on the hub", progress.Clean(s)).About(s).
-			WithHint("to see what it is and needs: mcpm install --dry-run %s", progress.Quote(s))
+			WithHint("to see what it is and needs: mcpm install --dry-run %s", shell.Quote(s))
 	}
 
 	name := strings.TrimPrefix(s, "@")
@@ -105,7 +106,7 @@ func NoScope(s string) error {
 		name = name[:i]
 	}
 
-	return Usage("%q is not a server name: the scope is missing", s).About(s).WithHint("mcpm search %s", progress.Quote(name))
+	return Usage("%q is not a server name: the scope is missing", s).About(s).WithHint("mcpm search %s", shell.Quote(name))
 }
 
 // ParseRefs parses several arguments with parse, and refuses duplicates.

@@ -1,11 +1,11 @@
 package app
 
 import (
-	"fmt"
 	"os"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/spf13/cobra"
 )
@@ -30,12 +30,7 @@ func StateWord(s core.State) string {
 
 // Short shortens a text to one line of 60 characters.
 func Short(s string) string {
-	s = progress.Clean(s)
-	if r := []rune(s); len(r) > 60 {
-		return string(r[:57]) + "..."
-	}
-
-	return s
+	return human.Fit(progress.Clean(s), 60, "...")
 }
 
 // Args checks the number of arguments. what describes them in the error.
@@ -64,16 +59,4 @@ func firstExample(c *cobra.Command) string {
 func isDir(p string) bool {
 	info, err := os.Stat(p)
 	return err == nil && info.IsDir()
-}
-
-// Size formats a number of bytes with decimal units.
-func Size(n int64) string {
-	switch {
-	case n >= 1_000_000_000:
-		return fmt.Sprintf("%.1f GB", float64(n)/1e9)
-	case n >= 1_000_000:
-		return fmt.Sprintf("%.1f MB", float64(n)/1e6)
-	}
-
-	return fmt.Sprintf("%d kB", (n+999)/1000)
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/osv"
-	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/format/semver"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/recalls"
 )
@@ -73,7 +73,7 @@ func (o *options) fixedServers(out *outcome) (inRange, beyond bool) {
 
 		spec, direct := o.ranges[f.Server]
 		if fix := f.Fix(f.Affected()); itself && direct && fix != "" {
-			r, err := resolve.ParseRange(spec.Range)
+			r, err := semver.ParseRange(spec.Range)
 			fits := err == nil && (r.Tag() != "" || r.Fits(fix, nil))
 			inRange, beyond = inRange || fits, beyond || !fits
 		}

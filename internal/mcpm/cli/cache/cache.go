@@ -10,6 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/engine/packages"
 	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
 	"github.com/mcphub/mcphub/internal/mcpm/installer"
@@ -118,7 +119,7 @@ func newCacheList(a *app.App) *cobra.Command {
 					use = "used by " + core.Plural(r.Uses, "server")
 				}
 
-				table.Row(r.Name+" "+r.Version, r.Type, core.Plural(r.Files, "file"), app.Size(r.Bytes), use)
+				table.Row(r.Name+" "+r.Version, r.Type, core.Plural(r.Files, "file"), human.Bytes(r.Bytes), use)
 			}
 
 			table.Print(a.IO)
@@ -368,11 +369,11 @@ func sweep(a *app.App, everything, dry bool) error {
 	}
 
 	if dry {
-		a.IO.Notef("Would remove %s, %s. Nothing was removed (--dry-run).\n", core.Plural(freed.Files, "file"), app.Size(freed.Bytes))
+		a.IO.Notef("Would remove %s, %s. Nothing was removed (--dry-run).\n", core.Plural(freed.Files, "file"), human.Bytes(freed.Bytes))
 		return nil
 	}
 
-	a.IO.Notef("Removed %s, %s.\n", core.Plural(freed.Files, "file"), app.Size(freed.Bytes))
+	a.IO.Notef("Removed %s, %s.\n", core.Plural(freed.Files, "file"), human.Bytes(freed.Bytes))
 
 	return nil
 }

@@ -7,8 +7,8 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
-	"github.com/mcphub/mcphub/internal/format/resolve"
-	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/format/semver"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/workspaces"
 	"github.com/mcphub/mcphub/internal/mcpm/trial"
@@ -85,7 +85,7 @@ func (d *drift) visit(part *workspaces.Part, from string, deps map[string]string
 			d.say("%s requires %s as %s, but the lockfile has %s", from, spec.Name, name, of)
 		}
 
-		if r, err := resolve.ParseRange(rng); err != nil || r.Tag() == "" && !r.Fits(e.Version, nil) {
+		if r, err := semver.ParseRange(rng); err != nil || r.Tag() == "" && !r.Fits(e.Version, nil) {
 			d.say("%s requires %s %s, but the lockfile has %s", from, name, rng, e.Version)
 		}
 
@@ -140,5 +140,5 @@ func noStrays(scope *workspaces.Selection) error {
 	}
 
 	return app.No(core.Errorf(core.Conflict, "members of a workspace must not have their own lockfiles").WithIssues(issues).
-		WithHint("mcpm -C %s install merges them into the lockfile of the workspace", progress.Quote(scope.Owner.Dir)))
+		WithHint("mcpm -C %s install merges them into the lockfile of the workspace", shell.Quote(scope.Owner.Dir)))
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
 )
@@ -123,7 +124,7 @@ func (o *configOptions) list(s *server) error {
 	if l := values.List(s.stored, values.Arguments); len(l) > 0 {
 		quoted := make([]string, len(l))
 		for i, arg := range l {
-			quoted[i] = progress.Quote(arg)
+			quoted[i] = shell.Quote(arg)
 		}
 
 		o.IO.Notef("Additional arguments: %s\n", strings.Join(quoted, " "))

@@ -16,7 +16,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/hosts"
 	"github.com/mcphub/mcphub/internal/format/manifest/workspace"
-	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/mcphub/mcphub/internal/mcpm/sandboxcheck"
@@ -348,7 +348,7 @@ func (o *doctorOptions) flags(p store.Project) string {
 	case p.Global:
 		return "-g "
 	case p.Dir != store.FindProject(o.Dir).Dir:
-		return "-C " + progress.Quote(p.Dir) + " "
+		return "-C " + shell.Quote(p.Dir) + " "
 	}
 
 	return ""

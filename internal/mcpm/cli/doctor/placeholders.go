@@ -13,7 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/store/grants"
-	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
 // Limits of the search for placeholders. Files with settings are small.
@@ -74,7 +74,7 @@ func (o *doctorOptions) overwritten(ctx context.Context) []finding {
 
 	if incomplete {
 		out = append(out, finding{Name: "secrets", Status: notice, Text: "the search for placeholders of secrets stopped after " + core.Plural(searched, "file"),
-			Hint: "search the directories that servers can write for " + progress.Quote(marks[0])})
+			Hint: "search the directories that servers can write for " + shell.Quote(marks[0])})
 	}
 
 	return out

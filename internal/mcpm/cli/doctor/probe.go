@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/sandboxcheck"
 )
@@ -68,7 +69,7 @@ func askAll(ctx context.Context, probes []probe) []finding {
 
 	for i, p := range probes {
 		for _, f := range <-answers[i] {
-			f.Group, f.Name, f.Text, f.Hint = p.group, progress.Clean(f.Name), cut(f.Text), cut(f.Hint)
+			f.Group, f.Name, f.Text, f.Hint = p.group, progress.Clean(f.Name), human.Fit(progress.Clean(f.Text), maxText, "..."), human.Fit(progress.Clean(f.Hint), maxText, "...")
 			all = append(all, f)
 		}
 	}
@@ -78,12 +79,3 @@ func askAll(ctx context.Context, probes []probe) []finding {
 
 // maxText is the maximum length of a finding, because parts of it come from other people's files and programs.
 const maxText = 400
-
-func cut(s string) string {
-	s = progress.Clean(s)
-	if r := []rune(s); len(r) > maxText {
-		return string(r[:maxText-3]) + "..."
-	}
-
-	return s
-}

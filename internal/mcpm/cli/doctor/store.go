@@ -8,7 +8,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 // store checks stored files as mcpm run does: the content of manifests and bundles, but only the size and time of
@@ -55,7 +55,7 @@ func (o *doctorOptions) store(ctx context.Context) []finding {
 		size += t.Bytes
 	}
 
-	text := fmt.Sprintf("%s, %s (%s)", core.Plural(servers, "server"), core.Plural(len(trees), "package"), app.Size(size))
+	text := fmt.Sprintf("%s, %s (%s)", core.Plural(servers, "server"), core.Plural(len(trees), "package"), human.Bytes(size))
 	if len(out) == 0 && servers > 0 {
 		text += ", all files match the lockfiles"
 	}

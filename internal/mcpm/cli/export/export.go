@@ -18,6 +18,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
 	"github.com/spf13/cobra"
@@ -146,7 +147,7 @@ func (o *exportOptions) run(ctx context.Context) error {
 		return err
 	}
 
-	o.IO.Notef("Wrote %s, %s.\n", file, app.Size(int64(text.Len())))
+	o.IO.Notef("Wrote %s, %s.\n", file, human.Bytes(int64(text.Len())))
 
 	return nil
 }

@@ -3,9 +3,9 @@ package export
 import (
 	"cmp"
 	"context"
+	"io"
 	"io/fs"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -53,21 +53,8 @@ func (o *exportOptions) oci(ctx context.Context, file string) error {
 		return in.Wrap(err)
 	}
 
-	temp, err := os.CreateTemp(filepath.Dir(file), ".mcpm-*.tar")
-	if err != nil {
-		return err
-	}
-	defer atomicfile.Discard(temp)
-
-	if err := images.Archive(img, strings.TrimPrefix(in.Locked.Of(in.Name).String(), "@")+":"+in.Locked.Version, temp); err != nil {
-		return err
-	}
-
-	if err := os.Chmod(temp.Name(), 0o644); err != nil { // images are readable by everyone
-		return err
-	}
-
-	if err := atomicfile.Replace(temp, file); err != nil {
+	tag := strings.TrimPrefix(in.Locked.Of(in.Name).String(), "@") + ":" + in.Locked.Version
+	if err := atomicfile.Write(file, 0o644, func(w io.Writer) error { return images.Archive(img, tag, w) }); err != nil {
 		return err
 	}
 

@@ -8,6 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/hosts"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
 	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
@@ -168,7 +169,7 @@ func (o *restoreOptions) show(h hosts.Host, all []hostconfig.Backup) error {
 
 	for _, b := range all {
 		out = append(out, backupJSON{b.ID, b.Time.UTC().Format("2006-01-02T15:04:05Z"), b.Path, b.Size})
-		t.Row(b.ID, when(b), app.Size(b.Size))
+		t.Row(b.ID, when(b), human.Bytes(b.Size))
 	}
 
 	if o.JSON {

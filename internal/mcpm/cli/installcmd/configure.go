@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/migrate"
 	"github.com/mcphub/mcphub/internal/mcpm/snippet"
@@ -62,7 +63,7 @@ func (o *apply) configure(ctx context.Context, a *app.App, pl *plan, st step) er
 		for _, s := range open {
 			if s.Proposal != "" && st.previous == nil {
 				given[s.Name] = s.Proposal
-				a.IO.Notef("  %s: this project. To change it: mcpm config %s --set %s=DIR\n", progress.Clean(s.Name), st.ID(), progress.Quote(s.Name))
+				a.IO.Notef("  %s: this project. To change it: mcpm config %s --set %s=DIR\n", progress.Clean(s.Name), st.ID(), shell.Quote(s.Name))
 			}
 		}
 

@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/mcphub/mcphub/internal/mcpm/trial"
@@ -135,7 +136,7 @@ func tellConfigured(a *app.App, p store.Project, id core.Name, c *manifest.Confi
 
 	if len(c.Tools) > 0 && (len(tools) == 0 || slices.ContainsFunc(tools, func(t string) bool { return !slices.Contains(c.Tools, t) })) {
 		list := progress.Clean(strings.Join(c.Tools, ","))
-		what, flags = append(what, "only the tools "+list), append(flags, "--tools "+progress.Quote(list))
+		what, flags = append(what, "only the tools "+list), append(flags, "--tools "+shell.Quote(list))
 	}
 
 	if len(what) == 0 {
@@ -144,7 +145,7 @@ func tellConfigured(a *app.App, p store.Project, id core.Name, c *manifest.Confi
 
 	command, fill := "mcpm", ""
 	if store.FindProject(a.Dir).Dir != p.Dir {
-		command += " -C " + progress.Quote(p.Dir)
+		command += " -C " + shell.Quote(p.Dir)
 	}
 
 	if strings.Contains(flags[0], anyValue) {

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/format/semver"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 )
@@ -136,7 +136,7 @@ func rangeLike(old, version string) string {
 		return "~" + version
 	}
 
-	latest, _ := resolve.ParseRange("latest") // always valid
+	latest, _ := semver.ParseRange("latest") // always valid
 
 	return latest.Save(version)
 }
@@ -154,7 +154,7 @@ func (pl *plan) lookBeyond(ctx context.Context, refs []app.Ref) {
 			spec, ok := want[c.ID()]
 			rng := spec.Range
 
-			r, err := resolve.ParseRange(rng)
+			r, err := semver.ParseRange(rng)
 			if !ok || err != nil || r.Tag() != "" || pl.solver.Overrides[c.ID()] != "" || !among(refs, c.ID()) {
 				continue
 			}

@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/format/semver"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/workspaces"
 )
@@ -223,7 +224,7 @@ func newer(a, b string) bool {
 	v, err := core.ParseVersion(a)
 	w, err2 := core.ParseVersion(b)
 
-	return err == nil && err2 == nil && v.GreaterThan(w)
+	return err == nil && err2 == nil && v.Compare(w) > 0
 }
 
 // taking counts the ranges in the workspace that match a locked server.
@@ -234,7 +235,7 @@ func (pl *plan) taking(id core.Name, e *store.Locked) int {
 		want, _, _ := pt.wanted() // errors are reported by solve
 
 		spec, ok := want[id]
-		if r, err := resolve.ParseRange(spec.Range); ok && err == nil && spec.Name == e.Of(id) && (r.Tag() != "" || r.Fits(e.Version, nil)) {
+		if r, err := semver.ParseRange(spec.Range); ok && err == nil && spec.Name == e.Of(id) && (r.Tag() != "" || r.Fits(e.Version, nil)) {
 			n++
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store/projectlock"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/format/semver"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/workspaces"
@@ -251,7 +252,7 @@ func (pl *plan) fromLock(roots []resolve.Root, locked map[core.Name]string) reso
 			return false
 		}
 
-		r, err := resolve.ParseRange(rng)
+		r, err := semver.ParseRange(rng)
 		if err != nil || (r.Tag() == "" && !r.Fits(e.Version, nil)) {
 			return false
 		}

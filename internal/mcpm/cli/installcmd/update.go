@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/workspaces"
@@ -80,7 +80,7 @@ func (o *updateOptions) run(ctx context.Context) error {
 
 	for _, r := range refs {
 		if r.Given {
-			return app.Usage("update does not take a version; %s has one", r.Name).WithHint("mcpm install %s", progress.Quote(r.Name.String()+"@"+r.Rng.String()))
+			return app.Usage("update does not take a version; %s has one", r.Name).WithHint("mcpm install %s", shell.Quote(r.Name.String()+"@"+r.Rng.String()))
 		}
 
 		if !mine[r.Name] {

@@ -8,8 +8,9 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
-	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/format/semver"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/hostcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
@@ -93,7 +94,7 @@ func (o *linkOptions) link(path string) error {
 
 	copy := store.Project{Dir: filepath.Clean(path)}
 	if copy.Dir == p.Dir {
-		return app.Usage("a project cannot be linked to itself").WithHint("run mcpm link %s in another project", progress.Quote(copy.Dir))
+		return app.Usage("a project cannot be linked to itself").WithHint("run mcpm link %s in another project", shell.Quote(copy.Dir))
 	}
 
 	m, _, err := store.ReadManifest(copy)
@@ -139,7 +140,7 @@ func (o *linkOptions) tellRange(p store.Project, name core.Name, version string)
 		return err
 	}
 
-	r, err := resolve.ParseRange(spec.Range)
+	r, err := semver.ParseRange(spec.Range)
 	if err == nil && version != "" && r.Tag() == "" && !r.Fits(version, nil) {
 		o.IO.Warnf("%s requires %s %s, but the linked version is %s", store.ManifestFile, name, progress.Clean(spec.Range), progress.Clean(version))
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
-	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/workspaces"
 )
@@ -287,7 +287,7 @@ func (v *view) locked(a *app.App, verb string, r app.Ref) error {
 					return core.Errorf(core.NotFound, "%s is a member of this workspace, in %s; %s requires it", r.Name, m.Dir, by[0].part).WithHint("mcpm %s%s %s", verb, by[0].part.Where(), r.Name)
 				}
 
-				return core.Errorf(core.NotFound, "%s is a member of this workspace, in %s; no other member requires it", r.Name, m.Dir).WithHint("to list its dependencies: mcpm list -w %s", progress.Quote(m.Dir))
+				return core.Errorf(core.NotFound, "%s is a member of this workspace, in %s; no other member requires it", r.Name, m.Dir).WithHint("to list its dependencies: mcpm list -w %s", shell.Quote(m.Dir))
 			}
 		}
 	}

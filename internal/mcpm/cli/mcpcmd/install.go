@@ -11,6 +11,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
@@ -217,9 +218,5 @@ func (s said) failure() error {
 		text = "mcpm failed without an error message"
 	}
 
-	if len(text) > maxShown {
-		text = text[:maxShown] + "..."
-	}
-
-	return errors.New(strings.ToValidUTF8(text, ""))
+	return errors.New(strings.ToValidUTF8(human.Shorten(text, maxShown), ""))
 }

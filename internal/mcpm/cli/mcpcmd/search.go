@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
@@ -58,7 +59,7 @@ func (o *options) search(ctx context.Context, _ *mcp.CallToolRequest, in searchI
 	}
 
 	for i, s := range short.Servers {
-		short.Servers[i].Description = cut(strings.Join(strings.Fields(s.Description), " "), maxDescription)
+		short.Servers[i].Description = human.Shorten(strings.Join(strings.Fields(s.Description), " "), maxDescription)
 	}
 
 	text, err := json.Marshal(short)

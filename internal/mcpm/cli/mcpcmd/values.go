@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 )
@@ -85,7 +86,7 @@ func form(fields []launcher.Setting) json.RawMessage {
 	for _, s := range fields {
 		field := map[string]any{"type": "string", "title": progress.Clean(s.Name)}
 		if help := strings.TrimSuffix(s.Description, ".") + app.Join(". Example: ", s.Placeholder); help != "" {
-			field["description"] = cut(progress.Clean(strings.TrimPrefix(help, ". ")), maxHelp)
+			field["description"] = human.Shorten(progress.Clean(strings.TrimPrefix(help, ". ")), maxHelp)
 		}
 
 		switch {
@@ -138,13 +139,4 @@ func (o *options) outcome(name core.Name, said string) installed {
 
 func (o *options) configCommand(name core.Name) string {
 	return strings.Join(slices.Concat([]string{"mcpm", "config"}, o.scope(), []string{name.String()}), " ")
-}
-
-// cut truncates a text at a character boundary.
-func cut(text string, most int) string {
-	if len(text) <= most {
-		return text
-	}
-
-	return strings.ToValidUTF8(text[:most], "") + "..."
 }

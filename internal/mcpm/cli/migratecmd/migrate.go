@@ -10,7 +10,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
-	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/spf13/cobra"
@@ -40,7 +40,7 @@ func New(a *app.App) *cobra.Command {
 		Args: func(c *cobra.Command, args []string) error {
 			err := app.Args(0, 0, "no argument")(c, args)
 			if e := (*core.Error)(nil); len(args) == 1 && errors.As(err, &e) {
-				return e.WithHint("mcpm migrate --from %s", progress.Quote(args[0]))
+				return e.WithHint("mcpm migrate --from %s", shell.Quote(args[0]))
 			}
 
 			return err

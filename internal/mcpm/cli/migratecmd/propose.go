@@ -10,7 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/manifest"
-	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/format/semver"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
@@ -113,7 +113,7 @@ func (o *options) look(ctx context.Context, l *onhub.Lookup, it *item) error {
 		asked = m.version
 	}
 
-	rng, err := resolve.ParseRange(asked)
+	rng, err := semver.ParseRange(asked)
 	if err != nil {
 		return err
 	}
@@ -125,7 +125,7 @@ func (o *options) look(ctx context.Context, l *onhub.Lookup, it *item) error {
 
 // within reports whether a version is in a range. Ranges that mcpm does not know count as if they had it.
 func within(version, text string) bool {
-	rng, err := resolve.ParseRange(text)
+	rng, err := semver.ParseRange(text)
 	return err != nil || version == "" || rng.Fits(version, nil)
 }
 

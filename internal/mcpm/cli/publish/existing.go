@@ -1,15 +1,14 @@
 package publish
 
 import (
-	"bytes"
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/jsonedit"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/lib/input"
-	"github.com/tailscale/hujson"
 )
 
 // projectKeys are the members of an mcp.json that are about the project and not about its server.
@@ -54,17 +53,19 @@ func prepend(old, text []byte) ([]byte, error) {
 		return nil, core.Errorf(core.Malformed, "%s %v", store.ManifestFile, err)
 	}
 
-	root, err := input.JSON(old)
+	added, err := jsonedit.Parse(string(text), jsonedit.Terse)
 	if err != nil {
-		return nil, core.Errorf(core.Malformed, "%v", err)
+		return nil, err
 	}
 
-	members := bytes.TrimSuffix(bytes.TrimPrefix(text, []byte("{")), []byte("\n}\n"))
-	if len(root.Value.(*hujson.Object).Members) > 0 {
-		members = append(members, ',')
-	} else {
-		members = append(members, '\n')
+	for i, member := range added.Items {
+		root, err := jsonedit.Parse(string(old), jsonedit.Terse)
+		if err != nil {
+			return nil, core.Errorf(core.Malformed, "%s: %v", store.ManifestFile, err)
+		}
+
+		old = []byte(root.Insert(i, member.Name, []byte(member.Text)))
 	}
 
-	return slices.Insert(slices.Clone(old), root.StartOffset+1, members...), nil
+	return old, nil
 }

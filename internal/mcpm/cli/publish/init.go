@@ -17,11 +17,12 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/project"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/input"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 	"github.com/spf13/cobra"
-	"github.com/tailscale/hujson"
 )
 
 type initOptions struct {
@@ -195,7 +196,7 @@ func (o *initOptions) write(p store.Project, old []byte, m *manifest.Manifest) e
 	}
 
 	if o.JSON {
-		plain, err := hujson.Standardize(text)
+		plain, err := input.PlainJSON(text)
 		if err != nil {
 			return err
 		}
@@ -355,50 +356,16 @@ func findErrors(issues []core.Issue) error {
 	return app.Usage("mcp.json has %s", core.Plural(len(bad), "error")).WithIssues(bad).WithHint("correct the file and try again")
 }
 
-// splitCommand splits a command at spaces, except inside quotes. It uses no shell.
+// splitCommand returns the words of the command that starts the server.
 func splitCommand(s string) ([]string, error) {
-	var (
-		words []string
-		word  strings.Builder
-	)
-
-	inWord := false
-
-	var quote rune
-
-	for _, r := range s {
-		switch {
-		case quote != 0 && r == quote:
-			quote = 0
-		case quote != 0:
-			word.WriteRune(r)
-		case r == '\'' || r == '"':
-			quote, inWord = r, true
-		case r == ' ' || r == '\t':
-			if inWord {
-				words = append(words, word.String())
-				word.Reset()
-
-				inWord = false
-			}
-		default:
-			word.WriteRune(r)
-
-			inWord = true
-		}
+	line, err := shell.Split(s)
+	if err != nil {
+		return nil, app.Usage("the command %q has %v", s, err)
 	}
 
-	if quote != 0 {
-		return nil, app.Usage("the command %q has an unclosed %c", s, quote)
-	}
-
-	if inWord {
-		words = append(words, word.String())
-	}
-
-	if len(words) == 0 {
+	if len(line.Words) == 0 {
 		return nil, app.Usage("the command is empty")
 	}
 
-	return words, nil
+	return line.Words, nil
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/atomicfile"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/workspaces"
@@ -242,7 +243,7 @@ func (o *publishOptions) prepare(ctx context.Context, p *parcel) (err error) {
 	}
 
 	if p.archive != nil {
-		o.step("bundle", "%s, %s, %s", core.Plural(len(p.files), "file"), size(p.bundle.Size), p.bundle.Integrity[:20]+"...")
+		o.step("bundle", "%s, %s, %s", core.Plural(len(p.files), "file"), human.Bytes(p.bundle.Size), p.bundle.Integrity[:20]+"...")
 	}
 
 	if p.image != nil {
@@ -264,7 +265,7 @@ func (o *publishOptions) prepare(ctx context.Context, p *parcel) (err error) {
 	}
 
 	if !p.manifest.HasCommand() {
-		o.step("page", "%s, %s", core.Plural(len(p.files), "file"), size(p.bundle.Size))
+		o.step("page", "%s, %s", core.Plural(len(p.files), "file"), human.Bytes(p.bundle.Size))
 	}
 
 	return project.CheckIcons(p.manifest, p.files)
@@ -347,17 +348,6 @@ func countWarnings(w []core.Issue) string {
 	return ", " + core.Plural(len(w), "warning")
 }
 
-func size(n int64) string {
-	switch {
-	case n < 1<<10:
-		return fmt.Sprintf("%d B", n)
-	case n < 1<<20:
-		return fmt.Sprintf("%.0f KB", float64(n)/(1<<10))
-	}
-
-	return fmt.Sprintf("%.1f MB", float64(n)/(1<<20))
-}
-
 // preview prints the result of --dry-run.
 func (o *publishOptions) preview(p *parcel) error {
 	if o.JSON {
@@ -380,7 +370,7 @@ func (o *publishOptions) preview(p *parcel) error {
 	}
 
 	for _, f := range p.files {
-		o.IO.Printf("%9s  %s\n", size(f.Size), progress.Clean(f.Path))
+		o.IO.Printf("%9s  %s\n", human.Bytes(f.Size), progress.Clean(f.Path))
 	}
 
 	o.IO.Notef("Nothing was published (--dry-run).\n")

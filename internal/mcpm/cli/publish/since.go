@@ -10,6 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/project"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/format/semver"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
@@ -31,7 +32,7 @@ func (o *publishOptions) checkWithHub(ctx context.Context, c *wire.Client, p *pa
 	specs, _ := core.ParseSpecs(p.manifest.Dependencies) // validated with the manifest
 
 	for _, spec := range specs {
-		rng, err := resolve.ParseRange(spec.Range)
+		rng, err := semver.ParseRange(spec.Range)
 		if err != nil || spec.Name.Unlisted() || o.members.Any() && o.dryRun { // other members would be published first
 			continue
 		}
@@ -98,7 +99,7 @@ func (o *publishOptions) since(ctx context.Context, c *wire.Client, p *parcel) {
 	was := s.LatestVersion.Version.Version
 	o.step("since "+was, "%s (suggested: %s version)", strings.Join(parts, ", "), fits)
 
-	if rng, err := resolve.ParseRange("^" + was); err == nil && removed != nil && rng.Fits(p.manifest.Version, nil) {
+	if rng, err := semver.ParseRange("^" + was); err == nil && removed != nil && rng.Fits(p.manifest.Version, nil) {
 		o.IO.Warnf("%s removes %s, but projects with ^%s get it as a compatible update; consider a new major version", p.manifest.Version, progress.Clean(core.List(removed)), was)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/permissions"
 )
@@ -47,7 +48,7 @@ func (o *publishOptions) tools(ctx context.Context, p *parcel, m *manifest.Manif
 	default:
 		in := ""
 		if o.DirFlag != "" || o.members.Any() || p.project.Dir != o.Dir {
-			in = " -C " + progress.Quote(p.project.Dir)
+			in = " -C " + shell.Quote(p.project.Dir)
 		}
 
 		return app.No(core.Errorf(core.Invalid, "the tools of the server do not match mcp.json; the guard would block them").

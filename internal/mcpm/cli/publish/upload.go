@@ -13,8 +13,8 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/core/digest"
 	"github.com/mcphub/mcphub/internal/format/findings"
+	"github.com/mcphub/mcphub/internal/format/semver"
 	"github.com/mcphub/mcphub/internal/format/wire"
-	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 )
@@ -167,8 +167,6 @@ func (o *publishOptions) conclude(ctx context.Context, c *wire.Client, p *parcel
 	return nil
 }
 
-var tagRE = lazyregexp.New(`^[a-z][a-z0-9-]{0,63}$`)
-
 // checkTag refuses --tag before anything is uploaded. The hub's latest version is the highest stable one, so a tag cannot
 // keep a stable version from users.
 func (o *publishOptions) checkTag(p *parcel) error {
@@ -176,7 +174,7 @@ func (o *publishOptions) checkTag(p *parcel) error {
 		return nil
 	}
 
-	if !tagRE.MatchString(o.tag) {
+	if !semver.ValidHubTag(o.tag) {
 		return app.Usage("%q is not a tag", o.tag).WithHint("use lowercase letters, digits, and hyphens, such as --tag next")
 	}
 

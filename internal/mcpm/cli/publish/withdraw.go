@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/input"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/spf13/cobra"
 )
@@ -193,7 +194,7 @@ func (o *withdrawOptions) deprecate(ctx context.Context) error {
 	}
 
 	if o.Message == "" {
-		return app.Usage("deprecate needs a message for users").WithHint("mcpm deprecate %s MESSAGE", progress.Quote(o.arg))
+		return app.Usage("deprecate needs a message for users").WithHint("mcpm deprecate %s MESSAGE", shell.Quote(o.arg))
 	}
 
 	if o.Replacement != "" {

@@ -13,7 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/launcher"
 	"github.com/mcphub/mcphub/internal/engine/transport"
-	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/allow"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/authcmd"
@@ -57,7 +57,7 @@ func NewRun(a *app.App) *cobra.Command {
 			case n == 0:
 				return app.Usage("mcpm run needs the name of a server").WithHint("to list the installed servers: mcpm list")
 			case n > 1:
-				return app.Usage("mcpm run takes one name; arguments for the server go after --").WithHint("mcpm run %s -- %s", progress.Quote(list[0]), progress.Quote(list[1]))
+				return app.Usage("mcpm run takes one name; arguments for the server go after --").WithHint("mcpm run %s -- %s", shell.Quote(list[0]), shell.Quote(list[1]))
 			}
 
 			return nil
@@ -97,7 +97,7 @@ func (o *runOptions) run(ctx context.Context) error {
 	}
 
 	if r.Given {
-		return app.Usage("run uses the locked version; omit the version of %s", o.name).WithHint("mcpm install %s, then mcpm run %s", progress.Quote(r.Name.String()+"@"+r.Rng.String()), r.Name)
+		return app.Usage("run uses the locked version; omit the version of %s", o.name).WithHint("mcpm install %s, then mcpm run %s", shell.Quote(r.Name.String()+"@"+r.Rng.String()), r.Name)
 	}
 
 	in, err := app.Startable(ctx, o.App, r.Name, o.global)

@@ -12,6 +12,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 )
 
@@ -55,7 +56,7 @@ func Meant(ctx context.Context, a *app.App, verb string, args []string, err erro
 	case 0:
 		return err
 	case 1:
-		return say.WithHint("did you mean mcpm %s %s?", verb, progress.Quote(names[0]+rng))
+		return say.WithHint("did you mean mcpm %s %s?", verb, shell.Quote(names[0]+rng))
 	}
 
 	return say.WithHint("use the full name: %s", core.Some(names, 3))

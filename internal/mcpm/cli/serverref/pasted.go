@@ -4,13 +4,13 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lib/input"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/snippet"
+	"github.com/spf13/cobra"
 )
 
 // AcceptPasted makes every command below c whose usage starts with NAME take names as people paste them.
@@ -90,7 +90,7 @@ func pasted(a *app.App, c *cobra.Command, arg string, installs bool) (string, er
 
 	// The same name can be another publisher's server on this hub.
 	return "", app.Usage("%s is a page of another hub than %s", progress.Clean(text), client.Base()).
-		WithHint("%s %s --registry %s", c.CommandPath(), progress.Quote(name), progress.Quote(base))
+		WithHint("%s %s --registry %s", c.CommandPath(), shell.Quote(name), shell.Quote(base))
 }
 
 // page returns the hub and the server of an address such as https://HUB/servers/@acme/notes/v/1.0.0/security.

@@ -10,6 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/manifest/jsonc"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 )
 
@@ -32,7 +33,7 @@ func Installed(a *app.App, s string, global bool) (app.Ref, error) {
 			return app.Ref{}, e.WithHint("did you mean %s?", near)
 		}
 
-		return app.Ref{}, e.WithHint("to list installed servers: mcpm list; to find others: mcpm search %s", progress.Quote(base))
+		return app.Ref{}, e.WithHint("to list installed servers: mcpm list; to find others: mcpm search %s", shell.Quote(base))
 	}
 
 	return app.ParseRef(s)

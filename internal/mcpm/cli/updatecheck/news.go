@@ -205,11 +205,11 @@ func State(a *app.App, version string) string {
 // release returns a version number without "v", or "" if it is not a release.
 func release(s string) string {
 	v, err := core.ParseVersion(strings.TrimPrefix(s, "v"))
-	if err != nil || v.Prerelease() != "" {
+	if err != nil || v.Pre != "" {
 		return ""
 	}
 
-	return fmt.Sprintf("%d.%d.%d", v.Major(), v.Minor(), v.Patch())
+	return fmt.Sprintf("%d.%d.%d", v.Major, v.Minor, v.Patch)
 }
 
 // pageOf returns the address of a page of the hub, or "" if it belongs to another host.

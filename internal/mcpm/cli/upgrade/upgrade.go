@@ -20,7 +20,7 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/release"
-	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/format/semver"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/lib/atomicfile"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
@@ -109,7 +109,7 @@ func (o *options) run(ctx context.Context) error {
 		return err
 	}
 
-	old := resolve.Compare(release.Version, app.Version) < 0
+	old := semver.Compare(release.Version, app.Version) < 0
 	if release.Version == app.Version || old && !o.force {
 		return o.report(release.Version, "mcpm %s is up to date. %s offers %s.\n", app.Version, s.Registry, release.Version)
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/format/manifest/workspace"
-	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 )
 
@@ -196,7 +196,7 @@ func (p *Part) Flag() string {
 // Where is like Flag, for a command that is started inside of a member.
 func (p *Part) Where() string {
 	if p.Member == store.RootMember {
-		return " -C " + progress.Quote(p.Dir)
+		return " -C " + shell.Quote(p.Dir)
 	}
 
 	return p.Flag()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/lib/atomicfile"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/rogpeppe/go-internal/lockedfile"
 )
 
@@ -66,7 +67,7 @@ func (l *Log) Write(e Entry) error {
 	}
 
 	e.Time = e.Time.UTC().Truncate(time.Millisecond)
-	e.Tool, e.Reason = cut(e.Tool), cut(e.Reason)
+	e.Tool, e.Reason = human.Shorten(e.Tool, maxText), human.Shorten(e.Reason, maxText)
 
 	line, err := json.Marshal(e)
 	if err != nil {
@@ -83,14 +84,6 @@ func (l *Log) Write(e Entry) error {
 	_, err = l.f.Write(append(line, '\n')) // a single write cannot be mixed with other lines
 
 	return err
-}
-
-func cut(s string) string {
-	if len(s) > maxText {
-		return s[:maxText] + "..."
-	}
-
-	return s
 }
 
 // open opens the current file, which another program may have rotated.

@@ -64,21 +64,8 @@ func (d *Dir) PutContent(_ context.Context, p string, content []byte) error {
 		return failed(p, err)
 	}
 
-	tmp, err := os.CreateTemp(filepath.Dir(file), tempPrefix+"*")
-	if err != nil {
-		return failed(p, err)
-	}
-	defer atomicfile.Discard(tmp)
-
-	if _, err := tmp.Write(content); err != nil {
-		return failed(p, err)
-	}
-
-	return failed(p, atomicfile.Commit(tmp, file, filepath.Dir(file)))
+	return failed(p, atomicfile.Write(file, 0o600, atomicfile.Bytes(content)))
 }
-
-// tempPrefix is the prefix of temporary files, which List skips.
-const tempPrefix = ".tmp-"
 
 // Reader opens a file at an offset.
 func (d *Dir) Reader(_ context.Context, p string, offset int64) (io.ReadCloser, error) {
@@ -172,7 +159,7 @@ func (d *Dir) List(_ context.Context, p string) ([]string, error) {
 
 	out := make([]string, 0, len(entries))
 	for _, e := range entries {
-		if !strings.HasPrefix(e.Name(), tempPrefix) {
+		if !strings.HasPrefix(e.Name(), atomicfile.TempPrefix) {
 			out = append(out, path.Join(p, e.Name()))
 		}
 	}

@@ -41,17 +41,7 @@ func (w *Witness) file(of string) string {
 }
 
 func (w *Witness) save(file string, data []byte) error {
-	f, err := os.CreateTemp(w.Dir, ".new-*")
-	if err != nil {
-		return err
-	}
-	defer atomicfile.Discard(f)
-
-	if _, err := f.Write(data); err != nil {
-		return err
-	}
-
-	return atomicfile.Commit(f, file, w.Dir)
+	return atomicfile.Write(file, 0o600, atomicfile.Bytes(data))
 }
 
 func (w *Witness) open() error {

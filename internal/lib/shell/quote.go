@@ -1,12 +1,15 @@
-package progress
+// Package shell splits command lines into words, and quotes words for a shell. It expands and runs nothing.
+package shell
 
 import (
 	"runtime"
 	"strings"
+
+	"github.com/mcphub/mcphub/internal/lib/progress"
 )
 
 // Quote returns a word for a command that the user copies into a shell, in quotes if it needs them.
-func Quote(word string) string { return quote(Clean(word), runtime.GOOS == "windows") }
+func Quote(word string) string { return quote(progress.Clean(word), runtime.GOOS == "windows") }
 
 func quote(word string, windows bool) string {
 	plain := func(r rune) bool {
@@ -20,5 +23,8 @@ func quote(word string, windows bool) string {
 		return `"` + strings.ReplaceAll(word, `"`, `\"`) + `"`
 	}
 
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+	return QuotePOSIX(word)
 }
+
+// QuotePOSIX returns a word in single quotes, for a script that sh runs.
+func QuotePOSIX(word string) string { return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'" }

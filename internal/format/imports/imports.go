@@ -1,21 +1,47 @@
-package dependencies
+// Package imports finds the modules that JavaScript and Python sources import. It never runs a source.
+package imports
 
 import (
 	"iter"
 	"slices"
 	"strings"
-
-	"github.com/mcphub/mcphub/internal/format/osv"
+	"sync"
 )
 
-// importsOf calls found for each package or top-level module that a source text imports, with the position. It returns false
-// if the text may import others. It does not parse the language: comments and strings can only add imports and doubt.
-func importsOf(ecosystem, text string, found func(name string, at int)) (static bool) {
-	if ecosystem == osv.PyPI {
-		return pythonImports(text, found)
-	}
+// Certainty says whether a program surely imports a module when it starts.
+type Certainty int
 
-	return nodeImports(text, found)
+const (
+	// Uncertain imports may be in a comment, a string, a try block, or code that runs later.
+	Uncertain Certainty = iota
+	// Required imports are calls of require outside of try blocks.
+	Required
+	// Static imports are statements whose failure the program cannot catch.
+	Static
+)
+
+// Import is a module that a source may import.
+type Import struct {
+	Name   string // Name is the module as the source spells it, such as "@scope/name/lib.js" or "os.path".
+	Offset int
+
+	certainties func() map[int]Certainty
+}
+
+// Certainty tells real imports from possible ones. The first call for a source reads the whole source again.
+func (i Import) Certainty() Certainty { return i.certainties()[i.Offset] }
+
+// Node calls found for each module that JavaScript may import. Comments and strings can only add imports, so no syntax can hide
+// one. It returns false if the source may also import modules whose names it computes.
+func Node(text string, found func(Import)) (complete bool) {
+	certainties := sync.OnceValue(func() map[int]Certainty { return nodeCertainties(text) })
+	return nodeImports(text, func(name string, offset int) { found(Import{name, offset, certainties}) })
+}
+
+// Python is like Node for Python.
+func Python(text string, found func(Import)) (complete bool) {
+	certainties := sync.OnceValue(func() map[int]Certainty { return pythonCertainties(text) })
+	return pythonImports(text, func(name string, offset int) { found(Import{name, offset, certainties}) })
 }
 
 // positions returns where a word occurs in a text.
@@ -86,16 +112,8 @@ func nodeImports(text string, found func(name string, at int)) (static bool) {
 	static = !calls(text, "eval", "Function") && !mentions(text, "createRequire", "._load(", "require.cache", "process.dlopen")
 
 	report := func(specifier string, at int) {
-		name, _ := nodePackage(specifier)
-		if name == "" {
-			name, _ = cutPackage(specifier)
-		}
-
-		static = static && !strings.HasPrefix(name, "#") // package.json says what it stands for
-
-		if name != "" {
-			found(name, at)
-		}
+		static = static && !strings.HasPrefix(specifier, "#") // The file package.json says what such a name stands for.
+		found(specifier, at)
 	}
 
 	for _, keyword := range []string{"from", "import", "require"} {
@@ -139,8 +157,8 @@ func passedOn(text string, at int) bool {
 
 func pythonImports(text string, found func(name string, at int)) (static bool) {
 	report := func(module string, at int) {
-		if top, _, _ := strings.Cut(strings.Trim(module, "()"), "."); top != "" {
-			found(top, at)
+		if module = strings.Trim(module, "()"); module != "" {
+			found(module, at)
 		}
 	}
 
@@ -170,4 +188,49 @@ func pythonImports(text string, found func(name string, at int)) (static bool) {
 
 	return !calls(text, "eval", "exec") &&
 		!mentions(text, "__import__", "import_module", "importlib.util", "entry_points", "pkgutil", "runpy", "load_module", "pkg_resources", "pickle")
+}
+
+// pythonCertainties marks the lines without indentation, which are not in a function, a condition, a try block, or a string.
+func pythonCertainties(text string) map[int]Certainty {
+	certainties := map[int]Certainty{}
+	offset, quote := 0, ""
+
+	for line := range strings.Lines(text) {
+		if quote == "" && (strings.HasPrefix(line, "import") || strings.HasPrefix(line, "from")) {
+			certainties[offset] = Static
+		}
+
+		offset, quote = offset+len(line), openQuote(line, quote)
+	}
+
+	return certainties
+}
+
+// openQuote returns the triple quote that is open after a line, given the one that was open before.
+func openQuote(line, quote string) string {
+	for i := 0; i < len(line); i++ {
+		switch {
+		case line[i] == '\\':
+			i++
+		case quote != "":
+			if strings.HasPrefix(line[i:], quote) {
+				i += 2
+				quote = ""
+			}
+		case line[i] == '#':
+			return ""
+		case strings.HasPrefix(line[i:], `"""`), strings.HasPrefix(line[i:], "'''"):
+			quote = line[i : i+3]
+			i += 2
+		case line[i] == '"' || line[i] == '\'':
+			end := line[i]
+			for i++; i < len(line) && line[i] != end; i++ {
+				if line[i] == '\\' {
+					i++
+				}
+			}
+		}
+	}
+
+	return quote
 }

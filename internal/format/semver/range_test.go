@@ -1,4 +1,4 @@
-package resolve_test
+package semver_test
 
 import (
 	"strings"
@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/format/semver"
 )
 
 // TestRange has the rules of npm: a range, versions that match, and versions that don't.
@@ -57,7 +57,7 @@ func TestRange(t *testing.T) {
 		{"2024-11-05", "2024-11-05", "2024.0.0"},
 		{"beta", "", "1.0.0"},
 	} {
-		r, err := resolve.ParseRange(tt.rng)
+		r, err := semver.ParseRange(tt.rng)
 		if err != nil {
 			t.Errorf("%q: %v", tt.rng, err)
 			continue
@@ -77,7 +77,7 @@ func TestRange(t *testing.T) {
 	}
 
 	for _, bad := range []string{"1,1", "^1,2,3", ">=1 , 2", ">=1,<2,3", ">=>1", "^", "1.2.3 -", "- 1", "^^1", "1..2", "^1.2.3.4", "~~1", ">=1.x.beta && 2", "[1,2)", "^01.2", "1 ||| 2", "git+https://x", "mcpm:@a/b@1", "^1.2.3-", "^1.2.3-01"} {
-		if _, err := resolve.ParseRange(bad); core.KindOf(err) != core.Invalid {
+		if _, err := semver.ParseRange(bad); core.KindOf(err) != core.Invalid {
 			t.Errorf("%q was read: %v", bad, err)
 		}
 	}
@@ -97,13 +97,13 @@ func FuzzOrder(f *testing.F) {
 			return
 		}
 
-		r, err := resolve.ParseRange(">=" + b)
+		r, err := semver.ParseRange(">=" + b)
 		if err != nil {
 			return // too long, or with a number that ranges do not support
 		}
 
-		same := va.Major() == vb.Major() && va.Minor() == vb.Minor() && va.Patch() == vb.Patch()
-		if va.Prerelease() != "" && !(same && vb.Prerelease() != "") {
+		same := va.Major == vb.Major && va.Minor == vb.Minor && va.Patch == vb.Patch
+		if va.Pre != "" && !(same && vb.Pre != "") {
 			return // excluded in any order
 		}
 
@@ -118,11 +118,25 @@ func TestOverlaps(t *testing.T) {
 		{"^1.2", "1.9.0"}: true, {"^1.2", "<1.2.1"}: true, {"*", "3"}: true, {"<=2.0.0", ">=2.0.0"}: true, {"1 || 3", "^3.1"}: true,
 		{"^1.2", "2"}: false, {"^1.2", "<1.2"}: false, {"<2.0.0", "2.0.0"}: false, {"1.0.0", "1.0.1"}: false, {"1 || 3", "2"}: false, {"latest", "*"}: false,
 	} {
-		a, errA := resolve.ParseRange(pair[0])
-		b, errB := resolve.ParseRange(pair[1])
+		a, errA := semver.ParseRange(pair[0])
+		b, errB := semver.ParseRange(pair[1])
 
 		if errA != nil || errB != nil || a.Overlaps(b) != want || b.Overlaps(a) != want {
 			t.Errorf("%q: want %v (%v, %v)", pair, want, errA, errB)
+		}
+	}
+}
+
+func TestTags(t *testing.T) {
+	for _, c := range []struct {
+		text       string
+		tag, onHub bool
+	}{
+		{"latest", true, true}, {"next-2", true, true}, {"Beta", true, false}, {"rc.1", true, false}, {"x.x", false, false},
+		{"1.0.0", false, false}, {"v1.2", false, false}, {"", false, false}, {strings.Repeat("a", 65), true, false},
+	} {
+		if semver.IsTag(c.text) != c.tag || semver.ValidHubTag(c.text) != c.onHub {
+			t.Errorf("%q: IsTag is %v, ValidHubTag is %v", c.text, semver.IsTag(c.text), semver.ValidHubTag(c.text))
 		}
 	}
 }

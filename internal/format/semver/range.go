@@ -1,44 +1,41 @@
-package resolve
+// Package semver parses version ranges and dist-tags by the rules of npm. Package core parses and orders versions.
+package semver
 
 import (
+	"cmp"
+	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
-	library "github.com/Masterminds/semver/v3"
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
 // Range is a parsed version range: npm's syntax, an exact version string, or a dist-tag.
 type Range struct {
 	text string
-	tag  string   // set for dist-tags, in which case sets is empty
-	sets [][]test // alternatives, each a list of tests that must all match
+	tag  string         // set for dist-tags, in which case sets is empty
+	sets [][]comparison // alternatives, each a list of comparisons that must all match
 }
 
-// test is a comparison: "<", "<=", ">", ">=", "=" or "!=".
-type test struct {
+// comparison is a comparison: "<", "<=", ">", ">=", "=" or "!=".
+type comparison struct {
 	op string
-	v  semver
+	v  core.SemVer
 }
 
 // MaxRange is the maximum length of a range.
 const MaxRange = 256
 
-// tagRE matches dist-tags, except vVersion and x. otherRE matches versions that are not SemVer, such as 2025.06.18; as
-// a range, they only match themselves.
-var (
-	otherRE  = lazyregexp.New(`^[vV]?\d+([._+-]?[0-9A-Za-z]+)*$`)
-	tagRE    = lazyregexp.New(`^[A-Za-z][A-Za-z0-9._-]*$`)
-	vVersion = lazyregexp.New(`^[vV]\d`)
-)
+// otherRE matches versions that are not SemVer, such as 2025.06.18. As a range, they only match themselves.
+var otherRE = lazyregexp.New(`^[vV]?\d+([._+-]?[0-9A-Za-z]+)*$`)
 
 // ParseRange parses a range. "" is the dist-tag latest, and "*" any stable version. It fails with Invalid if s is not a
 // range, version or tag.
-//
-// It follows npm's rules instead of those of the semver library, which rejects a prerelease for ">=2.0.0-beta <3"
-// because one of the comparisons has none.
 func ParseRange(s string) (Range, error) {
 	r := Range{text: strings.TrimSpace(s)}
 	if len(r.text) > MaxRange {
@@ -50,10 +47,10 @@ func ParseRange(s string) (Range, error) {
 	}
 
 	if corrected, changed := core.WithPoints(r.text); changed {
-		return r, core.Errorf(core.Invalid, "%q is not a version range", clip(s)).WithHint("use points in versions: %s", clip(corrected))
+		return r, core.Errorf(core.Invalid, "%q is not a version range", human.Shorten(s, 80)).WithHint("use points in versions: %s", human.Shorten(corrected, 80))
 	}
 
-	if tagRE.MatchString(r.text) && !isX(r.text) && !vVersion.MatchString(r.text) {
+	if IsTag(r.text) {
 		r.tag = r.text
 		return r, nil
 	}
@@ -66,7 +63,7 @@ func ParseRange(s string) (Range, error) {
 		}
 
 		if !ok {
-			return Range{text: r.text}, core.Errorf(core.Invalid, "%q is not a version range", clip(s)).
+			return Range{text: r.text}, core.Errorf(core.Invalid, "%q is not a version range", human.Shorten(s, 80)).
 				WithHint("use 1.4.2, ^1.4.0, ~1.4, \">=1.2 <2\", 1.x, or a tag such as latest; see mcpm help ranges")
 		}
 
@@ -87,7 +84,7 @@ var (
 )
 
 // parseSet parses one alternative of a range.
-func parseSet(s string) ([]test, bool) {
+func parseSet(s string) ([]comparison, bool) {
 	if m := hyphenRE.FindStringSubmatch(s); m != nil {
 		from, ok1 := parsePartial(m[1])
 
@@ -96,10 +93,10 @@ func parseSet(s string) ([]test, bool) {
 			return nil, false
 		}
 
-		return append(from.tests(">="), to.tests("<=")...), true
+		return append(from.comparisons(">="), to.comparisons("<=")...), true
 	}
 
-	set := []test{} // empty: any version
+	set := []comparison{} // empty: any version
 
 	for s = strings.TrimLeft(s, " \t\r\n"); s != ""; {
 		m := partRE.FindStringSubmatch(s)
@@ -112,7 +109,7 @@ func parseSet(s string) ([]test, bool) {
 			return nil, false
 		}
 
-		set = append(set, p.tests(m[1])...)
+		set = append(set, p.comparisons(m[1])...)
 		s = s[len(m[0]):]
 	}
 
@@ -121,7 +118,7 @@ func parseSet(s string) ([]test, bool) {
 
 // partial is a version that may lack parts.
 type partial struct {
-	semver
+	core.SemVer
 	parts int // number of given parts: major, minor and patch
 }
 
@@ -133,60 +130,65 @@ func parsePartial(s string) (partial, bool) {
 		return p, false
 	}
 
-	for i, to := range []*uint64{&p.major, &p.minor, &p.patch} {
+	for i, to := range []*uint64{&p.Major, &p.Minor, &p.Patch} {
 		text := m[i+1]
 		if text == "" || isX(text) {
 			return p, m[4] == "" || i == 0 // a prerelease requires all three
 		}
 
-		var ok bool
-		if *to, ok = number(text); !ok || *to > math.MaxUint64/20 {
+		var err error
+		if *to, err = strconv.ParseUint(text, 10, 64); err != nil || *to > math.MaxUint64/20 {
+			return p, false
+		}
+
+		if len(text) > 1 && text[0] == '0' {
 			return p, false
 		}
 
 		p.parts++
 	}
 
-	p.pre = m[4]
+	p.Pre = m[4]
+	_, ok := core.ParseSemVer(strings.TrimLeft(s, "vV"))
 
-	return p, (m[4] == "" || identifiers(m[4], true)) && (m[5] == "" || identifiers(m[5], false))
+	return p, ok
 }
 
 // next returns the first version after all versions that start with the first n parts. It has the lowest possible
 // prerelease, so that its prereleases are also excluded.
-func (p partial) next(n int) semver {
+func (p partial) next(n int) core.SemVer {
 	switch n {
 	case 1:
-		return semver{p.major + 1, 0, 0, "0"}
+		return core.SemVer{Major: p.Major + 1, Pre: "0"}
 	case 2:
-		return semver{p.major, p.minor + 1, 0, "0"}
+		return core.SemVer{Major: p.Major, Minor: p.Minor + 1, Pre: "0"}
 	}
 
-	return semver{p.major, p.minor, p.patch + 1, "0"}
+	return core.SemVer{Major: p.Major, Minor: p.Minor, Patch: p.Patch + 1, Pre: "0"}
 }
 
 // nothing matches no version.
-var nothing = test{"<", semver{0, 0, 0, "0"}}
+var nothing = comparison{"<", core.SemVer{Pre: "0"}}
 
-// tests converts an operator and a partial version to comparisons.
-func (p partial) tests(op string) []test {
-	v := p.semver
+// comparisons converts an operator and a partial version to comparisons.
+func (p partial) comparisons(op string) []comparison {
+	v := p.SemVer
 	if p.parts == 0 {
 		if op == "<" || op == ">" || op == "!=" {
-			return []test{nothing}
+			return []comparison{nothing}
 		}
 
 		return nil
 	}
 
-	between := func(n int) []test { return []test{{">=", v}, {"<", p.next(n)}} }
+	between := func(n int) []comparison { return []comparison{{">=", v}, {"<", p.next(n)}} }
 
 	switch op {
 	case "^":
 		switch {
-		case v.major > 0 || p.parts == 1:
+		case v.Major > 0 || p.parts == 1:
 			return between(1)
-		case v.minor > 0 || p.parts == 2:
+		case v.Minor > 0 || p.parts == 2:
 			return between(2)
 		}
 
@@ -196,19 +198,19 @@ func (p partial) tests(op string) []test {
 	case ">":
 		if p.parts < 3 {
 			next := p.next(p.parts)
-			next.pre = ""
+			next.Pre = ""
 
-			return []test{{">=", next}}
+			return []comparison{{">=", next}}
 		}
 	case "<=", "=<":
 		if p.parts < 3 {
-			return []test{{"<", p.next(p.parts)}}
+			return []comparison{{"<", p.next(p.parts)}}
 		}
 
 		op = "<="
 	case "<":
 		if p.parts < 3 {
-			v.pre = "0"
+			v.Pre = "0"
 		}
 	case "=>":
 		op = ">="
@@ -220,20 +222,20 @@ func (p partial) tests(op string) []test {
 		op = "="
 	case "!=":
 		if p.parts < 3 {
-			return []test{nothing}
+			return []comparison{nothing}
 		}
 	}
 
-	return []test{{op, v}}
+	return []comparison{{op, v}}
 }
 
-// fits reports whether a version is in the range. Prereleases only match if a comparison in the same alternative has a
-// prerelease of the same major.minor.patch.
-func (r Range) fits(v semver) bool {
+// Contains reports whether a version is in the range. Prereleases only match if a comparison in the same alternative has a
+// prerelease of the same major.Minor.Patch.
+func (r Range) Contains(v core.SemVer) bool {
 	for _, set := range r.sets {
-		ok, named := true, v.pre == ""
+		ok, named := true, v.Pre == ""
 		for _, t := range set {
-			c := v.compare(t.v)
+			c := v.Compare(t.v)
 			switch t.op {
 			case "<":
 				ok = ok && c < 0
@@ -249,7 +251,7 @@ func (r Range) fits(v semver) bool {
 				ok = ok && c != 0
 			}
 			// Limits such as <3.0.0-0 are generated, so they do not allow prereleases.
-			named = named || t.v.pre != "" && t.v.sameTriple(v)
+			named = named || t.v.Pre != "" && t.v.SameRelease(v)
 		}
 
 		if ok && named {
@@ -274,14 +276,14 @@ func (r Range) Overlaps(other Range) bool {
 }
 
 // possible reports whether no lower limit is above an upper one.
-func possible(set []test) bool {
+func possible(set []comparison) bool {
 	for _, low := range set {
 		for _, high := range set {
 			if low.op[0] != '>' && low.op != "=" || high.op[0] != '<' && high.op != "=" {
 				continue
 			}
 
-			if c := low.v.compare(high.v); c > 0 || c == 0 && (low.op == ">" || high.op == "<") {
+			if c := low.v.Compare(high.v); c > 0 || c == 0 && (low.op == ">" || high.op == "<") {
 				return false
 			}
 		}
@@ -297,7 +299,7 @@ func (r Range) String() string { return r.text }
 func (r Range) Tag() string { return r.tag }
 
 // Fits reports whether a version is in the range, given the server's dist-tags. A version always matches itself, even
-// if it is not SemVer. Prereleases only match ranges with a prerelease of the same major.minor.patch.
+// if it is not SemVer. Prereleases only match ranges with a prerelease of the same major.Minor.Patch.
 func (r Range) Fits(version string, tags map[string]string) bool {
 	if r.text == version {
 		return true
@@ -307,9 +309,9 @@ func (r Range) Fits(version string, tags map[string]string) bool {
 		return tags[r.tag] == version
 	}
 
-	v, ok := parseSemver(version)
+	v, ok := core.ParseSemVer(version)
 
-	return ok && r.fits(v)
+	return ok && r.Contains(v)
 }
 
 // Save returns the range to write to mcp.json for a version that was requested as r: the user's range, or "^version" if
@@ -324,17 +326,49 @@ func (r Range) Save(version string) string {
 		return "^" + version
 	}
 
-	if _, err := library.NewConstraint(version); err == nil { // used to validate mcp.json
+	if CheckRange(version) == nil {
 		return version
 	}
 
 	return r.tag
 }
 
-func clip(s string) string {
-	if len(s) > 80 {
-		return strings.ToValidUTF8(s[:80], "") + "..."
+// leadingZeros matches the zeros in versions such as 2025.06.18.
+var leadingZeros = lazyregexp.New(`(^|[^0-9A-Za-z]|[vV])0+(\d)`)
+
+// CheckRange validates a range in an mcp.json: "^1.2.0", "~1.2", "1.x", ">=1 <3", "1.2.0 - 1.4.0", "^1 || ^2", or "*".
+// The empty string is valid. It fails with Invalid, also for dist-tags.
+func CheckRange(s string) error {
+	invalid := func(format string, args ...any) error {
+		return core.Errorf(core.Invalid, "version range %s: %s", human.Quote(s), fmt.Sprintf(format, args...)).
+			WithHint("use a range such as ^1.2.0, ~1.2, >=1.0.0 <3.0.0, or an exact version")
 	}
 
-	return s
+	if len(s) > MaxRange {
+		return invalid("%d characters; at most %d are allowed", len(s), MaxRange)
+	}
+
+	text := cmp.Or(strings.TrimSpace(s), "*")
+	if IsTag(text) {
+		return invalid("it is a tag, not a range")
+	}
+
+	if corrected, changed := core.WithPoints(text); changed {
+		return invalid("use points in versions: %s", corrected)
+	}
+
+	for part := range strings.SplitSeq(text, "||") {
+		if strings.TrimSpace(part) == "" {
+			return invalid("|| needs a range on both sides")
+		}
+
+		if _, ok := parseSet(leadingZeros.ReplaceAllString(part, "$1$2")); !ok {
+			return invalid("it is not a valid npm range")
+		}
+	}
+
+	return nil
 }
+
+// Compare compares two versions by the precedence of SemVer. Other texts come first.
+func Compare(a, b string) int { return core.CompareVersions(a, time.Time{}, b, time.Time{}) }

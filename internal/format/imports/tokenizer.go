@@ -1,32 +1,26 @@
-package missing
+package imports
 
 import (
 	"bytes"
-
-	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 )
 
-// moduleRE matches valid module names. Other strings are not imports.
-var moduleRE = lazyregexp.New(`^[\w@.~#:/-]{1,214}$`)
-
-// nodeImports returns the modules that JavaScript imports when it starts. It tokenizes words, strings, comments,
-// templates and regular expressions, so that imports in texts do not count. It ignores import() and imports in try
-// blocks.
-func nodeImports(src []byte) []imported {
-	s := scanner{src: src, seen: map[imported]bool{}}
+// nodeCertainties marks the keywords of the imports that run when JavaScript starts. It tokenizes words, strings, comments,
+// templates, and regular expressions.
+func nodeCertainties(text string) map[int]Certainty {
+	s := scanner{src: []byte(text), certainties: map[int]Certainty{}}
 	for s.i < len(s.src) {
 		s.next()
 	}
 
-	return s.found
+	return s.certainties
 }
 
 // scanner reads a source file.
 type scanner struct {
-	src   []byte
-	i     int
-	found []imported
-	seen  map[imported]bool
+	src         []byte
+	i           int
+	lastWord    int // This is the offset of the last word.
+	certainties map[int]Certainty
 
 	before string  // the previous token, "" at the start
 	last   string  // the current token: a word, a sign, or `"` for a string
@@ -54,7 +48,8 @@ func (s *scanner) next() {
 		s.i += 2
 		s.skipTo("*/")
 	case c == '"' || c == '\'':
-		s.str(string(s.quoted(c)))
+		s.skipString(c)
+		s.markImport()
 	case c == '`':
 		s.i++
 		s.template()
@@ -62,12 +57,12 @@ func (s *scanner) next() {
 		s.regexp()
 		s.token("/")
 	case isWord(c):
-		start := s.i
+		s.lastWord = s.i
 		for s.i < len(s.src) && isWord(s.src[s.i]) {
 			s.i++
 		}
 
-		s.word(string(s.src[start:s.i]))
+		s.word(string(s.src[s.lastWord:s.i]))
 	default:
 		s.i++
 		s.sign(c)
@@ -156,44 +151,32 @@ func (s *scanner) pop() block {
 	return b
 }
 
-// str records a string that names a module.
-func (s *scanner) str(text string) {
+// markImport marks the keyword before a string that names a module.
+func (s *scanner) markImport() {
 	switch {
 	case s.statement && (s.last == "from" || s.last == "import"):
-		s.add(text, true)
+		s.certainties[s.lastWord] = Static
 	case s.last == "(" && s.before == "require" && s.tries == 0:
-		s.add(text, false)
+		s.certainties[s.lastWord] = Required
 	}
 
 	s.statement = s.statement && s.last != "from" && s.last != "import"
 	s.token(`"`)
 }
 
-func (s *scanner) add(name string, static bool) {
-	if i := (imported{name, static}); !s.seen[i] && moduleRE.MatchString(name) {
-		s.seen[i] = true
-		s.found = append(s.found, i)
-	}
-}
-
-// quoted skips a string and returns its content. An unclosed string ends at the end of the line.
-func (s *scanner) quoted(quote byte) []byte {
-	s.i++
-
-	start := s.i
-	for ; s.i < len(s.src); s.i++ {
+// skipString skips a string. An unclosed string ends at the end of the line.
+func (s *scanner) skipString(quote byte) {
+	for s.i++; s.i < len(s.src); s.i++ {
 		switch s.src[s.i] {
 		case '\\':
 			s.i++
 		case quote, '\n':
 			s.i++
-			return s.src[start : s.i-1]
+			return
 		}
 	}
 
 	s.i = len(s.src)
-
-	return nil
 }
 
 // template skips the text of a template literal up to its end or the next expression.
