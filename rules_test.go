@@ -129,13 +129,13 @@ func TestTextIsDecodedByInput(t *testing.T) {
 
 // ownFiles are the parts of the programs that only read files that they wrote themselves, and that people do not edit.
 var ownFiles = []string{
-	"internal/mcpm/recalls/kept.go", "internal/mcpm/cli/gatewaycmd/memory.go", "internal/mcpm/guard/pins/", "internal/mcpm/history/", "internal/mcpm/runtimes/runtimes.go", "internal/engine/launcher/try.go",
+	"internal/mcpm/recalls/kept.go", "internal/mcpm/roster/memory.go", "internal/mcpm/guard/pins/", "internal/mcpm/history/", "internal/mcpm/runtimes/runtimes.go", "internal/engine/launcher/try.go",
 	"internal/hub/security/notary/witness/", "internal/engine/packages/fetch/document.go", "internal/engine/packages/mirror/", "internal/mcpm/verify/",
 }
 
 // A list that is cut must say so: core.First and core.Some count the rest, and core.AllServers and paged reach all of it.
 func TestNoListEndsSilently(t *testing.T) {
-	for _, f := range functions(t, "cmd", "internal/hub/api", "internal/hub/auth", "internal/mcpm/cli", "internal/hub/registry", "internal/hub/ownership", "internal/hub/mirror", "internal/hub/security", "internal/mcpm/trial", "internal/hub/web") {
+	for _, f := range functions(t, "cmd", "internal/hub/api", "internal/hub/auth", "internal/mcpm/cli", "internal/hub/registry", "internal/hub/ownership", "internal/hub/mirror", "internal/hub/security", "internal/mcpm/trial", "internal/mcpm/installer", "internal/mcpm/onhub", "internal/mcpm/export", "internal/hub/web") {
 		for node := range ast.Preorder(f.decl) {
 			switch n := node.(type) {
 			case *ast.SliceExpr:

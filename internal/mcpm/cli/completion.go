@@ -11,7 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/wire"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/workspaces"
+	"github.com/mcphub/mcphub/internal/mcpm/workspaces"
 	"github.com/spf13/cobra"
 )
 
@@ -76,7 +76,7 @@ func memberNames(a *app.App) []string {
 		return nil
 	}
 
-	w, err := workspaces.Find(a)
+	w, err := workspaces.Find(a.Dir)
 	if err != nil || w == nil {
 		return nil
 	}

@@ -23,7 +23,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/ci"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/config"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/doctor"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/export"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/exportcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/gatewaycmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/guardcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/hostcmd"
@@ -244,7 +244,7 @@ func addCommands(root *cobra.Command, a *app.App) {
 		link.NewUnlink(a),
 		ci.NewCI(a),
 		cache.NewCache(a),
-		export.NewExport(a),
+		exportcmd.NewExport(a),
 	)
 	add(groupPublish,
 		publish.NewInit(a),

@@ -1,4 +1,5 @@
-// Package installer downloads servers and verifies them with the lockfile.
+// Package installer plans and carries out changes of a project. A Plan chooses versions and changes nothing, Fetch downloads
+// and verifies servers, and Commit writes the lockfile and mcp.json.
 package installer
 
 import (

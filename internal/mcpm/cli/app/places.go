@@ -6,7 +6,9 @@ import (
 	"slices"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
+	"github.com/mcphub/mcphub/internal/mcpm/guard"
 	"github.com/mcphub/mcphub/internal/mcpm/secret"
 	"github.com/mcphub/mcphub/internal/mcpm/valuestore"
 )
@@ -56,5 +58,14 @@ func TellPlaces(io *term.IO, done valuestore.Stored) {
 
 		io.Notef("%s in %s, encrypted; %s key is in %s, in the same directory. To keep the key elsewhere, see mcpm help secrets.\n",
 			it, done.File.Path(), its, filepath.Base(done.File.KeyPath()))
+	}
+}
+
+// WarnWeak warns about each of the secrets among values that the guard cannot mask everywhere.
+func WarnWeak(io *term.IO, values map[string]string, secrets []string) {
+	for _, name := range secrets {
+		if v := values[name]; v != "" && guard.Weak(v) {
+			io.Warnf("%s is short or looks like a common word, so the guard does not mask it in ordinary text. Use a longer, random value", progress.Clean(name))
+		}
 	}
 }

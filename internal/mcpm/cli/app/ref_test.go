@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/nameref"
 )
 
 func TestParseRef(t *testing.T) {
@@ -27,7 +27,7 @@ func TestParseRef(t *testing.T) {
 		{"acme/db@=>1", "acme/db =>1"},
 		{strings.Repeat("x", 700), `error: the argument "` + strings.Repeat("x", 40) + `"... has 700 characters; the limit is 600`},
 	} {
-		r, err := app.ParseRef(tt.in)
+		r, err := nameref.ParseRef(tt.in)
 
 		got := string(r.Name) + " " + r.Rng.String()
 		if err != nil {
@@ -46,7 +46,7 @@ func FuzzParseRef(f *testing.F) {
 	}
 
 	f.Fuzz(func(t *testing.T, s string) {
-		r, err := app.ParseRef(s)
+		r, err := nameref.ParseRef(s)
 		if err != nil {
 			if core.KindOf(err) != core.Invalid {
 				t.Errorf("%q: %v", s, err)
@@ -55,7 +55,7 @@ func FuzzParseRef(f *testing.F) {
 			return
 		}
 
-		again, err := app.ParseRef(r.Name.String() + "@" + r.Rng.String())
+		again, err := nameref.ParseRef(r.Name.String() + "@" + r.Rng.String())
 		if err != nil || again.Name != r.Name || again.Rng.String() != r.Rng.String() {
 			t.Errorf("%q was read as %s@%s, which is read as %v (%v)", s, r.Name, r.Rng, again, err)
 		}

@@ -3,8 +3,11 @@ package app
 import (
 	"context"
 
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/proof"
 	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/mcpm/signin"
 	"github.com/mcphub/mcphub/internal/mcpm/verify"
 )
 
@@ -34,4 +37,9 @@ func (a *App) TrustRoot(ctx context.Context, hubURL string, online bool) (*proof
 	}
 
 	return a.Keeper().Root(ctx, hubURL, c)
+}
+
+// SignIn returns the store of the token for a remote server.
+func (a *App) SignIn(p store.Project, name core.Name) signin.Store {
+	return signin.Store{Values: a.Values(), HTTP: a.HTTP, UserAgent: "mcpm/" + Version, Now: a.Now, Project: p, Name: name}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/format/semver"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/installer"
 	"github.com/mcphub/mcphub/internal/mcpm/recalls"
 )
 
@@ -20,7 +20,7 @@ const adviceTime = 20 * time.Second
 // advise says what to do next. It recommends --fix or --force only for a fix that it has seen. It does not ask a hub for versions,
 // which would tell the hub what is installed.
 func (o *options) advise(ctx context.Context, auditor *recalls.Auditor, out *outcome, lock *store.Lockfile, hubs []recalls.Kept) {
-	if o.JSON || len(out.findings) == 0 || o.IO.Verbosity < 0 || o.fix && o.fixer.DryRun() {
+	if o.JSON || len(out.findings) == 0 || o.IO.Verbosity < 0 || o.fix && o.fixer.DryRun {
 		return
 	}
 
@@ -34,9 +34,9 @@ func (o *options) advise(ctx context.Context, auditor *recalls.Auditor, out *out
 	}
 
 	if o.fix {
-		if i := slices.IndexFunc(out.findings, func(f recalls.Finding) bool { return o.fixer.Beyond[f.Server] != "" }); i >= 0 {
+		if i := slices.IndexFunc(out.findings, func(f recalls.Finding) bool { return o.fixer.OutOfRange[f.Server] != "" }); i >= 0 {
 			id := out.findings[i].Server
-			o.IO.Notef("No fix fits the ranges in mcp.json. To move %s to %s, which may have breaking changes, run %s --force\n", id, o.fixer.Beyond[id], command)
+			o.IO.Notef("No fix fits the ranges in mcp.json. To move %s to %s, which may have breaking changes, run %s --force\n", id, o.fixer.OutOfRange[id], command)
 		} else {
 			o.IO.Notef("No fixed version is available. Ask the publisher, or remove the server: %s\n", remove)
 		}
@@ -83,7 +83,7 @@ func (o *options) fixedServers(out *outcome) (inRange, beyond bool) {
 }
 
 // relocks reports whether a server can get fixed packages and keep its version.
-func (o *options) relocks(ctx context.Context, out *outcome, want installcmd.Wanted) bool {
+func (o *options) relocks(ctx context.Context, out *outcome, want installer.FixRequest) bool {
 	ctx, cancel := context.WithTimeout(ctx, adviceTime)
 	defer cancel()
 

@@ -12,17 +12,17 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/apply"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/workspaces"
 	"github.com/mcphub/mcphub/internal/mcpm/recalls"
+	"github.com/mcphub/mcphub/internal/mcpm/workspaces"
 	"github.com/spf13/cobra"
 )
 
 type options struct {
 	*app.App
-	members workspaces.MemberFlags
-	fixer   installcmd.Fixer
+	members app.MemberFlags
+	fixer   apply.Fixer
 	global  bool
 	fix     bool
 	strict  bool
@@ -62,7 +62,7 @@ func New(a *app.App) *cobra.Command {
 	c.Flags().StringVar(&o.level, "audit-level", "low", "lowest `SEVERITY` that fails: low, medium, high, critical, or none")
 	c.Flags().StringVar(&o.omit, "omit", "", "skip the servers of a `TYPE`: dev")
 	c.Flags().BoolVar(&o.strict, "strict", false, "also fail if advisories are missing or outdated")
-	o.fixer.Flags(a, c)
+	o.fixer.FixFlags(a, c)
 
 	return c
 }

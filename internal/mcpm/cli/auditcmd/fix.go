@@ -8,18 +8,18 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/osv"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/installer"
 	"github.com/mcphub/mcphub/internal/mcpm/recalls"
 )
 
 // wanted says what a fix must avoid.
-func wanted(auditor *recalls.Auditor, before *outcome, lock *store.Lockfile, hubs []recalls.Kept) installcmd.Wanted {
+func wanted(auditor *recalls.Auditor, before *outcome, lock *store.Lockfile, hubs []recalls.Kept) installer.FixRequest {
 	j := &judge{auditor: auditor, lock: lock, floors: map[string]string{}}
 	for _, kept := range hubs {
 		j.hubs = append(j.hubs, kept.URL)
 	}
 
-	want := installcmd.Wanted{AvoidServer: j.avoidServer, AvoidPackage: j.avoidPackage, Servers: map[core.Name]bool{}}
+	want := installer.FixRequest{AvoidServer: j.avoidServer, AvoidPackage: j.avoidPackage, Servers: map[core.Name]bool{}}
 
 	for i := range before.findings {
 		f := &before.findings[i]

@@ -10,7 +10,7 @@ import (
 	"github.com/mcphub/mcphub/internal/format/osv"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/apply"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
 	"github.com/mcphub/mcphub/internal/mcpm/recalls"
 )
@@ -31,8 +31,8 @@ type outcome struct {
 	Nothing         bool              `json:"nothingChecked"`
 	Opaque          []string          `json:"opaque,omitempty"` // servers with images or archives
 
-	Changes []installcmd.Fixed `json:"changes,omitempty"`
-	Fixed   int                `json:"fixed,omitempty"`
+	Changes []apply.Fixed `json:"changes,omitempty"`
+	Fixed   int           `json:"fixed,omitempty"`
 }
 
 type vulnerability struct {

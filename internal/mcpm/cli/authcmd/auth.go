@@ -1,3 +1,5 @@
+// Package authcmd is mcpm auth. It signs the user in to remote servers by the MCP authorization specification (OAuth 2.1
+// with PKCE, RFC 9728, RFC 8414). The official SDK does discovery, registration, and the exchange of the code.
 package authcmd
 
 import (
@@ -17,6 +19,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
+	"github.com/mcphub/mcphub/internal/mcpm/signin"
 	"github.com/mcphub/mcphub/internal/mcpm/valuestore"
 	"github.com/modelcontextprotocol/go-sdk/auth"
 	"github.com/modelcontextprotocol/go-sdk/oauthex"
@@ -74,15 +77,15 @@ func (o *authOptions) run(ctx context.Context, name string) error {
 		return err
 	}
 
-	k := keeper{o.App, in.Project, in.Name}
+	k := o.SignIn(in.Project, in.Name)
 
-	was, err := k.read(ctx)
+	was, err := k.Read(ctx)
 	if err != nil && !o.remove {
 		o.IO.Warnf("%v; signing in again", err)
 	}
 
 	if o.remove {
-		if err := k.remove(ctx); err != nil {
+		if err := k.Remove(ctx); err != nil {
 			return err
 		}
 
@@ -118,12 +121,12 @@ func (o *authOptions) run(ctx context.Context, name string) error {
 		return o.told(in.Name, "open", fmt.Sprintf("%s does not require a sign-in.", in.Name))
 	}
 
-	stored, err := k.write(ctx, s)
+	stored, err := k.Write(ctx, s)
 	if err != nil {
 		return err
 	}
 
-	return o.told(in.Name, "signedIn", fmt.Sprintf("Signed in to %s. The token is stored in %s.", in.Name, valuestore.PlaceName(stored.Kept[kept].Place)))
+	return o.told(in.Name, "signedIn", fmt.Sprintf("Signed in to %s. The token is stored in %s.", in.Name, valuestore.PlaceName(stored.Kept[signin.ValueName].Place)))
 }
 
 func (o *authOptions) told(name core.Name, state, text string) error {
@@ -138,7 +141,7 @@ func (o *authOptions) told(name core.Name, state, text string) error {
 }
 
 // signIn signs the user in. It returns nil if the server does not require it.
-func (o *authOptions) signIn(ctx context.Context, s *transport.Server, was *session) (*session, error) {
+func (o *authOptions) signIn(ctx context.Context, s *transport.Server, was *signin.Session) (*signin.Session, error) {
 	ctx, stop := context.WithTimeout(ctx, answerTime)
 	defer stop()
 
@@ -162,7 +165,7 @@ func (o *authOptions) signIn(ctx context.Context, s *transport.Server, was *sess
 	}
 	defer back.close()
 
-	out := &session{URL: s.URL, Resource: s.URL}
+	out := &signin.Session{URL: s.URL, Resource: s.URL}
 
 	config := o.config(req.URL, back, out, was)
 	if o.fromStdin {
@@ -214,7 +217,7 @@ func (o *authOptions) knock(ctx context.Context, s *transport.Server) (req *http
 			return nil, nil, err
 		}
 
-		if req.URL.Scheme != "https" && !private(req.URL.Hostname()) {
+		if req.URL.Scheme != "https" && !signin.IsPrivate(req.URL.Hostname()) {
 			return nil, nil, core.Errorf(core.Forbidden, "%s uses http, which would expose the token", req.URL.Host)
 		}
 
@@ -244,9 +247,9 @@ func (o *authOptions) knock(ctx context.Context, s *transport.Server) (req *http
 	return req, resp, nil
 }
 
-func (o *authOptions) config(at *url.URL, back *callback, out, was *session) *auth.AuthorizationCodeHandlerConfig {
+func (o *authOptions) config(at *url.URL, back *callback, out, was *signin.Session) *auth.AuthorizationCodeHandlerConfig {
 	c := &auth.AuthorizationCodeHandlerConfig{
-		RedirectURL: back.url, RequestRefreshToken: true, AcceptUnadvertisedIss: true, Client: outgoing(o.App, at),
+		RedirectURL: back.url, RequestRefreshToken: true, AcceptUnadvertisedIss: true, Client: signin.AuthClient(o.HTTP, "mcpm/"+app.Version, at),
 		AuthorizationCodeFetcher: func(ctx context.Context, args *auth.AuthorizationArgs) (*auth.AuthorizationResult, error) {
 			return o.visit(ctx, args.URL, back, out)
 		},
@@ -291,7 +294,7 @@ func (o *authOptions) registered() (*oauthex.ClientCredentials, error) {
 		return nil, app.Usage("--client-secret-stdin requires --client-id")
 	}
 
-	text, err := o.IO.ReadSecret(maxAnswer)
+	text, err := o.IO.ReadSecret(signin.MaxResponse)
 	if err != nil {
 		return nil, err
 	}
@@ -305,9 +308,9 @@ func (o *authOptions) registered() (*oauthex.ClientCredentials, error) {
 
 // visit opens the sign-in page and waits for the browser to return. The address of the page names the resource that the
 // token is for.
-func (o *authOptions) visit(ctx context.Context, address string, back *callback, out *session) (*auth.AuthorizationResult, error) {
+func (o *authOptions) visit(ctx context.Context, address string, back *callback, out *signin.Session) (*auth.AuthorizationResult, error) {
 	u, err := url.Parse(address)
-	if err != nil || u.Scheme != "https" && !private(u.Hostname()) {
+	if err != nil || u.Scheme != "https" && !signin.IsPrivate(u.Hostname()) {
 		return nil, core.Errorf(core.Forbidden, "the sign-in page %s does not use https", progress.Clean(address))
 	}
 

@@ -8,17 +8,17 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/apply"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/workspaces"
+	"github.com/mcphub/mcphub/internal/mcpm/workspaces"
 	"github.com/spf13/cobra"
 )
 
 type ciOptions struct {
 	*app.App
 	global  bool
-	members workspaces.MemberFlags
+	members app.MemberFlags
 }
 
 // NewCI makes mcpm ci.
@@ -84,7 +84,7 @@ func (o *ciOptions) run(ctx context.Context) error {
 	}
 
 	for i, part := range scope.Selected {
-		if _, err := workspaces.Link(o.App, part.Project, local[i]); err != nil {
+		if _, err := workspaces.Link(o.Machine(), part.Project, local[i]); err != nil {
 			return err
 		}
 	}
@@ -94,7 +94,7 @@ func (o *ciOptions) run(ctx context.Context) error {
 	}
 
 	for _, part := range scope.Selected {
-		installcmd.TellLacking(o.App, part.Project, lock)
+		apply.TellLacking(o.App, part.Project, lock)
 	}
 
 	o.report(scope, names, inst.Unproven)

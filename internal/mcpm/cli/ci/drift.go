@@ -10,8 +10,8 @@ import (
 	"github.com/mcphub/mcphub/internal/format/semver"
 	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/workspaces"
 	"github.com/mcphub/mcphub/internal/mcpm/trial"
+	"github.com/mcphub/mcphub/internal/mcpm/workspaces"
 )
 
 // drift compares mcp.json files with their lockfile.
@@ -131,7 +131,7 @@ func (d *drift) askers() {
 // noStrays refuses members with their own lockfile, because it would be unclear which lockfile applies.
 func noStrays(scope *workspaces.Selection) error {
 	var issues []core.Issue
-	for _, part := range scope.Strays() {
+	for _, part := range scope.NestedLocks() {
 		issues = append(issues, core.Issue{Message: part.Member + "/" + store.LockFile + " belongs to " + part.String(), Severity: core.SeverityError})
 	}
 

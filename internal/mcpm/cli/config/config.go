@@ -11,13 +11,12 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/workspaces"
 	"github.com/spf13/cobra"
 )
 
 type configOptions struct {
 	*app.App
-	members workspaces.MemberFlags
+	members app.MemberFlags
 	global  bool
 	entry   string
 	set     []string

@@ -8,7 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/apply"
 )
 
 // all selects all tools, or no arguments.
@@ -76,7 +76,7 @@ func (o *configOptions) storeLists(ctx context.Context, s *server) error {
 		set[name] = ""
 	}
 
-	noted := installcmd.NoteConfigured(o.App, s.project, s.name, set)
+	noted := apply.NoteConfigured(o.App, s.project, s.name, set)
 
 	if o.JSON {
 		app.PrintJSON(o.IO, map[string]any{"name": s.name.String(), "args": orEmpty(values.List(s.stored, values.Arguments)), "tools": orEmpty(values.List(s.stored, values.Tools))})

@@ -12,7 +12,6 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/guardcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/valuestore"
 )
 
@@ -155,7 +154,7 @@ func (o *configOptions) apply(ctx context.Context, s *server, set map[string]str
 		}
 	}
 
-	guardcmd.WarnWeak(o.IO, set, secrets)
+	app.WarnWeak(o.IO, set, secrets)
 
 	if o.dryRun {
 		if len(set) > 0 {

@@ -88,7 +88,7 @@ func (o *gatewayOptions) run(ctx context.Context) error {
 	watched, stop := context.WithCancel(ctx)
 	defer stop()
 
-	go m.follow(watched, g)
+	go m.roster.Follow(watched, g)
 
 	if o.listen != "" {
 		return o.serve(ctx, g, len(m.now))

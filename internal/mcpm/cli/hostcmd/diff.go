@@ -107,9 +107,9 @@ func (o *diffOptions) run() error {
 // diffOf returns a diff with masked secrets, or a note that says why there is none.
 func diffOf(a *app.App, e hostconfig.FileEdit) diffJSON {
 	out := diffJSON{Host: e.Host.ID, File: e.Path}
-	before, err := masked(e.Host, e.Before)
+	before, err := hostconfig.Masked(e.Host, e.Before)
 
-	after, err2 := masked(e.Host, e.After)
+	after, err2 := hostconfig.Masked(e.Host, e.After)
 	if err != nil || err2 != nil {
 		out.Note = "changed; the lines are not shown because they may contain secrets"
 		return out

@@ -9,8 +9,8 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/format/manifest"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/onhub"
 	"github.com/mcphub/mcphub/internal/mcpm/migrate"
+	"github.com/mcphub/mcphub/internal/mcpm/onhub"
 	"github.com/mcphub/mcphub/internal/mcpm/snippet"
 	"github.com/mcphub/mcphub/internal/mcpm/trial"
 	"github.com/modelcontextprotocol/registry/pkg/model"
@@ -75,7 +75,7 @@ func (o *installOptions) described(ctx context.Context, l *onhub.Lookup, s snipp
 		}
 	}
 
-	if o.yes || !o.IO.Interactive() {
+	if o.Yes || !o.IO.Interactive() {
 		o.IO.Notef("%s\n", o.IO.Wrap("The hub has this package as "+k.Name.String()+", with tested permissions. To install the package itself, add --direct.", 0))
 		return k.Name, r, nil
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/mcphub/mcphub/internal/format/manifest"
 	"github.com/mcphub/mcphub/internal/lib/input"
 	"github.com/mcphub/mcphub/internal/lib/progress"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/migrate"
+	"github.com/mcphub/mcphub/internal/mcpm/nameref"
 	"github.com/mcphub/mcphub/internal/mcpm/snippet"
 	"github.com/mcphub/mcphub/internal/mcpm/trial"
 )
@@ -166,7 +166,7 @@ func (there *occupant) differs(of core.Name, r *trial.Request, named bool) bool 
 }
 
 // freeName returns the name for a server of a text: its own, or NAME-2 and so on if that is another instance.
-func (o *installOptions) freeName(ctx context.Context, ref app.Ref, r *trial.Request, named bool) (core.Name, error) {
+func (o *installOptions) freeName(ctx context.Context, ref nameref.Ref, r *trial.Request, named bool) (core.Name, error) {
 	for id, n := ref.Name, 2; ; id, n = core.Name(fmt.Sprintf("%s-%d", ref.Name, n)), n+1 {
 		there, err := o.occupant(ctx, id, r)
 		if err != nil {

@@ -1,40 +1,37 @@
 package installcmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/engine/store"
-	"github.com/mcphub/mcphub/internal/format/manifest"
-	"github.com/mcphub/mcphub/internal/format/resolve"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/onhub"
+	"github.com/mcphub/mcphub/internal/mcpm/installer"
 	"github.com/mcphub/mcphub/internal/mcpm/migrate"
+	"github.com/mcphub/mcphub/internal/mcpm/nameref"
+	"github.com/mcphub/mcphub/internal/mcpm/onhub"
 	"github.com/mcphub/mcphub/internal/mcpm/snippet"
 	"github.com/mcphub/mcphub/internal/mcpm/trial"
-	"github.com/mcphub/mcphub/internal/mcpm/versions"
 	"github.com/modelcontextprotocol/registry/pkg/model"
 )
 
 // asked parses the arguments of mcpm install: names of servers, or what READMEs show. It returns what they say of each
 // server, by its name in the project.
-func (o *installOptions) asked(ctx context.Context) ([]app.Ref, map[core.Name]*trial.Request, error) {
+func (o *installOptions) asked(ctx context.Context) ([]nameref.Ref, map[core.Name]*trial.Request, error) {
 	all, err := o.snippets()
 	if err != nil {
 		return nil, nil, err
 	}
 
 	if all == nil {
-		refs, err := app.ParseRefs(o.args, app.ParseAsked)
+		refs, err := nameref.ParseRefs(o.args, nameref.ParseAsked)
 		return refs, nil, err
 	}
 
@@ -42,12 +39,12 @@ func (o *installOptions) asked(ctx context.Context) ([]app.Ref, map[core.Name]*t
 		return nil, nil, err
 	}
 
-	l, err := onhub.New(o.App)
+	l, err := onhub.New(o.Machine(), o.App, o.IO)
 	if err != nil {
 		return nil, nil, err
 	}
 
-	var refs []app.Ref
+	var refs []nameref.Ref
 
 	requests := map[core.Name]*trial.Request{}
 	o.args = nil
@@ -107,9 +104,9 @@ func (o *installOptions) usable(all []snippet.Server) ([]snippet.Server, error) 
 var notInAlias = lazyregexp.New(`[^a-z0-9._-]+`)
 
 // refOf returns the dependency for a server of a snippet: its entry on the hub, or else the package itself.
-func (o *installOptions) refOf(ctx context.Context, l *onhub.Lookup, s snippet.Server, all []snippet.Server) (app.Ref, *trial.Request, error) {
+func (o *installOptions) refOf(ctx context.Context, l *onhub.Lookup, s snippet.Server, all []snippet.Server) (nameref.Ref, *trial.Request, error) {
 	if s.Type == snippet.Hub {
-		ref, err := app.ParseAsked(s.ID + app.Join("@", s.Version))
+		ref, err := nameref.ParseAsked(s.ID + app.Join("@", s.Version))
 		return ref, &trial.Request{}, err
 	}
 
@@ -117,18 +114,18 @@ func (o *installOptions) refOf(ctx context.Context, l *onhub.Lookup, s snippet.S
 	if s.Type != snippet.Git && !twice {
 		name, given, err := o.described(ctx, l, s)
 		if err != nil {
-			return app.Ref{}, nil, err
+			return nameref.Ref{}, nil, err
 		}
 
 		if name != "" {
-			ref, err := app.ParseAsked(name.String())
+			ref, err := nameref.ParseAsked(name.String())
 			return ref, given, err
 		}
 	}
 
 	r, err := trial.NewRequest(s, o.place())
 	if err != nil {
-		return app.Ref{}, nil, err
+		return nameref.Ref{}, nil, err
 	}
 
 	arg := r.Draft.Name
@@ -136,7 +133,7 @@ func (o *installOptions) refOf(ctx context.Context, l *onhub.Lookup, s snippet.S
 		arg += app.Join("@", s.Version)
 	}
 
-	ref, err := app.ParseAsked(arg)
+	ref, err := nameref.ParseAsked(arg)
 	if alias := strings.Trim(notInAlias.ReplaceAllString(strings.ToLower(s.Name), "-"), "-._"); alias != "" {
 		ref.Name = core.Name(alias)
 	}
@@ -153,7 +150,7 @@ func (o *installOptions) place() trial.Place {
 	p := store.FindProject(o.Dir)
 	p.Global = o.global
 
-	return place(o.App, p)
+	return installer.Place(o.Machine(), p)
 }
 
 // snippets returns the servers in the arguments, in a file, or in standard input. It returns nil if the arguments are
@@ -201,52 +198,4 @@ func (o *installOptions) snippets() ([]snippet.Server, error) {
 	}
 
 	return snippet.Parse(o.args)
-}
-
-// know adds what the user's text says of the servers.
-func (pl *plan) know(requests map[core.Name]*trial.Request) {
-	pl.requests = requests
-
-	for id, r := range requests {
-		s := pl.setupOf(id)
-		s.inArgs = r.InArgs
-
-		maps.Copy(s.values, r.Given)
-		s.given = slices.Sorted(maps.Keys(r.Given))
-	}
-}
-
-// version returns a version of a server. A package without a hub is described for each name in the project, since each
-// has its own arguments. old is its entry in the lockfile, or nil.
-func (pl *plan) version(ctx context.Context, c resolve.Choice, old *store.Locked, options *manifest.Options) (*versions.Fetched, error) {
-	switch kind, _ := c.Name.Package(); {
-	case kind != "" && old != nil && old.Version == c.Version:
-		return versions.FromLock(old)
-	case kind == "" || kind == core.GitPackage || pl.provider.Offline && pl.requests[c.ID()] == nil && options.Empty():
-		return pl.provider.Fetch(ctx, c.Name, c.Version)
-	}
-
-	t := *pl.trial
-	t.Known = nil
-
-	if old == nil {
-		if t.Request = pl.requests[c.ID()]; !options.Empty() && (t.Request == nil || t.Request.Options.Empty()) {
-			at := pl.place(pl.of(c.ID()).Project)
-			at.Dir = cmp.Or(at.Workspace, at.Dir)
-
-			var err error
-			if t.Request, err = trial.FromOptions(c.Name, options, at); err != nil {
-				return nil, err
-			}
-		}
-	} else if before, err := versions.FromLock(old); err == nil { // a damaged one is described again
-		t.Known = func(core.Name) *manifest.Manifest { return before.Manifest }
-	}
-
-	m, locked, err := t.Describe(ctx, c.Name, c.Version)
-	if err != nil {
-		return nil, err
-	}
-
-	return versions.Described(m, locked), nil
 }

@@ -4,24 +4,24 @@ import (
 	"context"
 
 	"github.com/mcphub/mcphub/internal/core"
-	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/apply"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/workspaces"
+	"github.com/mcphub/mcphub/internal/mcpm/workspaces"
 	"github.com/spf13/cobra"
 )
 
 type updateOptions struct {
 	*app.App
-	apply
-	members workspaces.MemberFlags
+	apply.Options
+	members app.MemberFlags
 	global  bool
 	latest  bool
 	args    []string
 }
 
 func NewUpdate(a *app.App) *cobra.Command {
-	o := &updateOptions{App: a, apply: apply{verb: "update"}}
+	o := &updateOptions{App: a, Options: apply.Options{Verb: "update"}}
 	c := &cobra.Command{
 		Use: "update [NAME...]", Aliases: []string{"up"},
 		Short: "Update servers within the ranges in mcp.json",
@@ -30,8 +30,8 @@ func NewUpdate(a *app.App) *cobra.Command {
 		Example: "  mcpm update\n  mcpm update @acme/postgres --dry-run\n  mcpm update @acme/postgres --latest",
 		RunE:    func(c *cobra.Command, args []string) error { o.args = args; return o.run(c.Context()) },
 	}
-	o.flags(c)
-	o.preferFlags(c)
+	o.Flags(c)
+	o.PreferFlags(c)
 	a.BuildFlag(c.Flags())
 	o.members.Flags(c)
 	c.Flags().BoolVar(&o.latest, "latest", false, "install the latest versions and update the ranges in mcp.json")
@@ -48,84 +48,42 @@ func (o *updateOptions) run(ctx context.Context) error {
 		return err
 	}
 
-	if o.turn, err = lockProject(ctx, o.App, o.global); err != nil {
+	if o.ProjectLock, err = apply.LockProject(ctx, o.App, o.global); err != nil {
 		return err
 	}
-	defer o.turn.Release()
+	defer o.ProjectLock.Release()
 
 	scope, err := o.members.Select(o.App, o.global, workspaces.Whole)
 	if err != nil {
 		return err
 	}
 
-	pl, err := newPlan(o.App, scope, "")
+	pl, err := apply.NewPlan(o.App, scope, "")
 	if err != nil {
 		return err
 	}
 
-	if err := o.prepare(ctx, o.App, pl); err != nil {
+	if err := o.Prepare(ctx, o.App, pl); err != nil {
 		return err
 	}
 
 	if scope.All[0].Text == nil {
-		return core.Errorf(core.NotFound, "no mcp.json found in %s", o.turn.Project.Dir).WithHint("to install a server, run mcpm install NAME")
+		return core.Errorf(core.NotFound, "no mcp.json found in %s", o.ProjectLock.Project.Dir).WithHint("to install a server, run mcpm install NAME")
 	}
 
-	mine, err := pl.mine()
-	if err != nil {
+	if err := pl.Update(ctx, refs, o.latest); err != nil {
 		return err
 	}
 
-	fresh := map[core.Name]bool{}
-
-	for _, r := range refs {
-		if r.Given {
-			return app.Usage("update does not take a version; %s has one", r.Name).WithHint("mcpm install %s", shell.Quote(r.Name.String()+"@"+r.Rng.String()))
-		}
-
-		if !mine[r.Name] {
-			return notInstalled(pl, "update", r.Name)
-		}
-
-		fresh[r.Name] = true
-	}
-
-	if len(refs) == 0 {
-		fresh = mine
-	}
-
-	var ask map[*part]map[core.Name]string
-	if o.latest {
-		if ask, err = pl.askLatest(ctx, refs); err != nil {
-			return err
-		}
-
-		if len(refs) == 0 {
-			if err := pl.together(ctx, fresh, ask); err != nil {
-				return err
-			}
-		}
-	}
-
-	if err := pl.solve(ctx, fresh, ask); err != nil {
+	if err := o.Execute(ctx, o.App, pl); err != nil {
 		return err
 	}
 
-	if err := pl.widen(ask); err != nil {
+	if err := o.Report(ctx, o.App, pl, begun); err != nil {
 		return err
 	}
 
-	pl.lookBeyond(ctx, refs)
-
-	if err := o.execute(ctx, o.App, pl); err != nil {
-		return err
-	}
-
-	if err := o.report(ctx, o.App, pl, begun); err != nil {
-		return err
-	}
-
-	pl.tellBeyond(o.App, o.latest)
+	pl.PrintOutOfRange(o.App, o.latest)
 
 	return nil
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/hostcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
 	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
@@ -224,7 +223,7 @@ func (o *linkOptions) tell(name core.Name, dir string, changes []hostconfig.Chan
 		o.IO.Printf("%s %s   %s\n", o.IO.Green("+"), o.IO.Accent(name.String()), o.IO.Dim("from "+dir))
 	}
 
-	hostcmd.Tell(o.App, changes, false)
+	o.PrintHostChanges(changes, false)
 
 	if dir != "" {
 		g := ""

@@ -12,15 +12,15 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/workspaces"
 	"github.com/mcphub/mcphub/internal/mcpm/guard/policy"
+	"github.com/mcphub/mcphub/internal/mcpm/workspaces"
 	"github.com/spf13/cobra"
 )
 
 type listOptions struct {
 	*app.App
 	global  bool
-	members workspaces.MemberFlags
+	members app.MemberFlags
 	tree    bool
 }
 

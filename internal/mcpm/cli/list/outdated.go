@@ -15,7 +15,6 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/permissions"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/workspaces"
 	"github.com/mcphub/mcphub/internal/mcpm/versions"
 	"github.com/spf13/cobra"
 )
@@ -23,7 +22,7 @@ import (
 type outdatedOptions struct {
 	*app.App
 	global  bool
-	members workspaces.MemberFlags
+	members app.MemberFlags
 	args    []string
 }
 

@@ -11,7 +11,8 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/workspaces"
+	"github.com/mcphub/mcphub/internal/mcpm/nameref"
+	"github.com/mcphub/mcphub/internal/mcpm/workspaces"
 )
 
 // view combines the selected mcp.json files with what is locked for them.
@@ -41,7 +42,7 @@ type dependency struct {
 	rng  string
 }
 
-func openView(a *app.App, picked *workspaces.MemberFlags, global bool) (*view, error) {
+func openView(a *app.App, picked *app.MemberFlags, global bool) (*view, error) {
 	scope, err := picked.Select(a, global, workspaces.Whole)
 	if err != nil {
 		return nil, err
@@ -60,7 +61,7 @@ func newView(scope *workspaces.Selection, on []*workspaces.Part, lock *store.Loc
 	v.overrides, _ = scope.Overrides()
 
 	for _, part := range on {
-		lines := app.DependencyLines(part.Text)
+		lines := workspaces.DependencyLines(part.Text)
 		own := map[core.Name]requirement{}
 		add := func(deps map[string]string, dev bool) {
 			specs, _ := core.ParseSpecs(deps) // commands that change the file report invalid specs
@@ -256,7 +257,7 @@ func (v *view) where() string {
 }
 
 // locked checks that an argument names a locked server, without a version. verb is the command, for the hint.
-func (v *view) locked(a *app.App, verb string, r app.Ref) error {
+func (v *view) locked(a *app.App, verb string, r nameref.Ref) error {
 	if r.Given {
 		return app.Usage("%s does not support versions; omit the version of %s", verb, r.Name).WithHint("mcpm %s %s", verb, r.Name)
 	}
@@ -275,12 +276,12 @@ func (v *view) locked(a *app.App, verb string, r app.Ref) error {
 	}
 
 	if r.Name.IsAlias() && v.lock.Closest(r.Name) == "" {
-		return app.NoScope(string(r.Name))
+		return nameref.NoScope(string(r.Name))
 	}
 
 	e := core.Errorf(core.NotFound, "%s is not installed here", r.Name)
 
-	if w, err := workspaces.Find(a); err == nil && w != nil && !v.Global {
+	if w, err := workspaces.Find(a.Dir); err == nil && w != nil && !v.Global {
 		for _, m := range w.Members {
 			if m.Name == r.Name {
 				if by := newView(v.scope, v.scope.All, v.lock).members[r.Name]; len(by) > 0 {
@@ -297,7 +298,7 @@ func (v *view) locked(a *app.App, verb string, r app.Ref) error {
 	}
 
 	if !v.Global {
-		if all, err := openView(a, new(workspaces.MemberFlags), true); err == nil && all.lock.Servers[r.Name] != nil {
+		if all, err := openView(a, new(app.MemberFlags), true); err == nil && all.lock.Servers[r.Name] != nil {
 			return e.WithHint("it is installed for all projects; use mcpm %s -g %s", verb, r.Name)
 		}
 	}

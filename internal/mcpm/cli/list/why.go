@@ -10,14 +10,15 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/workspaces"
+	"github.com/mcphub/mcphub/internal/mcpm/nameref"
+	"github.com/mcphub/mcphub/internal/mcpm/workspaces"
 	"github.com/spf13/cobra"
 )
 
 type whyOptions struct {
 	*app.App
 	global  bool
-	members workspaces.MemberFlags
+	members app.MemberFlags
 	arg     string
 }
 
@@ -113,7 +114,7 @@ func (o *whyOptions) run() error {
 }
 
 // named parses the argument. Without its scope, it can also name a workspace member.
-func (o *whyOptions) named(v *view) (app.Ref, error) {
+func (o *whyOptions) named(v *view) (nameref.Ref, error) {
 	r, err := serverref.Installed(o.App, o.arg, o.global)
 	if err == nil {
 		return r, nil
@@ -131,7 +132,7 @@ func (o *whyOptions) named(v *view) (app.Ref, error) {
 		return r, err
 	}
 
-	return app.ParseLocal(fit[0].String())
+	return nameref.ParseLocal(fit[0].String())
 }
 
 // member shows which members depend on a workspace member. It runs from its directory and is not locked.

@@ -14,7 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/mcphub/mcphub/internal/lib/progress"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/nameref"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
@@ -55,7 +55,7 @@ func (o *options) plan(ctx context.Context, in installIn) (*plan, error) {
 	ctx, cancel := context.WithTimeout(ctx, readTime)
 	defer cancel()
 
-	if _, err := app.ParseRef(in.Name); err != nil {
+	if _, err := nameref.ParseRef(in.Name); err != nil {
 		return nil, err
 	}
 

@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/nameref"
 )
 
 const (
@@ -23,7 +24,7 @@ const (
 
 // needed returns the name of a server and the settings without which it cannot work.
 func (o *options) needed(ctx context.Context, in installIn, isInstalled bool) (core.Name, []launcher.Setting, error) {
-	ref, err := app.ParseRef(in.Name)
+	ref, err := nameref.ParseRef(in.Name)
 	if err != nil {
 		return "", nil, err
 	}

@@ -10,14 +10,15 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/engine/values"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/apply"
 	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/mcphub/mcphub/internal/mcpm/migrate"
+	"github.com/mcphub/mcphub/internal/mcpm/nameref"
 )
 
 // bring installs the servers and stores their values. Installed servers keep their version.
 func (o *options) bring(ctx context.Context, p store.Project, mapped []*item) error {
-	var refs []app.Ref
+	var refs []nameref.Ref
 
 	given, args := map[core.Name]map[string]string{}, map[core.Name]string{}
 
@@ -39,18 +40,18 @@ func (o *options) bring(ctx context.Context, p store.Project, mapped []*item) er
 	}
 
 	if len(refs) > 0 {
-		if _, err := installcmd.Bring(ctx, o.App, p, refs, given, args, o.yes, false); err != nil {
+		if _, err := apply.Bring(ctx, o.App, p, refs, given, args, o.yes, false); err != nil {
 			return err
 		}
 	}
 
 	for _, n := range names(mapped) {
-		if err := installcmd.KeepEntry(ctx, o.App, p, n, given[n], migrate.Secret); err != nil {
+		if err := apply.KeepEntry(ctx, o.App, p, n, given[n], migrate.Secret); err != nil {
 			return err
 		}
 
 		if args[n] != "" && here(mapped, n) {
-			installcmd.NoteConfigured(o.App, p, n, map[string]string{values.Arguments: args[n]})
+			apply.NoteConfigured(o.App, p, n, map[string]string{values.Arguments: args[n]})
 		}
 	}
 

@@ -7,8 +7,8 @@ import (
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/hosts"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/onhub"
 	"github.com/mcphub/mcphub/internal/mcpm/migrate"
+	"github.com/mcphub/mcphub/internal/mcpm/onhub"
 )
 
 // lost returns a note for everything in an entry that does not reach the server on the hub as before.

@@ -13,8 +13,9 @@ import (
 	"github.com/mcphub/mcphub/internal/format/semver"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/installcmd"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/onhub"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/apply"
+	"github.com/mcphub/mcphub/internal/mcpm/nameref"
+	"github.com/mcphub/mcphub/internal/mcpm/onhub"
 )
 
 // match is the server on the hub that replaces an old one.
@@ -22,7 +23,7 @@ type match struct {
 	name    core.Name
 	version string
 	asks    *manifest.Manifest // its permissions if it runs locally, nil for a remote server
-	ref     app.Ref
+	ref     nameref.Ref
 	words   []string // arguments that stay in the entry of the AI application
 	fit     *onhub.Fit
 	notes   []string // differences to the old entry
@@ -44,7 +45,7 @@ func (o *options) propose(ctx context.Context, p store.Project, sources []*sourc
 		return nil, err
 	}
 
-	l, err := onhub.New(o.App)
+	l, err := onhub.New(o.Machine(), o.App, o.IO)
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +119,7 @@ func (o *options) look(ctx context.Context, l *onhub.Lookup, it *item) error {
 		return err
 	}
 
-	m.ref = app.Ref{Name: m.name, Rng: rng, Given: asked != ""}
+	m.ref = nameref.Ref{Name: m.name, Rng: rng, Given: asked != ""}
 
 	return o.fitIn(it, m, k)
 }
@@ -209,7 +210,7 @@ func (o *options) settle(ctx context.Context, p store.Project, items []*item) er
 
 		n := it.match.name
 		if values[n] == nil {
-			stored, err := installcmd.Kept(ctx, o.App, p, n)
+			stored, err := apply.Kept(ctx, o.App, p, n)
 			if err != nil {
 				return err
 			}

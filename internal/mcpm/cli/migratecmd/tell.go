@@ -10,7 +10,6 @@ import (
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/hostcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
 	"github.com/mcphub/mcphub/internal/mcpm/migrate"
 )
@@ -208,7 +207,7 @@ func (o *options) answer(items []*item, changes []hostconfig.Change, done bool) 
 	for _, it := range items {
 		j := foundJSON{Tool: it.Tool, File: it.Path, Scope: string(it.scope), Key: it.Key, Groups: it.Groups, Kind: it.Kind, Identifier: it.Identifier, Asked: it.Version, Why: it.why, Similar: spell(it.near)}
 		if m := it.match; m != nil {
-			j.Arguments = hostcmd.MaskArguments(m.fit.Args)
+			j.Arguments = hostconfig.MaskArguments(m.fit.Args)
 			j.Server, j.Version, j.Kept, j.Needs, j.Notes = m.name.String(), m.version, slices.Sorted(maps.Keys(m.fit.Values)), m.fit.Needs, m.notes
 		}
 

@@ -8,7 +8,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store"
 	"github.com/mcphub/mcphub/internal/format/manifest/workspace"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/workspaces"
+	"github.com/mcphub/mcphub/internal/mcpm/workspaces"
 )
 
 // member lets init work in the directory of -w, if it matches the patterns of the workspace. The directory is only
@@ -18,7 +18,7 @@ func (o *initOptions) member() error {
 		return nil
 	}
 
-	w, err := workspaces.Find(o.App)
+	w, err := workspaces.Find(o.Dir)
 	if err != nil {
 		return err
 	}

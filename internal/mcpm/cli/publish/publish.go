@@ -21,7 +21,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/workspaces"
+	"github.com/mcphub/mcphub/internal/mcpm/workspaces"
 	"github.com/spf13/cobra"
 )
 
@@ -39,7 +39,7 @@ type publishOptions struct {
 	base         string
 	fromImage    string
 	assemble     bool
-	members      workspaces.MemberFlags
+	members      app.MemberFlags
 	published    []any // the results for --json
 }
 
@@ -129,7 +129,7 @@ func (o *publishOptions) run(ctx context.Context) error {
 		return err
 	}
 
-	dirs, err := o.members.Choose(o.App)
+	dirs, err := o.members.Choose(o.Dir)
 	if err != nil {
 		return err
 	}
@@ -293,7 +293,7 @@ func (o *publishOptions) read() (*parcel, error) {
 	}
 
 	written := text
-	if text, err = workspaces.Unlocal(o.App, text); err != nil {
+	if text, err = workspaces.Unlocal(o.Dir, text); err != nil {
 		return nil, err
 	}
 

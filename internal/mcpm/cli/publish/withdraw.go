@@ -13,6 +13,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/nameref"
 	"github.com/spf13/cobra"
 )
 
@@ -101,7 +102,7 @@ func (o *withdrawOptions) withdraw(ctx context.Context, name core.Name, versions
 }
 
 // restore publishes the versions in a range again that are in a state. It harms no user, so it does not ask.
-func (o *withdrawOptions) restore(ctx context.Context, r app.Ref, from core.State) error {
+func (o *withdrawOptions) restore(ctx context.Context, r nameref.Ref, from core.State) error {
 	c, err := o.ClientFor(r.Name)
 	if err != nil {
 		return err
@@ -180,7 +181,7 @@ func NewDeprecate(a *app.App) *cobra.Command {
 }
 
 func (o *withdrawOptions) deprecate(ctx context.Context) error {
-	r, err := app.ParseRef(o.arg)
+	r, err := nameref.ParseRef(o.arg)
 	if err != nil {
 		return err
 	}
@@ -215,7 +216,7 @@ func (o *withdrawOptions) deprecate(ctx context.Context) error {
 }
 
 // matching returns the published versions in a range, highest first.
-func (o *withdrawOptions) matching(ctx context.Context, r app.Ref) ([]string, error) {
+func (o *withdrawOptions) matching(ctx context.Context, r nameref.Ref) ([]string, error) {
 	offer, err := o.Versions(nil).Offer(ctx, r.Name)
 	if err != nil {
 		return nil, err
@@ -243,13 +244,13 @@ func NewYank(a *app.App) *cobra.Command {
 				return err
 			}
 
-			name, version, err := app.ParseVersionRef(args[0], "mcpm yank NAME@1.2.3")
+			name, version, err := nameref.ParseVersionRef(args[0], "mcpm yank NAME@1.2.3")
 			if err != nil {
 				return err
 			}
 
 			if o.undo {
-				r, _ := app.ParseRef(args[0]) // parsed above
+				r, _ := nameref.ParseRef(args[0]) // parsed above
 				return o.restore(c.Context(), r, core.Yanked)
 			}
 
@@ -274,7 +275,7 @@ func NewUnpublish(a *app.App) *cobra.Command {
 		Example: "  mcpm unpublish @acme/postgres@2.3.0 -m \"published by mistake\"",
 		Args:    app.Args(1, 1, "one name and version"),
 		RunE: func(c *cobra.Command, args []string) error {
-			name, version, err := app.ParseVersionRef(args[0], "mcpm unpublish NAME@1.2.3")
+			name, version, err := nameref.ParseVersionRef(args[0], "mcpm unpublish NAME@1.2.3")
 			if err != nil {
 				return err
 			}

@@ -16,7 +16,6 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/store/projectlock"
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/hostcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/term"
 	"github.com/mcphub/mcphub/internal/mcpm/history"
 	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
@@ -322,7 +321,7 @@ func (o *rollbackOptions) tell(b *back, changes []hostconfig.Change) {
 		o.IO.Printf("%s %s %s\n", o.IO.Red("-"), c.name, c.from)
 	}
 
-	hostcmd.Tell(o.App, changes, o.dryRun)
+	o.PrintHostChanges(changes, o.dryRun)
 
 	if b.migrated && !o.noHosts && !slices.ContainsFunc(changes, func(c hostconfig.Change) bool { return c.Action == "given back" }) && len(changes) > 0 {
 		o.IO.Warnf("entries that mcpm migrate replaced keep their new names, arguments, and variables; to restore the old file, see mcpm hosts restore HOST --list")

@@ -16,17 +16,15 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/allow"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/authcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/guardcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/workspaces"
 	"github.com/spf13/cobra"
 )
 
 type runOptions struct {
 	*app.App
-	members   workspaces.MemberFlags
+	members   app.MemberFlags
 	global    bool
 	entry     string
 	allowHTTP bool
@@ -276,7 +274,7 @@ func (o *runOptions) bridge(ctx context.Context, in *launcher.Installed, s *tran
 	o.waiting()
 
 	b := o.newBridge(s, files)
-	b.HTTP = authcmd.Client(o.App, in.Project, in.Name, s)
+	b.HTTP = o.SignIn(in.Project, in.Name).Client(s)
 
 	return o.untilSignal(ctx, b.Run)
 }

@@ -14,11 +14,9 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/allow"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/authcmd"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/permissions"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
-	"github.com/mcphub/mcphub/internal/mcpm/cli/workspaces"
 	"github.com/spf13/cobra"
 )
 
@@ -31,7 +29,7 @@ type testOptions struct {
 	timeout   time.Duration
 	name      string
 	confined  allow.Flags
-	members   workspaces.MemberFlags
+	members   app.MemberFlags
 	answers   []testAnswer
 }
 
@@ -92,7 +90,7 @@ func (o *testOptions) run(ctx context.Context) error {
 		return app.Usage("-w and --filter cannot be combined with a name or -g").WithHint("omit one of them")
 	}
 
-	dirs, err := o.members.Choose(o.App)
+	dirs, err := o.members.Choose(o.Dir)
 	if err != nil {
 		return err
 	}
@@ -151,7 +149,7 @@ func (o *testOptions) one(ctx context.Context) error {
 
 	client := o.HTTP
 	if o.name != "" { // only installed servers have a sign-in
-		client = authcmd.Client(o.App, in.Project, in.Name, l.Server)
+		client = o.SignIn(in.Project, in.Name).Client(l.Server)
 	}
 
 	bar := o.IO.Progress("starting "+progress.Clean(label), 0)

@@ -20,6 +20,7 @@ import (
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/recall"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/serverref"
+	"github.com/mcphub/mcphub/internal/mcpm/nameref"
 	"github.com/spf13/cobra"
 )
 
@@ -139,7 +140,7 @@ func (o *options) subject(ctx context.Context, p *prepare.Preparer, arg string) 
 	}
 
 	if core.Name(arg).Unlisted() {
-		ref, err := app.ParseAsked(arg)
+		ref, err := nameref.ParseAsked(arg)
 		if err != nil {
 			return nil, err
 		}
@@ -169,7 +170,7 @@ func (o *options) subject(ctx context.Context, p *prepare.Preparer, arg string) 
 }
 
 // download fetches the manifest and the bundle of a version. It installs nothing.
-func (o *options) download(ctx context.Context, ref app.Ref) (*prepare.Subject, error) {
+func (o *options) download(ctx context.Context, ref nameref.Ref) (*prepare.Subject, error) {
 	source := o.Versions(nil)
 
 	version, err := source.Find(ctx, ref.Name, ref.Rng)

@@ -9,6 +9,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/nameref"
 	"github.com/mcphub/mcphub/internal/mcpm/snippet"
 	"github.com/spf13/cobra"
 )
@@ -48,13 +49,13 @@ func AcceptPasted(a *app.App, c *cobra.Command) {
 // pasted returns the name in an argument that has quotes or punctuation around it, or that is the address of a page.
 // Everything else stays as it is. With installs, other addresses are those of remote servers.
 func pasted(a *app.App, c *cobra.Command, arg string, installs bool) (string, error) {
-	if len(arg) > app.MaxRef {
+	if len(arg) > nameref.MaxRef {
 		return arg, nil
 	}
 
 	text := input.Pasted(strings.TrimRight(input.Pasted(arg), ",;"))
 	if !strings.HasPrefix(text, "http://") && !strings.HasPrefix(text, "https://") {
-		if _, err := app.ParseAsked(text); err != nil {
+		if _, err := nameref.ParseAsked(text); err != nil {
 			return arg, nil
 		}
 
@@ -94,17 +95,17 @@ func pasted(a *app.App, c *cobra.Command, arg string, installs bool) (string, er
 }
 
 // page returns the hub and the server of an address such as https://HUB/servers/@acme/notes/v/1.0.0/security.
-func page(address string) (base string, ref app.Ref) {
+func page(address string) (base string, ref nameref.Ref) {
 	u, err := url.Parse(address)
 	if err != nil {
-		return "", app.Ref{}
+		return "", nameref.Ref{}
 	}
 
 	prefix, rest, _ := strings.Cut(u.Path, "/servers/")
 
 	parts := strings.Split(strings.TrimRight(rest, "./"), "/")
 	if len(parts) < 2 {
-		return "", app.Ref{}
+		return "", nameref.Ref{}
 	}
 
 	name := parts[0] + "/" + parts[1]
@@ -112,7 +113,7 @@ func page(address string) (base string, ref app.Ref) {
 		name += "@" + parts[3]
 	}
 
-	ref, _ = app.ParseRef(name) // without a name, it is another page
+	ref, _ = nameref.ParseRef(name) // without a name, it is another page
 
 	return u.Scheme + "://" + u.Host + strings.TrimSuffix(strings.TrimSuffix(prefix, "/api/v1"), "/v0.1"), ref
 }

@@ -12,51 +12,52 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/progress"
 	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/nameref"
 )
 
 // Installed parses an argument that names an installed server. The scope is optional if only one server has the name.
 // It looks for aliases first, and in the project before the global servers, or with global the other way round. It
 // fails with Invalid if several servers match, and with NotFound if none does.
-func Installed(a *app.App, s string, global bool) (app.Ref, error) {
+func Installed(a *app.App, s string, global bool) (nameref.Ref, error) {
 	full, others, err := spelled(a, s, global)
 	if err != nil {
-		return app.Ref{}, err
+		return nameref.Ref{}, err
 	}
 
 	if full.name != "" {
-		return app.ParseLocal(full.name.String() + full.rng)
+		return nameref.ParseLocal(full.name.String() + full.rng)
 	}
 
 	if base, _ := cutRange(s); canBeShort(base) {
 		e := core.Errorf(core.NotFound, "%q is not installed", progress.Clean(base))
 		if near := jsonc.Nearest(base, others); near != "" {
-			return app.Ref{}, e.WithHint("did you mean %s?", near)
+			return nameref.Ref{}, e.WithHint("did you mean %s?", near)
 		}
 
-		return app.Ref{}, e.WithHint("to list installed servers: mcpm list; to find others: mcpm search %s", shell.Quote(base))
+		return nameref.Ref{}, e.WithHint("to list installed servers: mcpm list; to find others: mcpm search %s", shell.Quote(base))
 	}
 
-	return app.ParseRef(s)
+	return nameref.ParseRef(s)
 }
 
 // AllInstalled parses several arguments, and refuses duplicates.
-func AllInstalled(a *app.App, args []string, global bool) ([]app.Ref, error) {
-	return app.ParseRefs(args, func(s string) (app.Ref, error) { return Installed(a, s, global) })
+func AllInstalled(a *app.App, args []string, global bool) ([]nameref.Ref, error) {
+	return nameref.ParseRefs(args, func(s string) (nameref.Ref, error) { return Installed(a, s, global) })
 }
 
 // Known parses an argument that names any server. Without a scope, it names an installed one. An alias returns the
 // server behind it.
-func Known(a *app.App, s string) (app.Ref, error) {
+func Known(a *app.App, s string) (nameref.Ref, error) {
 	full, _, err := spelled(a, s, false)
 	if err != nil {
-		return app.Ref{}, err
+		return nameref.Ref{}, err
 	}
 
 	if full.name != "" {
-		return app.ParseRef(full.of.String() + full.rng)
+		return nameref.ParseRef(full.of.String() + full.rng)
 	}
 
-	return app.ParseRef(s)
+	return nameref.ParseRef(s)
 }
 
 // meant is the installed server that an argument without a scope names.
@@ -169,5 +170,5 @@ func cutRange(s string) (name, rng string) {
 
 // canBeShort reports whether an argument is a name without a scope, not a path or an incomplete name.
 func canBeShort(s string) bool {
-	return s != "" && len(s) <= app.MaxRef && (core.Name(s).Unlisted() || !strings.ContainsAny(s, `/\`) && !strings.HasPrefix(s, "@") && !strings.HasPrefix(s, "."))
+	return s != "" && len(s) <= nameref.MaxRef && (core.Name(s).Unlisted() || !strings.ContainsAny(s, `/\`) && !strings.HasPrefix(s, "@") && !strings.HasPrefix(s, "."))
 }

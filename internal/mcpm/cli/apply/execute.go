@@ -1,0 +1,313 @@
+package apply
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/permissions"
+	"github.com/mcphub/mcphub/internal/mcpm/history"
+	"github.com/mcphub/mcphub/internal/mcpm/hostconfig"
+	"github.com/mcphub/mcphub/internal/mcpm/installer"
+)
+
+// Execute shows a plan, asks, downloads, and then writes the lockfile, mcp.json, and the files of AI applications, in
+// this order. Until the first write, an interruption changes nothing. Each write is atomic.
+func (o *Options) Execute(ctx context.Context, a *app.App, pl *Plan) error {
+	pl.tellOptions(a)
+
+	if err := o.consent(ctx, a, pl); err != nil {
+		return err
+	}
+
+	if err := pl.Check(); err != nil || o.DryRun { // fail before the download
+		return err
+	}
+
+	a.WhileAsking(func(ctx context.Context, ask func() error) error { return o.whileAsking(ctx, a, pl, ask) })
+
+	if err := a.Installer().Fetch(ctx, pl.Plan); err != nil {
+		return err
+	}
+
+	if _, err := o.refuseRecalls(ctx, a, pl); err != nil { // before a server gets secrets
+		return err
+	}
+
+	if err := o.setUp(ctx, a, pl); err != nil {
+		return err
+	}
+
+	if err := pl.Commit(ctx, a.Now(), o.why(pl)); err != nil {
+		return err
+	}
+
+	return pl.keepSetups(ctx, a, o.ProjectLock.Home)
+}
+
+// why describes the change for the history.
+func (o *Options) why(pl *Plan) string {
+	var what []string
+	for _, st := range pl.Steps {
+		what = append(what, st.ID().String()+" "+st.Version)
+	}
+
+	for _, name := range pl.Remove {
+		what = append(what, name.String())
+	}
+
+	if len(what) == 0 {
+		what = nameStrings(pl.Edited())
+	}
+
+	const told = 4
+	if more := len(what) - told; more > 0 {
+		what = append(what[:told], fmt.Sprintf("%d more", more))
+	}
+
+	return strings.TrimSpace(o.Verb + " " + strings.Join(what, ", "))
+}
+
+// installedJSON is one server in the output of install, update, and uninstall with --json.
+type installedJSON struct {
+	Name     string            `json:"name"`
+	Server   string            `json:"server,omitempty"` // the server behind an alias
+	Version  string            `json:"version"`
+	Previous string            `json:"previous,omitempty"`
+	By       string            `json:"publisher,omitempty"` // publisher in the lockfile
+	Asks     []permissions.Ask `json:"asks"`
+	Tools    int               `json:"tools"`
+	Members  []string          `json:"members,omitempty"` // workspace members that depend on it
+	Started  *bool             `json:"started,omitempty"` // missing if it was not tried
+	Verified bool              `json:"verified"`          // it is in the transparency log of its hub
+
+	Security *wire.Security `json:"security,omitempty"` // missing if no hub has scanned it
+}
+
+type hostJSON struct {
+	Host   string `json:"host"`
+	Path   string `json:"path"`
+	Server string `json:"server,omitempty"`
+	Key    string `json:"key,omitempty"`
+	Action string `json:"action"`
+	Error  string `json:"error,omitempty"`
+}
+
+type changeJSON struct {
+	Installed []installedJSON        `json:"installed"`
+	Removed   []string               `json:"removed"`
+	Hosts     []hostJSON             `json:"hosts"`
+	Beyond    []installer.OutOfRange `json:"beyond,omitempty"` // newer than the ranges in mcp.json
+	DryRun    bool                   `json:"dryRun,omitempty"`
+	Needs     []string               `json:"needs,omitempty"` // with dryRun: the flags that accept it without a question
+	Seconds   float64                `json:"seconds"`
+}
+
+// Report updates the AI applications, and prints what was done.
+func (o *Options) Report(ctx context.Context, a *app.App, pl *Plan, begun time.Time) error {
+	changes, err := o.hostFiles(a, pl)
+	if err != nil {
+		return err
+	}
+
+	if h, err := a.Store(); err == nil && !o.DryRun { // execute has reported the error
+		if err := history.Of(h, pl.Owner).Finish(pl.Owner, a.Now(), o.why(pl), pl.Generation); err != nil {
+			return err
+		}
+	}
+
+	if o.Verb != "uninstall" {
+		for _, pt := range pl.Selected {
+			TellLacking(a, pt.Project, pl.Next)
+		}
+	}
+
+	seconds := (a.Now().Sub(begun) - o.waited).Seconds()
+	if a.JSON {
+		ans := pl.answer(changes, o.DryRun, seconds)
+		if o.DryRun {
+			ans.Needs, _ = pl.needs()
+		}
+
+		app.PrintJSON(a.IO, ans)
+
+		return nil
+	}
+
+	for _, st := range pl.Steps {
+		a.IO.Printf("%s %s%s\n", a.IO.Green("+"), a.IO.Accent(spelled(st)), counts(a, st))
+	}
+
+	for _, name := range pl.Remove {
+		a.IO.Printf("%s %s %s\n", a.IO.Red("-"), name, pl.Lock.Servers[name].Version)
+	}
+
+	if o.Verb == "install" {
+		pl.tellLocals(a)
+	}
+
+	a.PrintHostChanges(changes, o.DryRun)
+
+	if o.Verb == "install" && !o.noHosts && len(changes) == 0 {
+		pl.tellNoHost(a)
+	}
+
+	tellMissing(ctx, a, pl)
+	pl.printMerges(a, o.DryRun)
+	summary(a, pl, changes, o.DryRun, seconds, o.Verb)
+
+	return nil
+}
+
+// spelled returns the name of the server, and for an alias also the server behind it.
+func spelled(st installer.Step) string {
+	if st.Name != st.ID() {
+		return fmt.Sprintf("%s -> %s %s", st.ID(), st.Name, st.Version)
+	}
+
+	return st.ID().String() + " " + st.Version
+}
+
+func counts(a *app.App, st installer.Step) string {
+	d := st.New.Detail
+
+	var parts []string
+
+	for _, c := range []struct {
+		n    int
+		noun string
+	}{{d.Tools, "tool"}, {d.Resources, "resource"}, {d.Prompts, "prompt"}} {
+		if c.n > 0 {
+			parts = append(parts, core.Plural(c.n, c.noun))
+		}
+
+		if c.noun == "tool" && c.n > 0 && st.New.Manifest != nil {
+			parts[len(parts)-1] += app.TokensText(app.Tokens(manifest.CapabilitiesOf(st.New.Manifest)))
+		}
+	}
+
+	if st.Previous != nil && st.Previous.Version != st.Version {
+		parts = append([]string{"was " + st.Previous.Version}, parts...)
+	}
+
+	if len(parts) == 0 {
+		return ""
+	}
+
+	text := strings.Join(parts, ", ")
+	if a.IO.OutTTY && a.IO.Width > 0 && len("+ "+spelled(st)+"   "+text) > a.IO.Width { // the terminal would break the line inside a word
+		return "\n  " + a.IO.Dim(text)
+	}
+
+	return "   " + a.IO.Dim(text)
+}
+
+func summary(a *app.App, pl *Plan, changes []hostconfig.Change, dryRun bool, seconds float64, verb string) {
+	touched := 0
+
+	for _, c := range changes {
+		if c.Action == "added" || c.Action == "updated" || c.Action == "removed" {
+			touched++
+		}
+	}
+
+	if p := store.FindProject(a.Dir); !pl.Owner.Global && p.Dir != filepath.Clean(a.Dir) && len(pl.Steps)+len(pl.Remove)+len(pl.Edited()) > 0 {
+		a.IO.Notef("  Project: %s (a parent directory)\n", p.Dir)
+	}
+
+	switch {
+	case dryRun && len(pl.Steps)+len(pl.Remove)+touched > 0:
+		a.IO.Notef("No changes were made (--dry-run).%s\n", pl.answerNeeded())
+	case verb == "uninstall" && len(pl.Remove) == 0 && len(pl.Edited()) > 0 && !dryRun:
+		pl.tellTakenOut(a, touched)
+	case pl.onlyNoted(verb) && !dryRun:
+		pl.tellNoted(a)
+	case len(pl.Steps) == 0 && len(pl.Remove) == 0 && touched == 0:
+		if len(pl.Next.Servers) == 0 {
+			a.IO.Notef("mcp.json has no servers. To find some, run mcpm search WORDS.\n")
+			return
+		}
+
+		a.IO.Notef("%s up to date.\n", isAre(len(pl.Next.Servers), "server"))
+	case verb == "uninstall", len(pl.Steps) == 0 && len(pl.Remove) > 0:
+		a.IO.Notef("Removed %s%s. Undo with mcpm rollback%s.\n", core.Plural(len(pl.Remove), "server"), took(seconds), pl.Owner.Flag())
+	case len(pl.failing()) > 0:
+		a.IO.Notef("Added %s, but %s did not start. To try again: mcpm test%s %s. Undo with mcpm rollback%[3]s.\n",
+			core.Plural(len(pl.Steps), "server"), core.List(pl.failing()), pl.Owner.Flag(), pl.failing()[0])
+	case verb == "update" && len(pl.Steps) > 0:
+		a.IO.Notef("Updated %s%s. Undo with mcpm rollback%s.\n", core.Plural(len(pl.Steps), "server"), took(seconds), pl.Owner.Flag())
+	case len(pl.Steps) == 0:
+		a.IO.Notef("%s up to date.\n", isAre(len(pl.Next.Servers), "server"))
+	default:
+		a.IO.Notef("Installed %s%s. Undo with mcpm rollback%s.\n", core.Plural(len(pl.Steps), "server"), took(seconds), pl.Owner.Flag())
+	}
+}
+
+// took says how long a command worked, if it was noticeable.
+func took(seconds float64) string {
+	if seconds < 0.1 {
+		return ""
+	}
+
+	return fmt.Sprintf(" in %.1f s", seconds)
+}
+
+func isAre(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun + " is"
+	}
+
+	return core.Plural(n, noun) + " are"
+}
+
+func (pl *Plan) answer(changes []hostconfig.Change, dryRun bool, seconds float64) changeJSON {
+	out := changeJSON{Installed: []installedJSON{}, Removed: []string{}, Hosts: []hostJSON{}, Beyond: pl.OutOfRange, DryRun: dryRun, Seconds: seconds}
+	for _, st := range pl.Steps {
+		j := installedJSON{Name: st.ID().String(), Version: st.Version, By: pl.Next.Servers[st.ID()].Publisher, Asks: permissions.Of(st.New.Manifest), Tools: st.New.Detail.Tools, Members: pl.Next.Servers[st.ID()].Members}
+		j.Verified, j.Security = st.New.Trust.Logged != nil, st.New.Security
+
+		if st.Name != st.ID() {
+			j.Server = st.Name.String()
+		}
+
+		if st.Previous != nil && st.Previous.Version != st.Version {
+			j.Previous = st.Previous.Version
+		}
+
+		if st.Started || st.Failure != nil {
+			j.Started = &st.Started
+		}
+
+		if j.Asks == nil {
+			j.Asks = []permissions.Ask{}
+		}
+
+		out.Installed = append(out.Installed, j)
+	}
+
+	for _, n := range pl.Remove {
+		out.Removed = append(out.Removed, n.String())
+	}
+
+	for _, c := range changes {
+		j := hostJSON{Host: c.Host.ID, Path: c.Path, Key: c.Key, Action: c.Action}
+		if c.Server != "" {
+			j.Server = c.Server.String()
+		}
+
+		if c.Err != nil {
+			j.Error = c.Err.Error()
+		}
+
+		out.Hosts = append(out.Hosts, j)
+	}
+
+	return out
+}

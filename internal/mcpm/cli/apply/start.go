@@ -1,0 +1,166 @@
+package apply
+
+import (
+	"context"
+	"errors"
+	"runtime"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/wire"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/cli/app"
+	"github.com/mcphub/mcphub/internal/mcpm/installer"
+	"golang.org/x/sync/errgroup"
+)
+
+// setUp configures the downloaded servers and starts each new version once, before the project changes.
+func (o *Options) setUp(ctx context.Context, a *app.App, pl *Plan) error {
+	if o.Verb != "install" && o.Verb != "update" {
+		return nil
+	}
+
+	for _, st := range pl.Steps {
+		if err := o.configure(ctx, a, pl, st); err != nil {
+			return err
+		}
+	}
+
+	var group errgroup.Group
+
+	group.SetLimit(runtime.GOMAXPROCS(0))
+
+	for i := range pl.Steps {
+		st := &pl.Steps[i]
+		if !o.starts(*st) {
+			continue
+		}
+
+		in := &launcher.Installed{Name: st.ID(), Project: pl.PartOf(st.ID()).Project, Locked: pl.Next.Servers[st.ID()], Manifest: st.New.Manifest}
+		s := pl.setupOf(st.ID())
+
+		group.Go(func() error {
+			st.Started, st.Failure = a.Launcher().Try(ctx, in, launcher.Attempt{Values: s.values, InArgs: s.inArgs, Unconfined: o.Asks(a), Version: app.Version})
+			return ctx.Err()
+		})
+	}
+
+	if err := group.Wait(); err != nil {
+		return err
+	}
+
+	for _, st := range pl.Steps {
+		if err := o.judgeStart(ctx, a, pl, st); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+func (o *Options) starts(st installer.Step) bool {
+	return !o.noStart && (st.Previous == nil || st.Previous.Version != st.Version)
+}
+
+// judgeStart decides about a server that does not start. Scripts rely on installing servers from a hub before their
+// databases run, so for them it is a warning.
+func (o *Options) judgeStart(ctx context.Context, a *app.App, pl *Plan, st installer.Step) error {
+	if st.Failure == nil {
+		return tellNewTools(a, pl, st)
+	}
+
+	e := core.Errorf(core.Unavailable, "%s does not start: %s", st.ID(), st.Failure).WithCause(st.Failure)
+
+	cause, ok := errors.AsType[*core.Error](st.Failure)
+	if ok {
+		e.Issues = cause.Issues
+	}
+
+	if st.Name.Unlisted() && !o.Asks(a) {
+		return app.No(e.WithHint("check its arguments and variables; to install it anyway, add --no-start"))
+	}
+
+	a.IO.Warnf("%s", progress.Clean(e.Message))
+
+	issues, more := core.First(e.Issues, 3)
+	for _, issue := range issues {
+		a.IO.Notef("  %s\n", progress.Clean(issue.Message))
+	}
+
+	if more > 0 {
+		a.IO.Notef("  and %s\n", core.Count(more, "more line", "more lines"))
+	}
+
+	if cause != nil && cause.Hint != "" {
+		a.IO.Notef("hint: %s\n", progress.Clean(cause.Hint))
+	}
+
+	reportFailure(ctx, a, st)
+
+	if !o.Asks(a) {
+		return nil
+	}
+
+	return o.whileAsking(ctx, a, pl, func() error {
+		answer, err := a.IO.Choose(ctx, "  Keep it anyway? [y/N]", "ny")
+		if err == nil && answer != 'y' {
+			return app.ErrDeclined
+		}
+
+		return err
+	})
+}
+
+// reportFailure says how to tell the publisher about a server that does not start. With analytics, it also counts the
+// failure, without the server's output.
+func reportFailure(ctx context.Context, a *app.App, st installer.Step) {
+	if st.Name.Unlisted() || st.New.Detail.Mirrored {
+		return
+	}
+
+	a.IO.Notef("hint: to tell its publisher: mcpm report %s@%s \"MESSAGE\"\n", st.Name, st.Version)
+
+	if s, err := a.Settings(); err != nil || !s.Analytics || a.Offline {
+		return
+	}
+
+	if c, err := a.ClientFor(st.Name); err == nil { // older hubs take no reports, and the installation does not depend on it
+		_ = c.Report(ctx, string(st.Name), wire.NewReport{Kind: string(core.ReportFailure), Version: st.Version, Platform: runtime.GOOS + "/" + runtime.GOARCH})
+	}
+}
+
+// tellNewTools names the tools that an update brings without declaring them. Otherwise, they would just be missing in the
+// AI application, because the guard holds them back.
+func tellNewTools(a *app.App, pl *Plan, st installer.Step) error {
+	h, err := a.Store()
+	if err != nil || !st.Started || st.Previous == nil {
+		return err
+	}
+
+	known := append(launcher.Answered(h, st.Previous), launcher.ToolNames(manifest.CapabilitiesOf(st.New.Manifest))...)
+	slices.Sort(known)
+
+	added := slices.DeleteFunc(launcher.Answered(h, pl.Next.Servers[st.ID()]), func(name string) bool {
+		_, found := slices.BinarySearch(known, name)
+		return found
+	})
+	if len(known) > 0 && len(added) > 0 {
+		a.IO.Warnf("%s %s has %s that it does not declare: %.300s. After its first run, review them: mcpm accept%s %[1]s",
+			st.ID(), st.Version, core.Plural(len(added), "new tool"), progress.Clean(core.List(added)), pl.Owner.Flag())
+	}
+
+	return nil
+}
+
+// failing returns the servers that did not start.
+func (pl *Plan) failing() (names []string) {
+	for _, st := range pl.Steps {
+		if st.Failure != nil {
+			names = append(names, st.ID().String())
+		}
+	}
+
+	return names
+}

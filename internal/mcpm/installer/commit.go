@@ -1,0 +1,132 @@
+package installer
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/mcpm/history"
+	"github.com/mcphub/mcphub/internal/mcpm/workspaces"
+	"golang.org/x/sync/errgroup"
+)
+
+// Commit writes the lockfile, then the mcp.json files, and records the change in the history with a reason. Each write is
+// atomic.
+func (pl *Plan) Commit(ctx context.Context, now time.Time, reason string) error {
+	if err := pl.Check(); err != nil { // the files may have changed during the download
+		return err
+	}
+
+	lock, err := pl.Next.Bytes()
+	if err != nil {
+		return err
+	}
+
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+
+	h, err := pl.installer.Home()
+	if err != nil {
+		return err
+	}
+
+	log := history.Of(h, pl.Owner)
+	if err := log.Witness(pl.Owner, now); err != nil {
+		return err
+	}
+
+	if pl.Generation, err = log.Current(); err != nil {
+		return err
+	}
+
+	if old, err := pl.Lock.Bytes(); err != nil || string(old) != string(lock) || len(pl.Lock.Servers) == 0 || len(pl.NestedLocks) > 0 || pl.Merged {
+		if err := store.WriteFile(pl.Owner.Lock(), lock, 0o644); err != nil {
+			return err
+		}
+	}
+
+	for _, pt := range pl.Parts {
+		if !slices.Contains(pl.Selected, pt) && len(pt.options) == 0 {
+			continue
+		}
+
+		if err := pt.save(); err != nil {
+			return err
+		}
+	}
+
+	if err := pl.removeNestedLocks(); err != nil {
+		return err
+	}
+
+	var writes errgroup.Group // each waits for the disk
+
+	writes.Go(func() error { return h.Remember(pl.Owner) })
+	writes.Go(func() error { return h.AcceptOptions(pl.Next) })
+
+	_, err = log.Note(pl.Owner, now, reason)
+	if err = cmp.Or(err, writes.Wait()); err != nil {
+		return err
+	}
+
+	for _, pt := range pl.Selected {
+		if _, err := workspaces.Link(pl.installer.Machine, pt.Project, pt.Local); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// Check makes sure that all mcp.json files can be edited before anything is written.
+func (pl *Plan) Check() error {
+	for _, pt := range pl.Selected {
+		if err := pt.check(); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// Concurrency is the number of servers that are downloaded at the same time.
+const Concurrency = 16
+
+// Fetch downloads what the steps need. The first error stops the others.
+func (in *Installer) Fetch(ctx context.Context, pl *Plan) error {
+
+	group, downloading := errgroup.WithContext(ctx)
+	group.SetLimit(Concurrency)
+
+	for _, st := range pl.Steps {
+		group.Go(func() error {
+			return stepError(in.Add(downloading, st.Name, st.New, pl.Next.Servers[st.ID()], st.Previous), st)
+		})
+	}
+
+	return group.Wait()
+}
+
+func stepError(err error, st Step) error {
+	if k := core.KindOf(err); k == core.Integrity || k == core.NotFound || k == core.TooLarge || k == core.Invalid || k == core.Malformed || k == store.RefusedKind {
+		e := core.Errorf(k, "%s %s: %s", st.ID(), st.Version, err.Error())
+
+		var told *core.Error
+		if errors.As(err, &told) {
+			e.Issues = told.Issues
+		}
+
+		if told != nil && told.Hint != "" && (k == core.NotFound || k == core.Invalid || k == store.RefusedKind) { // not a fault of the publisher
+			return e.WithHint("%s", told.Hint)
+		}
+
+		return e.WithHint("choose another version: mcpm info %s --versions", st.Name)
+	}
+
+	return err
+}

@@ -1,0 +1,165 @@
+package installer
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/format/resolve"
+)
+
+// FixRequest says what to fix. Its functions are called concurrently.
+type FixRequest struct {
+	Servers      map[core.Name]bool // that are affected, or have affected packages
+	AvoidServer  func(name core.Name, version string, lastResort bool) bool
+	AvoidPackage func(kind, name, version string) bool
+}
+
+// Fix plans to move each affected server to its highest version that is not affected, if the others allow that. For servers
+// that keep their version, it locks the packages again. With force, versions may be outside of the ranges in mcp.json.
+func (pl *Plan) Fix(ctx context.Context, want FixRequest, force bool) error {
+	if err := pl.chooseFixes(ctx, want, force); err != nil {
+		return err
+	}
+
+	return pl.relock(ctx, want)
+}
+
+// avoiding hides the affected versions of some servers from the solver.
+type avoiding struct {
+	resolve.Provider
+	avoid func(name core.Name, version string, lastResort bool) bool
+	of    map[core.Name]bool // whether it is the last resort for each of them
+}
+
+// Offer implements resolve.Provider.
+func (p *avoiding) Offer(ctx context.Context, name core.Name) (*resolve.Offer, error) {
+	offer, err := p.Provider.Offer(ctx, name)
+
+	lastResort, wanted := p.of[name]
+	if err != nil || !wanted {
+		return offer, err
+	}
+
+	rest := *offer
+	rest.Versions = slices.DeleteFunc(slices.Clone(offer.Versions), func(v resolve.Version) bool { return p.avoid(name, v.Version, lastResort) })
+
+	return &rest, nil
+}
+
+// chooseFixes solves with one more server at a time, so that one without a fix does not block the others.
+func (pl *Plan) chooseFixes(ctx context.Context, want FixRequest, force bool) error {
+	provider := &avoiding{Provider: pl.Solver.Provider, avoid: want.AvoidServer, of: map[core.Name]bool{}}
+	pl.Solver.Provider, pl.Forceable = provider, map[core.Name]string{}
+	fresh, ask := map[core.Name]bool{}, map[*Part]map[core.Name]string{}
+
+	for _, id := range slices.SortedFunc(maps.Keys(want.Servers), cmp.Compare) {
+		name, copied := pl.Lock.Servers[id].Of(id), *pl.Lock.Servers[id]
+
+		// If only its packages are affected, and it pins them, the highest version in its range may be the locked one.
+		pinned := !want.AvoidServer(name, copied.Version, false)
+		if pinned {
+			changed, _ := pl.installer.Packages.Relock(ctx, &copied) // relock reports errors
+			pinned = !changed
+		}
+
+		settled := false
+		for _, try := range []struct{ beyond, lastResort bool }{{}, {beyond: true}, {lastResort: true}, {true, true}} {
+			if settled && !try.beyond {
+				continue
+			}
+
+			next, err := pl.allowing(ask, id, try.beyond)
+			if err != nil {
+				return err
+			}
+
+			before := maps.Clone(provider.of)
+			fresh[id], provider.of[name] = true, try.lastResort
+
+			solution, err := pl.resolve(ctx, fresh, next)
+			c, _ := solution.Find(id)
+
+			if err == nil && (!try.beyond || force && c.Version != copied.Version) {
+				if ask, settled = next, true; !pinned || c.Version != copied.Version {
+					break
+				}
+
+				continue
+			}
+
+			if err == nil && c.Version != copied.Version {
+				pl.Forceable[id] = c.Version
+			}
+
+			if k := core.KindOf(err); err != nil && k != core.Conflict && k != core.NotFound && k != core.Gone {
+				return err
+			}
+
+			if provider.of = before; !settled {
+				delete(fresh, id)
+			}
+		}
+	}
+
+	if err := pl.Solve(ctx, fresh, ask); err != nil {
+		return err
+	}
+
+	return pl.widen(ask)
+}
+
+// allowing returns ask, and with beyond a copy in which a server of mcp.json may have any version.
+func (pl *Plan) allowing(ask map[*Part]map[core.Name]string, id core.Name, beyond bool) (map[*Part]map[core.Name]string, error) {
+	if !beyond || pl.Solver.Overrides[id] != "" {
+		return ask, nil
+	}
+
+	next := maps.Clone(ask)
+
+	for _, pt := range pl.Selected {
+		direct, _, err := pt.Wanted()
+		if err != nil {
+			return nil, err
+		}
+
+		if _, ok := direct[id]; ok {
+			next[pt] = map[core.Name]string{id: "*"}
+			maps.Copy(next[pt], ask[pt])
+		}
+	}
+
+	return next, nil
+}
+
+// relock adds a step for each wanted server that keeps its version, but can get better packages.
+func (pl *Plan) relock(ctx context.Context, want FixRequest) error {
+	for _, c := range pl.Solution {
+		id := c.ID()
+		if !want.Servers[id] || slices.ContainsFunc(pl.Steps, func(st Step) bool { return st.ID() == id }) {
+			continue
+		}
+
+		changed, err := pl.installer.Packages.Relock(ctx, pl.Next.Servers[id])
+		if err != nil {
+			return stepError(err, Step{Choice: c})
+		}
+
+		if !changed {
+			continue
+		}
+
+		f, err := pl.version(ctx, c, pl.Lock.Servers[id], nil)
+		if err != nil {
+			return err
+		}
+
+		pl.Steps = append(pl.Steps, Step{Choice: c, Previous: pl.Lock.Servers[id], Old: f.Manifest, New: f})
+	}
+
+	slices.SortFunc(pl.Steps, func(a, b Step) int { return cmp.Compare(a.ID(), b.ID()) })
+
+	return nil
+}

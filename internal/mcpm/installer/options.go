@@ -1,0 +1,176 @@
+package installer
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/values"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
+	"github.com/mcphub/mcphub/internal/mcpm/trial"
+	"github.com/mcphub/mcphub/internal/mcpm/versions"
+)
+
+// optionsFor returns the options that a server gets, and plans to write them to mcp.json: those in the command line, else
+// those in mcp.json, else those in the lockfile. changed reports whether they differ from the locked ones. of is the
+// server behind the name.
+func (pl *Plan) optionsFor(id, of core.Name) (o *manifest.Options, changed bool, err error) {
+	old := pl.Lock.Servers[id]
+	locked, other := trial.Locked(old), old != nil && launcher.Source(old.Of(id)) != launcher.Source(of)
+
+	written, err := pl.writtenOptions(id)
+	if err != nil {
+		return nil, false, err
+	}
+
+	switch r := pl.Requests[id]; {
+	case r != nil && !r.Options.Empty():
+		o = r.Options
+	case written != nil && (!other || !slices.Contains(pl.Edited(), id)): // not those of a replaced server
+		o = written
+	case !locked.Empty() && !other:
+		o, pl.Moved = locked, append(pl.Moved, id)
+	}
+
+	if !o.Equal(written) {
+		for _, pt := range pl.Parts {
+			if want, _, _ := pt.Wanted(); want[id].Name != "" && (slices.Contains(pl.Selected, pt) || pt.Manifest.Options[id.String()] != nil) { // errors are reported by solve
+				pt.options[id] = o
+			}
+		}
+	}
+
+	if changed = old != nil && !o.Equal(locked); changed {
+		pl.Replaced[id] = locked
+	}
+
+	if o.Empty() {
+		return nil, changed, nil
+	}
+
+	return o, changed, nil
+}
+
+// writtenOptions returns the options of a server in the mcp.json files, or nil. A workspace has one server for each name, so
+// its members must agree.
+func (pl *Plan) writtenOptions(id core.Name) (o *manifest.Options, err error) {
+	var first *Part
+
+	for _, pt := range pl.Parts {
+		own := pt.Manifest.Options[id.String()]
+		if want, _, _ := pt.Wanted(); own == nil || want[id].Name == "" {
+			continue
+		}
+
+		if first != nil && !own.Equal(o) {
+			return nil, core.Errorf(core.Conflict, "%s and %s have different options for %s", first.File(), pt.File(), id).
+				WithHint("make them the same, or give the server another name in one of the files")
+		}
+
+		first, o = pt, own
+	}
+
+	return o, nil
+}
+
+// version returns a version of a server. A package without a hub is described for each name in the project, since each
+// has its own arguments. old is its entry in the lockfile, or nil.
+func (pl *Plan) version(ctx context.Context, c resolve.Choice, old *store.Locked, options *manifest.Options) (*versions.Fetched, error) {
+	switch kind, _ := c.Name.Package(); {
+	case kind != "" && old != nil && old.Version == c.Version:
+		return versions.FromLock(old)
+	case kind == "" || kind == core.GitPackage || pl.Versions.Offline && pl.Requests[c.ID()] == nil && options.Empty():
+		return pl.Versions.Fetch(ctx, c.Name, c.Version)
+	}
+
+	t := *pl.Trial
+	t.Known = nil
+
+	if old == nil {
+		if t.Request = pl.Requests[c.ID()]; !options.Empty() && (t.Request == nil || t.Request.Options.Empty()) {
+			at := Place(pl.installer.Machine, pl.PartOf(c.ID()).Project)
+			at.Dir = cmp.Or(at.Workspace, at.Dir)
+
+			var err error
+			if t.Request, err = trial.FromOptions(c.Name, options, at); err != nil {
+				return nil, err
+			}
+		}
+	} else if before, err := versions.FromLock(old); err == nil { // a damaged one is described again
+		t.Known = func(core.Name) *manifest.Manifest { return before.Manifest }
+	}
+
+	m, locked, err := t.Describe(ctx, c.Name, c.Version)
+	if err != nil {
+		return nil, err
+	}
+
+	return versions.Described(m, locked), nil
+}
+
+// Place returns the directories that the paths of a project refer to.
+func Place(m store.Machine, p store.Project) trial.Place {
+	at := trial.Place{Dir: m.Dir, Home: m.UserHome}
+	if !p.Global {
+		at.Workspace = p.Dir
+	}
+
+	return at
+}
+
+// AnyValue stands for a value that stays on the machine of its user.
+const AnyValue = "VALUE"
+
+var optionName = lazyregexp.New(`^(?:-[A-Za-z]|--[a-z][A-Za-z.-]{0,40})$`)
+
+// WithoutValues returns arguments with only the names of options, since any value may be private.
+func WithoutValues(args []string) (out []string) {
+	secretNext := false
+
+	for _, word := range args {
+		name, _, joined := strings.Cut(word, "=")
+		if !optionName.MatchString(name) || secretNext { // a password may start with a dash
+			out, secretNext = append(out, AnyValue), false
+			continue
+		}
+
+		_, harmless := trial.Place{}.Share(strings.TrimLeft(name, "-"), "some text")
+		if secretNext = !harmless && !joined; joined {
+			name += "=" + AnyValue
+		}
+
+		out = append(out, name)
+	}
+
+	return out
+}
+
+// WithConfigured records lists in the text of an mcp.json. They are given as they are stored, by values.Arguments and
+// values.Tools; "" removes one.
+func WithConfigured(text []byte, id core.Name, lists map[string]string) ([]byte, error) {
+	m, _, err := manifest.Parse(text)
+	if err != nil {
+		return nil, err
+	}
+
+	var c manifest.Configured
+	if was := m.Configured[id.String()]; was != nil {
+		c = *was
+	}
+
+	if list, ok := lists[values.Arguments]; ok {
+		c.Args = WithoutValues(values.ListOf(list))
+	}
+
+	if list, ok := lists[values.Tools]; ok {
+		c.Tools = values.ListOf(list)
+	}
+
+	return manifest.SetConfigured(text, id.String(), c)
+}

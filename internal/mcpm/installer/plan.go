@@ -1,0 +1,466 @@
+package installer
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
+	"github.com/mcphub/mcphub/internal/engine/packages"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/format/resolve"
+	"github.com/mcphub/mcphub/internal/format/semver"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/trial"
+	"github.com/mcphub/mcphub/internal/mcpm/versions"
+	"github.com/mcphub/mcphub/internal/mcpm/workspaces"
+)
+
+// Plan is what an install, update, or uninstall will do. Making it changes nothing.
+type Plan struct {
+	Scope    *workspaces.Selection
+	Owner    store.Project   // has the lockfile
+	Parts    []*Part         // all mcp.json files that are resolved; one outside of a workspace
+	Selected []*Part         // the selected ones, at least one
+	Lock     *store.Lockfile // the current lockfile
+	Next     *store.Lockfile // the new one
+	Versions *versions.Source
+	Trial    *trial.Trial // describes packages that no hub has
+	Solver   resolve.Solver
+	Solution resolve.Solution
+
+	Steps       []Step             // servers to install or change, sorted by name
+	Remove      []core.Name        // servers to remove
+	OutOfRange  []OutOfRange       // versions outside of the ranges in mcp.json
+	NestedLocks []*workspaces.Part // members with their own lockfile
+	imported    map[core.Name]bool
+
+	Merged   bool                            // the lockfile has merge conflicts
+	mixed    map[core.Name]bool              // entries in which a merge combined lines of both sides
+	Moved    []core.Name                     // servers whose options were only in the lockfile
+	Replaced map[core.Name]*manifest.Options // the earlier options of servers that get others
+
+	Generation int // of the history before the change
+	// Forceable has the versions that Fix would choose with force.
+	Forceable map[core.Name]string
+
+	installer *Installer
+	Removing  bool // it is an uninstall
+
+	Requests map[core.Name]*trial.Request
+}
+
+// Step installs one server that is new or changes its version.
+type Step struct {
+	resolve.Choice
+	Previous *store.Locked // nil if it is new
+	Old      *manifest.Manifest
+	New      *versions.Fetched
+	Direct   bool  // it is in mcp.json
+	Started  bool  // it has answered
+	Failure  error // why it does not start
+}
+
+// NewPlan reads the selected mcp.json files, and those that share their lockfile.
+// The hub counts downloads under command, if the user has enabled analytics. newTrial returns the prober for packages that
+// no hub has.
+func (in *Installer) NewPlan(scope *workspaces.Selection, command string, newTrial func(*store.Lockfile) *trial.Trial) (*Plan, error) {
+	lock, theirs, err := store.ReadLockfileSides(scope.Owner.Lock())
+	if err != nil {
+		return nil, err
+	}
+
+	s, err := in.Settings()
+	if err != nil {
+		return nil, err
+	}
+
+	if !s.Analytics {
+		command = ""
+	}
+
+	pl := &Plan{
+		installer: in, Scope: scope, Owner: scope.Owner, Lock: lock, Versions: in.Versions, Trial: newTrial(lock),
+		imported: map[core.Name]bool{}, mixed: map[core.Name]bool{}, Replaced: map[core.Name]*manifest.Options{},
+	}
+	pl.Versions.Lock, pl.Versions.Command, pl.Versions.Unlisted = lock, command, pl.Trial
+
+	for _, p := range scope.All {
+		pt := &Part{Part: p, options: map[core.Name]*manifest.Options{}, Args: map[core.Name]string{}}
+
+		pl.Parts = append(pl.Parts, pt)
+		if slices.Contains(scope.Selected, p) {
+			pl.Selected = append(pl.Selected, pt)
+
+			warnManifest(in.Report, p.Project, p.Text)
+		}
+	}
+
+	var warnings []string
+
+	pl.Solver = resolve.Solver{Provider: pl.Versions}
+
+	pl.Solver.Overrides, warnings = scope.Overrides()
+	for _, w := range warnings {
+		in.Report.Warnf("%s", progress.Clean(w))
+	}
+
+	pl.merge(theirs)
+
+	return pl, pl.importNestedLocks()
+}
+
+// Sources returns the files that the plan is based on.
+func (pl *Plan) Sources() []string {
+	files := []string{pl.Owner.Lock()}
+	for _, pt := range pl.Parts {
+		files = append(files, pt.Project.Manifest())
+	}
+
+	for _, stray := range pl.NestedLocks {
+		files = append(files, stray.OwnLock())
+	}
+
+	return files
+}
+
+// Solve chooses the versions. It ignores the locked versions of servers in fresh. ask replaces ranges, see part.roots.
+func (pl *Plan) Solve(ctx context.Context, fresh map[core.Name]bool, ask map[*Part]map[core.Name]string) (err error) {
+	if pl.Solution, err = pl.resolve(ctx, fresh, ask); err != nil {
+		return err
+	}
+
+	return pl.compare(ctx)
+}
+
+func (pl *Plan) resolve(ctx context.Context, fresh map[core.Name]bool, ask map[*Part]map[core.Name]string) (resolve.Solution, error) {
+	var roots []resolve.Root
+
+	names := map[core.Name]core.Name{}
+
+	for _, pt := range pl.Parts {
+		if slices.Contains(pl.Selected, pt) {
+			if err := pt.locals(pl.Scope); err != nil {
+				return nil, err
+			}
+		}
+
+		of, err := pt.roots(ask[pt])
+		if err != nil {
+			return nil, err
+		}
+
+		for i, r := range of {
+			if names[r.ID()] = r.Name; !slices.Contains(pl.Selected, pt) {
+				of[i].Flag = pt.Where()
+			}
+		}
+
+		roots = append(roots, of...)
+	}
+	// Sorted as if one mcp.json had all dependencies, because the result must not depend on which member has them.
+	slices.SortStableFunc(roots, func(a, b resolve.Root) int { return cmp.Compare(a.ID(), b.ID()) })
+
+	locked := map[core.Name]string{}
+
+	for name, e := range pl.Lock.Servers {
+		of, ok := names[name]
+		if !fresh[name] && pl.sameRegistry(e.Of(name), e) && (!ok || of == e.Of(name)) {
+			locked[name] = e.Version
+		}
+	}
+
+	if len(fresh) == 0 && pl.Solver.Prefer == resolve.PreferLocked {
+		if solution := pl.fromLock(roots, locked); solution != nil {
+			return solution, nil
+		}
+	}
+
+	return pl.Solver.Resolve(ctx, roots, locked)
+}
+
+// sameRegistry reports whether a locked server came from the hub that would be asked now.
+func (pl *Plan) sameRegistry(name core.Name, e *store.Locked) bool {
+	s, err := pl.Versions.Settings()
+	return err != nil || s.RegistryFor(name) == e.Registry || s.Scopes[name.Scope()] == ""
+}
+
+// fromLock returns the locked versions if they satisfy all roots, without asking the hub. Otherwise it returns nil.
+func (pl *Plan) fromLock(roots []resolve.Root, locked map[core.Name]string) resolve.Solution {
+	seen := map[core.Name]bool{}
+
+	var (
+		out   resolve.Solution
+		visit func(spec core.Spec) bool
+	)
+
+	visit = func(spec core.Spec) bool {
+		name, rng := spec.ID(), pl.effectiveRange(spec.ID(), spec.Range)
+
+		e := pl.Lock.Servers[name]
+		if e == nil || locked[name] == "" || e.Of(name) != spec.Name {
+			return false
+		}
+
+		r, err := semver.ParseRange(rng)
+		if err != nil || (r.Tag() == "" && !r.Fits(e.Version, nil)) {
+			return false
+		}
+
+		if seen[name] {
+			return true
+		}
+
+		seen[name] = true
+		c := resolve.Choice{Name: spec.Name, Alias: spec.Alias, Version: e.Version, Kept: true, Dependencies: map[core.Name]string{}}
+
+		deps, err := core.ParseSpecs(e.Dependencies)
+		if err != nil {
+			return false
+		}
+
+		for n, dep := range deps {
+			c.Dependencies[n] = dep.Value()
+			if !visit(dep) {
+				return false
+			}
+		}
+
+		out = append(out, c)
+
+		return true
+	}
+	for _, r := range roots {
+		if !visit(core.Spec{Alias: r.Alias, Name: r.Name, Range: r.Range}) {
+			return nil
+		}
+	}
+
+	slices.SortFunc(out, func(a, b resolve.Choice) int { return cmp.Compare(a.ID(), b.ID()) })
+
+	if out == nil {
+		out = resolve.Solution{}
+	}
+
+	out.MarkDev(roots)
+
+	return out
+}
+
+// effectiveRange returns the range that applies to a server. Overrides replace all others.
+func (pl *Plan) effectiveRange(name core.Name, rng string) string {
+	if o := pl.Solver.Overrides[name]; o != "" {
+		return o
+	}
+
+	return rng
+}
+
+// compare computes the next lockfile and the steps from the solution.
+func (pl *Plan) compare(ctx context.Context) error {
+	h, err := pl.Versions.Home()
+	if err != nil {
+		return err
+	}
+
+	asking, err := pl.dependentMembers()
+	if err != nil {
+		return err
+	}
+
+	want, err := pl.Direct(pl.Parts)
+	if err != nil {
+		return err
+	}
+
+	pl.Next = pl.Lock.Derive()
+	for _, c := range pl.Solution {
+		id := c.ID()
+
+		old, options, err := pl.reusable(c)
+		if err != nil {
+			return err
+		}
+
+		lacking := ""
+		if old != nil && old.Version == c.Version {
+			lacking = h.Lacking(old, store.Platform)
+		}
+
+		if old != nil && old.Version == c.Version && lacking == "" {
+			if err := pl.keep(ctx, h, c, old, asking[id]); err != nil {
+				return err
+			}
+
+			pl.Next.Servers[id].Options = options
+
+			continue
+		}
+
+		if lacking != "" && pl.Versions.Offline {
+			return launcher.Lost(id, c.Version, lacking)
+		}
+
+		f, err := pl.version(ctx, c, old, options)
+		if err != nil {
+			return err
+		}
+
+		e, err := pl.entry(c, f, old)
+		if err != nil {
+			return err
+		}
+
+		e.Members, e.Options = asking[id], options
+		if e.Dev = c.Dev; c.Alias != "" {
+			e.Name = c.Name.String()
+		}
+
+		e.Keep(old)
+		pl.Next.Servers[id] = e
+		st := Step{Choice: c, Previous: old, New: f}
+
+		st.Direct = slices.Contains(want, id)
+		if old != nil {
+			st.Old, _ = h.Manifest(old.Manifest) // only needed to show the changes
+		}
+
+		pl.Steps = append(pl.Steps, st)
+	}
+
+	for _, name := range pl.Lock.Names() {
+		if pl.Next.Servers[name] == nil {
+			pl.Remove = append(pl.Remove, name)
+		}
+	}
+
+	return nil
+}
+
+// reusable returns the locked entry of a server, and the options that it gets. The entry is nil if it has to be made again.
+func (pl *Plan) reusable(c resolve.Choice) (*store.Locked, *manifest.Options, error) {
+	old := pl.Lock.Servers[c.ID()]
+	if old != nil && old.Of(c.ID()) != c.Name { // the alias was for another server
+		old = nil
+	}
+
+	options, changed, err := pl.optionsFor(c.ID(), c.Name)
+	if changed && trial.Described(c.Name) || pl.mixed[c.ID()] {
+		old = nil
+	}
+
+	if options == nil && trial.Described(c.Name) && (old == nil || old.Options != nil) {
+		options = &manifest.Options{} // tells it from an entry of an earlier release, see trial.Locked
+	}
+
+	return old, options, err
+}
+
+// entry returns the lockfile entry of a version that may be installed. old is the earlier entry, or nil.
+func (pl *Plan) entry(c resolve.Choice, f *versions.Fetched, old *store.Locked) (e *store.Locked, err error) {
+	if old != nil && old.Version == c.Version && old.Manifest != f.Detail.ManifestDigest {
+		return nil, core.Errorf(core.Integrity, "%s %s on the hub differs from the locked version", c.Name, c.Version).
+			WithIssues([]core.Issue{{Message: "locked    " + old.Manifest}, {Message: "hub       " + f.Detail.ManifestDigest}}).
+			WithHint("restore mcpm-lock.json from version control. If that does not help, contact the operator of %s: published versions must never change", f.Registry)
+	}
+
+	if err := packages.StartableIn(f.Manifest); err != nil {
+		return nil, stepError(err, Step{Choice: c})
+	}
+
+	e = f.Entry()
+	if old != nil && old.Version == c.Version {
+		if err := sameArtifacts(c.Name, old, e); err != nil {
+			return nil, err
+		}
+	}
+
+	e.Log, err = pl.Versions.Admit(c.Name, f, old)
+
+	return e, err
+}
+
+// keep takes over the entry of a server that stays as it is.
+func (pl *Plan) keep(ctx context.Context, h store.Home, c resolve.Choice, old *store.Locked, members []string) (err error) {
+	if err := pl.checkLocked(h, c.ID(), old); err != nil {
+		return err
+	}
+
+	kept := *old
+	kept.Dev, kept.Members = c.Dev, members
+	pl.Next.Servers[c.ID()] = &kept
+
+	if !pl.Removing { // of two refused servers, neither could be removed
+		kept.Log, err = pl.Versions.Readmit(ctx, c.Name, old)
+	}
+
+	return err
+}
+
+// checkLocked refuses an entry whose version differs from its manifest, because it could not start.
+func (pl *Plan) checkLocked(h store.Home, id core.Name, e *store.Locked) error {
+	m, err := h.ManifestOf(id, e)
+	if err == nil {
+		err = e.Check(id, m)
+	}
+
+	return (&launcher.Installed{Name: id, Project: pl.Owner, Locked: e}).Wrap(err)
+}
+
+// sameArtifacts refuses files that differ from the locked ones of the same version.
+func sameArtifacts(name core.Name, old, e *store.Locked) error {
+	a, b := old.Bundle(), e.Bundle()
+	if (a == nil) == (b == nil) && (a == nil || a.Integrity == b.Integrity) {
+		return nil
+	}
+
+	var was, is string
+	if a != nil {
+		was = a.Integrity
+	}
+
+	if b != nil {
+		is = b.Integrity
+	}
+
+	return core.Errorf(core.Integrity, "the bundle of %s %s on the hub differs from the locked version", name, old.Version).
+		WithIssues([]core.Issue{{Message: "locked    " + was}, {Message: "hub       " + is}}).
+		WithHint("restore mcpm-lock.json from version control. If that does not help, contact the operator of the hub: published versions must never change")
+}
+
+// Direct returns the servers in the mcp.json files, sorted.
+func (pl *Plan) Direct(parts []*Part) ([]core.Name, error) {
+	all := map[core.Name]bool{}
+
+	for _, pt := range parts {
+		want, _, err := pt.Wanted()
+		if err != nil {
+			return nil, err
+		}
+
+		for id := range want {
+			all[id] = true
+		}
+	}
+
+	return slices.Sorted(maps.Keys(all)), nil
+}
+
+// warnManifest warns about fields in mcp.json that have no effect.
+func warnManifest(report progress.Reporter, p store.Project, text []byte) {
+	if text == nil {
+		return
+	}
+
+	_, issues, err := manifest.Parse(text)
+	if err != nil {
+		return // reported before
+	}
+
+	for _, i := range issues {
+		report.Warnf("%s: %s", p.Manifest(), progress.Clean(i.Message))
+	}
+}

@@ -1,0 +1,162 @@
+package roster
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/values"
+	"github.com/mcphub/mcphub/internal/mcpm/guard/pins"
+)
+
+// Memory is a file with the lists that one version of a server gave last. It implements [gateway.Memory].
+type Memory struct {
+	home    store.Home
+	project store.Project
+	Name    core.Name
+	Stamp   string
+	rules   Rules
+	locked  *store.Locked // nil for a linked one, whose author changes the lists, so only Missed is remembered
+
+	mu    sync.Mutex
+	entry string // of the manifest, with which the server was started
+}
+
+// remembered is the content of the file.
+type remembered struct {
+	Values string                                  `json:"values"` // digest of the values that the server had
+	Entry  string                                  `json:"entry"`
+	Missed bool                                    `json:"missed,omitempty"`
+	Latest string                                  `json:"latest"` // kind of client that stands in for unknown ones
+	Lists  map[string]map[string][]json.RawMessage `json:"lists"`  // by kind of client and method
+}
+
+const (
+	maxRemembered = 8 << 20 // bytes of the file
+	maxClients    = 8       // kinds of clients in it
+	toolsList     = "tools/list"
+)
+
+func digest(text []byte) string {
+	sum := sha256.Sum256(text)
+	return hex.EncodeToString(sum[:16])
+}
+
+func (m *Memory) file() string {
+	return filepath.Join(m.home.Dir, "cache", "lists", digest([]byte(m.project.Dir+"\n"+m.Name.String()+"\n"+m.Stamp))+".json")
+}
+
+// read returns the content of the file and its text. The content is empty if the file is damaged, or if the values of the
+// server have changed, since they can change its tools.
+func (m *Memory) read() (*remembered, []byte) {
+	stored, _ := m.home.Values(m.project, m.Name) // the start of the server reports the error
+	delete(stored, values.Tools)
+	delete(stored, values.Refused)
+
+	text, _ := json.Marshal(stored) // it was read from JSON
+	current := digest(text)
+
+	var r remembered
+
+	text, err := store.ReadFile(m.file(), maxRemembered)
+	if err != nil || json.Unmarshal(text, &r) != nil || r.Values != current || r.Lists == nil {
+		r = remembered{Values: current, Lists: map[string]map[string][]json.RawMessage{}}
+	}
+
+	return &r, text
+}
+
+// update changes the file. Errors only make the next start slower.
+func (m *Memory) update(change func(*remembered)) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	r, before := m.read()
+	change(r)
+
+	var text bytes.Buffer
+
+	e := json.NewEncoder(&text)
+	e.SetEscapeHTML(false) // items stay comparable with those of the server
+
+	if e.Encode(r) != nil || text.Len() > maxRemembered || bytes.Equal(text.Bytes(), before) {
+		return
+	}
+
+	if os.MkdirAll(filepath.Dir(m.file()), 0o700) == nil {
+		_ = store.WriteFile(m.file(), text.Bytes(), 0o600)
+	}
+}
+
+// Started notes the entry of the manifest with which the server starts.
+func (m *Memory) Started(entry string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	m.entry = entry
+}
+
+// revision returns a text that changes when the user changes which tools the server may offer.
+func (m *Memory) revision() string {
+	m.mu.Lock()
+	entry := m.entry
+	m.mu.Unlock()
+
+	return fmt.Sprint(m.rules.Revision(), m.rules.Accepts(entry))
+}
+
+// Recall returns a list. Tools must still pass the guard: the rules may have changed, or another session may have seen a
+// changed definition.
+func (m *Memory) Recall(client json.RawMessage, method string) []json.RawMessage {
+	r, _ := m.read()
+
+	items := r.Lists[pins.Client(client)][method]
+	if items == nil {
+		items = r.Lists[r.Latest][method]
+	}
+
+	if items != nil && method == toolsList {
+		items = m.rules.Offered(r.Entry, items)
+	}
+
+	if items == nil && r.Missed {
+		return []json.RawMessage{}
+	}
+
+	return items
+}
+
+// Record stores a list.
+func (m *Memory) Record(client json.RawMessage, method string, items []json.RawMessage) {
+	kind := pins.Client(client)
+
+	m.update(func(r *remembered) {
+		if method == toolsList {
+			r.Missed, r.Latest, r.Entry = false, kind, m.entry
+		}
+
+		if m.locked == nil {
+			return
+		}
+
+		if r.Lists[kind] == nil {
+			if len(r.Lists) >= maxClients {
+				clear(r.Lists)
+			}
+
+			r.Lists[kind] = map[string][]json.RawMessage{}
+		}
+
+		r.Lists[kind][method] = items
+	})
+}
+
+// Missed records that the server did not answer in time.
+func (m *Memory) Missed() { m.update(func(r *remembered) { r.Missed = true }) }

@@ -1,0 +1,208 @@
+// Package roster decides which servers a gateway combines. It reads them from a project, follows changes of its files, and
+// remembers their lists between runs.
+package roster
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/launcher"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/gateway"
+	"github.com/mcphub/mcphub/internal/mcpm/guard/policy"
+)
+
+// Roster has the servers of one gateway.
+type Roster struct {
+	Home     store.Home
+	UserHome string
+	Project  store.Project
+	Only     []core.Name // If Only is nil, the gateway has all servers of mcp.json.
+	Servers  Servers
+	Report   progress.Reporter
+
+	seen string // This is the state of the files when they were last read.
+}
+
+// Servers admits, guards, and starts the servers of a roster.
+type Servers interface {
+	// Admits reports whether a locked server may be a member.
+	Admits(in *launcher.Installed) bool
+	// RecallStamp returns a text that changes with the known recalls.
+	RecallStamp() string
+	// Rules returns the guard's rules for a server. locked is nil for a linked server.
+	Rules(p store.Project, name core.Name, locked *store.Locked) Rules
+	// Opener returns the function that connects a client session to a server.
+	Opener(memory *Memory) func(context.Context) (*transport.Conn, error)
+}
+
+// Rules decide which tools a server may offer.
+type Rules interface {
+	// Off reports whether the guard is disabled.
+	Off() bool
+	// Revision returns a text that changes with the rules.
+	Revision() string
+	// Accepts returns how often the user has accepted changed tools.
+	Accepts(entry string) int
+	// Offered returns the tools that pass the guard, or nil if the server must be asked.
+	Offered(entry string, tools []json.RawMessage) []json.RawMessage
+}
+
+// Members returns the current members. Follow reports the changes after this call.
+func (r *Roster) Members() ([]gateway.Member, error) {
+	r.seen = r.files()
+	return r.read()
+}
+
+// read returns the servers of mcp.json, sorted by name.
+func (r *Roster) read() ([]gateway.Member, error) {
+	names := r.Only
+	if names == nil {
+		asked, _, err := store.ReadManifest(r.Project)
+		if err != nil || asked == nil {
+			return nil, err
+		}
+
+		specs, err := core.ParseSpecs(asked.DevDependencies, asked.Dependencies)
+		if err != nil {
+			return nil, err
+		}
+
+		for n := range specs {
+			names = append(names, n)
+		}
+
+		slices.SortFunc(names, cmp.Compare)
+	}
+
+	texts := make([]string, len(names))
+	for i, n := range names {
+		texts[i] = n.String()
+	}
+
+	prefixes := gateway.Prefixes(texts)
+	if len(r.Only) == 1 { // no other server can replace it
+		prefixes = nil
+	}
+
+	memories, err := r.memories(names)
+	if err != nil {
+		return nil, err
+	}
+
+	var out []gateway.Member
+
+	for i, n := range names {
+		memory := memories[n]
+		if memory.locked != nil && !r.Servers.Admits(&launcher.Installed{Name: n, Project: memory.project, Locked: memory.locked}) {
+			continue
+		}
+
+		out = append(out, gateway.Member{Name: texts[i], Prefix: prefixes[texts[i]], Stamp: memory.Stamp, Open: r.Servers.Opener(memory), Memory: memory, Rules: memory.revision})
+	}
+
+	return out, nil
+}
+
+// memories returns the memory of each server. Like mcpm run, it looks among the global servers if the project lacks one.
+func (r *Roster) memories(names []core.Name) (map[core.Name]*Memory, error) {
+	out := map[core.Name]*Memory{}
+
+	for _, p := range []store.Project{r.Project, r.Home.Global()} {
+		if len(out) == len(names) {
+			break
+		}
+
+		lock, err := store.ReadLock(p)
+		if err != nil {
+			return nil, err
+		}
+
+		links, err := r.Home.Links(p)
+		if err != nil {
+			return nil, err
+		}
+
+		for _, n := range names {
+			if out[n] == nil && (p.Global || lock.Servers[n] != nil || links[n] != "") {
+				out[n] = r.memoryOf(p, n, lock.Servers[n], links[n])
+			}
+		}
+	}
+
+	return out, nil
+}
+
+// memoryOf returns the memory of a server that is locked, or linked to a directory. Its stamp changes when the server
+// has to be restarted.
+func (r *Roster) memoryOf(p store.Project, name core.Name, locked *store.Locked, link string) *Memory {
+	text, _ := json.Marshal(locked) // it was read from JSON
+	if link != "" {
+		locked, text = nil, []byte("linked to "+link)
+	}
+
+	rules := r.Servers.Rules(p, name, locked)
+	if rules.Off() {
+		text = append(text, " without a guard"...)
+	}
+
+	return &Memory{home: r.Home, project: p, Name: name, Stamp: string(text), rules: rules, locked: locked}
+}
+
+// followEvery is the interval at which the files are checked.
+const followEvery = 2 * time.Second
+
+// Follow reloads the gateway when mcp.json, the lockfile, or the rules change, until ctx ends. It reports unreadable files once,
+// and keeps the previous servers.
+func (r *Roster) Follow(ctx context.Context, g *gateway.Gateway) {
+	tick := time.NewTicker(followEvery)
+	defer tick.Stop()
+
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+
+		g.ApplyRules()
+
+		files := r.files()
+		if files == r.seen {
+			continue
+		}
+
+		r.seen = files
+
+		now, err := r.read()
+		if err != nil {
+			r.Report.Warnf("could not reload the servers: %v", err)
+			continue
+		}
+
+		g.SetMembers(now)
+	}
+}
+
+// files returns the size and time of the files, including those with recalls.
+func (r *Roster) files() string {
+	text := r.Servers.RecallStamp()
+
+	for _, path := range append(policy.Files(r.UserHome, r.Project), r.Project.Manifest(), r.Project.Lock()) {
+		if st, err := os.Stat(path); err == nil {
+			text += fmt.Sprint(st.ModTime().UnixNano(), " ", st.Size(), "\n")
+		} else {
+			text += "none\n"
+		}
+	}
+
+	return text
+}

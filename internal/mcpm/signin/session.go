@@ -1,0 +1,178 @@
+// Package signin stores the OAuth tokens of remote servers with the other secrets, renews them, and adds them to the
+// requests to that server only.
+package signin
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/engine/store"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/mcpm/valuestore"
+	"golang.org/x/oauth2"
+)
+
+// ValueName is the name of the session among a server's values. No input can have this name.
+const ValueName = "oauth:sign-in"
+
+const (
+	renewEarly  = 30 * time.Second // renew a token this long before it expires
+	MaxResponse = 1 << 20          // of a response from an authorization server
+)
+
+// Session is the result of a sign-in. It is stored as JSON with the secrets.
+type Session struct {
+	URL          string           `json:"url"` // the only server that gets the token
+	Resource     string           `json:"resource"`
+	ClientID     string           `json:"clientId"`
+	ClientSecret string           `json:"clientSecret,omitempty"`
+	Style        oauth2.AuthStyle `json:"style,omitempty"`
+	TokenURL     string           `json:"tokenUrl"`
+	Scopes       []string         `json:"scopes,omitempty"`
+	Access       string           `json:"access"`
+	Refresh      string           `json:"refresh,omitempty"`
+	Expires      time.Time        `json:"expires,omitzero"`
+}
+
+func (s *Session) fresh(now time.Time) bool {
+	return s.Access != "" && (s.Expires.IsZero() || now.Add(renewEarly).Before(s.Expires))
+}
+
+// Store reads and writes the session of one server.
+type Store struct {
+	Values    *valuestore.Store
+	HTTP      *http.Client // HTTP sends the requests. It may be nil.
+	UserAgent string
+	Now       func() time.Time
+
+	Project store.Project
+	Name    core.Name
+}
+
+// Read returns the session; nil when there is none.
+func (k Store) Read(ctx context.Context) (*Session, error) {
+	h, err := k.Values.Home()
+	if err != nil {
+		return nil, err
+	}
+
+	values, err := h.OwnValues(k.Project, k.Name)
+	if err != nil {
+		return nil, err
+	}
+
+	v, ok := values[ValueName]
+	if !ok {
+		return nil, nil
+	}
+
+	got, err := k.Values.Reveal(ctx, k.Project, k.Name, map[string]store.Value{ValueName: v})
+	if err != nil {
+		return nil, err
+	}
+
+	s := new(Session)
+	if err := json.Unmarshal([]byte(got[ValueName]), s); err != nil {
+		return nil, core.Errorf(core.Integrity, "the stored token of %s is damaged", k.Name).WithHint("mcpm auth %s", k.Name)
+	}
+
+	return s, nil
+}
+
+// Write stores a session.
+func (k Store) Write(ctx context.Context, s *Session) (valuestore.Stored, error) {
+	text, err := json.Marshal(s)
+	if err != nil {
+		return valuestore.Stored{}, err
+	}
+
+	return k.Values.Set(ctx, k.Project, k.Name, map[string]string{ValueName: string(text)}, []string{ValueName}, nil)
+}
+
+// Remove deletes the session.
+func (k Store) Remove(ctx context.Context) error {
+	_, err := k.Values.Set(ctx, k.Project, k.Name, nil, nil, []string{ValueName})
+	return err
+}
+
+// renew gets a new token with the refresh token (RFC 6749 section 6, RFC 8707).
+func (s *Session) renew(ctx context.Context, client *http.Client, now time.Time) error {
+	form := url.Values{"grant_type": {"refresh_token"}, "refresh_token": {s.Refresh}, "resource": {s.Resource}}
+
+	inHeader := s.ClientSecret != "" && s.Style == oauth2.AuthStyleInHeader
+	if !inHeader {
+		form.Set("client_id", s.ClientID)
+
+		if s.ClientSecret != "" {
+			form.Set("client_secret", s.ClientSecret)
+		}
+	}
+
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, s.TokenURL, strings.NewReader(form.Encode()))
+	if err != nil {
+		return err
+	}
+
+	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	req.Header.Set("Accept", "application/json")
+
+	if inHeader {
+		req.SetBasicAuth(url.QueryEscape(s.ClientID), url.QueryEscape(s.ClientSecret))
+	}
+
+	resp, err := client.Do(req)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+
+	var told struct {
+		Access  string  `json:"access_token"`
+		Refresh string  `json:"refresh_token"`
+		Type    string  `json:"token_type"`
+		Seconds seconds `json:"expires_in"`
+		Error   string  `json:"error"`
+	}
+
+	err = json.NewDecoder(io.LimitReader(resp.Body, MaxResponse)).Decode(&told)
+	switch {
+	case told.Error != "":
+		return core.Errorf(core.Unauthenticated, "the token could not be renewed: %s", progress.Clean(told.Error))
+	case resp.StatusCode != http.StatusOK || err != nil || told.Access == "" || !strings.EqualFold(told.Type, "bearer"):
+		return core.Errorf(core.Unavailable, "the authorization server %s returned no token (status %d)", req.URL.Host, resp.StatusCode)
+	}
+
+	s.Access, s.Expires = told.Access, time.Time{}
+	if told.Seconds > 0 {
+		s.Expires = now.Add(time.Duration(told.Seconds) * time.Second)
+	}
+
+	if told.Refresh != "" {
+		s.Refresh = told.Refresh
+	}
+
+	return nil
+}
+
+// seconds is a number of seconds. Some authorization servers send it as a string, and others send no number at all, which
+// counts as unknown: the refresh token is used up, so the answer must not be lost.
+type seconds int64
+
+// UnmarshalJSON implements [json.Unmarshaler].
+func (s *seconds) UnmarshalJSON(raw []byte) error {
+	n, err := strconv.ParseFloat(strings.Trim(string(raw), `" `), 64)
+	if err != nil || !(n > 0) {
+		n = 0
+	}
+
+	*s = seconds(min(n, 1<<31))
+
+	return nil
+}

@@ -1,0 +1,289 @@
+package signin
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/core/safehttp"
+	"github.com/mcphub/mcphub/internal/engine/transport"
+	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/modelcontextprotocol/go-sdk/oauthex"
+	"github.com/rogpeppe/go-internal/lockedfile"
+)
+
+// requestTimeout bounds a request to an authorization server.
+const requestTimeout = 30 * time.Second
+
+// Client returns the HTTP client for a remote server. It sends the token to that server and to no other address, and its
+// errors say how to sign in. A server with an Authorization header gets the plain client.
+func (k Store) Client(s *transport.Server) *http.Client {
+	at, err := url.Parse(s.URL)
+	if err != nil || !s.Remote() || s.Command != "" {
+		return k.HTTP
+	}
+
+	for header := range s.Headers {
+		if strings.EqualFold(header, "Authorization") {
+			return k.HTTP
+		}
+	}
+
+	out := new(http.Client)
+	if k.HTTP != nil {
+		*out = *k.HTTP
+	}
+
+	next := out.Transport
+	if next == nil {
+		next = http.DefaultTransport
+	}
+
+	out.Transport = &tokenTransport{Store: k, next: next, at: at, url: s.URL}
+
+	return out
+}
+
+type tokenTransport struct {
+	Store
+	next http.RoundTripper
+	at   *url.URL
+	url  string
+
+	mu      sync.Mutex
+	loaded  bool
+	session *Session // nil for none
+}
+
+// RoundTrip implements [http.RoundTripper].
+func (t *tokenTransport) RoundTrip(req *http.Request) (*http.Response, error) {
+	if req.URL.Scheme != t.at.Scheme || req.URL.Host != t.at.Host || req.Header.Get("Authorization") != "" {
+		return t.next.RoundTrip(req)
+	}
+
+	token, err := t.token(req.Context(), "")
+	if err != nil {
+		return nil, err
+	}
+
+	resp, err := t.next.RoundTrip(withToken(req, token))
+	if err != nil || resp.StatusCode != http.StatusUnauthorized && resp.StatusCode != http.StatusForbidden {
+		return resp, err
+	}
+
+	if resp.StatusCode == http.StatusForbidden {
+		return t.forbidden(resp)
+	}
+
+	if token == "" {
+		return nil, t.refused(resp, "%s requires you to sign in", t.Name)
+	}
+
+	again := req
+	if req.Body != nil && req.Body != http.NoBody {
+		if req.GetBody == nil {
+			return nil, t.refused(resp, "%s no longer accepts the stored token", t.Name)
+		}
+
+		again = req.Clone(req.Context())
+		if again.Body, err = req.GetBody(); err != nil {
+			return nil, err
+		}
+	}
+
+	_ = resp.Body.Close()
+
+	if token, err = t.token(req.Context(), token); err != nil {
+		return nil, err
+	}
+
+	if resp, err = t.next.RoundTrip(withToken(again, token)); err == nil && resp.StatusCode == http.StatusUnauthorized {
+		return nil, t.refused(resp, "%s no longer accepts the stored token", t.Name)
+	}
+
+	return resp, err
+}
+
+// refused closes a response, and returns an error that says how to sign in.
+func (t *tokenTransport) refused(resp *http.Response, format string, args ...any) error {
+	_ = resp.Body.Close()
+	return core.Errorf(core.Unauthenticated, format, args...).WithHint("%s", t.command())
+}
+
+// command is the command to sign in.
+func (k Store) command() string {
+	if k.Project.Global {
+		return "mcpm auth -g " + k.Name.String()
+	}
+
+	return "mcpm auth " + k.Name.String()
+}
+
+// forbidden passes a response on, unless it asks for more scopes.
+func (t *tokenTransport) forbidden(resp *http.Response) (*http.Response, error) {
+	challenges, err := oauthex.ParseWWWAuthenticate(resp.Header["Www-Authenticate"])
+	if err != nil {
+		return resp, nil //nolint:nilerr // no known challenge
+	}
+
+	for _, c := range challenges {
+		if c.Params["error"] != "insufficient_scope" {
+			continue
+		}
+
+		scopes := ""
+		for _, scope := range strings.Fields(c.Params["scope"]) {
+			scopes += " --scope " + progress.Clean(scope)
+		}
+
+		_ = resp.Body.Close()
+
+		return nil, core.Errorf(core.Forbidden, "%s requires more permissions than you granted when you signed in", t.Name).WithHint("%s%s", t.command(), scopes)
+	}
+
+	return resp, nil
+}
+
+func withToken(req *http.Request, token string) *http.Request {
+	if token == "" {
+		return req
+	}
+
+	req = req.Clone(req.Context())
+	req.Header.Set("Authorization", "Bearer "+token)
+
+	return req
+}
+
+// token returns the token to send, or "". It renews one that expired or was refused.
+func (t *tokenTransport) token(ctx context.Context, refused string) (string, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	if !t.loaded {
+		if err := t.load(ctx); err != nil {
+			return "", err
+		}
+
+		t.loaded = true
+	}
+
+	s := t.session
+	if s == nil {
+		return "", nil
+	}
+
+	if s.fresh(t.Now()) && s.Access != refused {
+		return s.Access, nil
+	}
+	// Another mcpm may renew it at the same time, and a refresh token often works only once.
+	unlock, err := t.lock()
+	if err != nil {
+		return "", err
+	}
+	defer unlock()
+
+	if err := t.load(ctx); err != nil {
+		return "", err
+	}
+
+	if s = t.session; s == nil {
+		return "", nil
+	}
+
+	if s.fresh(t.Now()) && s.Access != refused {
+		return s.Access, nil
+	}
+
+	if s.Refresh == "" {
+		return "", core.Errorf(core.Unauthenticated, "the sign-in for %s has expired", t.Name).WithHint("%s", t.command())
+	}
+
+	renewed := *s
+	if err := renewed.renew(ctx, AuthClient(t.HTTP, t.UserAgent, t.at), t.Now()); err != nil {
+		if core.KindOf(err) == core.Unauthenticated {
+			return "", core.Errorf(core.Unauthenticated, "the sign-in for %s has expired", t.Name).WithHint("%s", t.command()).WithCause(err)
+		}
+
+		return "", err
+	}
+
+	if _, err := t.Write(ctx, &renewed); err != nil {
+		return "", err
+	}
+
+	t.session = &renewed
+
+	return renewed.Access, nil
+}
+
+// load reads the session. It ignores one for another address, so that a changed address never gets the token.
+func (t *tokenTransport) load(ctx context.Context) error {
+	s, err := t.Read(ctx)
+	if err != nil {
+		return err
+	}
+
+	if s != nil && s.URL != t.url {
+		s = nil
+	}
+
+	t.session = s
+
+	return nil
+}
+
+func (k Store) lock() (unlock func(), err error) {
+	h, err := k.Values.Home()
+	if err != nil {
+		return nil, err
+	}
+
+	dir := filepath.Join(h.Dir, "locks")
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, err
+	}
+
+	sum := sha256.Sum256([]byte(k.Project.Dir + "\x00" + string(k.Name)))
+
+	return lockedfile.MutexAt(filepath.Join(dir, "sign-in-"+hex.EncodeToString(sum[:8])+".lock")).Lock()
+}
+
+// AuthClient returns the client for the authorization server that a server names. It only allows public addresses, unless
+// the server itself is in a private network.
+func AuthClient(base *http.Client, userAgent string, at *url.URL) *http.Client {
+	c := safehttp.NewClient(safehttp.Options{AllowPrivate: IsPrivate(at.Hostname()), Timeout: requestTimeout, UserAgent: userAgent, Proxy: http.ProxyFromEnvironment})
+	if base != nil && base.Transport != nil && IsPrivate(at.Hostname()) {
+		c.Transport = base.Transport
+	}
+
+	return c
+}
+
+// IsPrivate reports whether a host is this machine or in a private network.
+func IsPrivate(host string) bool {
+	addrs := []netip.Addr{}
+	if ip, err := netip.ParseAddr(host); err == nil {
+		addrs = append(addrs, ip)
+	} else if list, err := net.DefaultResolver.LookupNetIP(context.Background(), "ip", host); err == nil {
+		addrs = list
+	}
+
+	for _, a := range addrs {
+		if a = a.Unmap(); a.IsLoopback() || a.IsPrivate() {
+			return true
+		}
+	}
+
+	return false
+}
