@@ -24,7 +24,7 @@ var singletons = []struct {
 	{`^'\\''$`, []string{"lib/shell"}, "use shell.Quote or shell.QuotePOSIX"},
 	{`%\.\df ?[kKMG]i?B\b`, []string{"lib/human"}, "use human.Bytes"},
 	{`json:"(bom-ref|bomFormat)`, []string{"format/cyclonedx", "format/findings/imported"}, "use the types of format/cyclonedx"},
-	{`^(require|import)$|import\\[sb]`, []string{"format/imports", "engine/scan", "hub", "engine/packages"}, "use imports.Node or imports.Python"},
+	{`require\\\(|(import|from)\\[sb]|^__import__$`, []string{"format/imports", "engine/scan/code", "engine/scan/malware", "engine/scan/text"}, "use imports.Node or imports.Python"},
 	{`^CVSS:\d`, []string{"format/osv"}, "use osv.CVSS"},
 }
 
@@ -95,7 +95,8 @@ func TestFilesAreReplacedByAtomicfile(t *testing.T) {
 // A loop that sleeps and sends requests is a retry, and a loop that compares characters with both quotes splits words.
 func TestLoopsAreShared(t *testing.T) {
 	for _, f := range functions(t, "cmd", "internal") {
-		if f.mentions("StatusTooManyRequests") && len(f.callsOf("core.Sleep", "time.Sleep", "time.After")) > 0 {
+		// The bridge reopens a stream for as long as a session lasts, which is no retry of a request.
+		if f.dir != "internal/engine/transport" && f.mentions("StatusTooManyRequests") && len(f.callsOf("core.Sleep", "time.Sleep", "time.After")) > 0 {
 			f.report(t, f.decl, "use retry.Policy")
 		}
 

@@ -11,6 +11,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/sandbox"
 	"github.com/mcphub/mcphub/internal/engine/transport"
 	"github.com/mcphub/mcphub/internal/engine/values"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
 // BrowserSetting is the setting that mcpm gives packages that start a browser.
@@ -73,7 +74,7 @@ func (ln *Launcher) provideBrowser(s *transport.Server, browser string) error {
 			s.Sandbox.Mounts = append(s.Sandbox.Mounts, sandbox.Mount{Path: filepath.Dir(browser)})
 		}
 
-		text := "#!/bin/sh\nexec '" + strings.ReplaceAll(browser, "'", `'\''`) + "' --no-sandbox --headless --disable-background-networking \"$@\"\n"
+		text := "#!/bin/sh\nexec " + shell.QuotePOSIX(browser) + " --no-sandbox --headless --disable-background-networking \"$@\"\n"
 
 		script, err := ln.provide(s.Sandbox, browsers["linux"][0], "google-chrome-stable", text, 0o755)
 		if err != nil {

@@ -179,7 +179,7 @@ func pythonImports(text string, found func(name string, at int)) (static bool) {
 			report(words[1], start)
 		case words[0] == "import":
 			for i := 1; i < len(words) && words[i][0] != '#'; i++ {
-				if words[i-1] != "as" {
+				if words[i] != "as" && words[i-1] != "as" {
 					report(words[i], start)
 				}
 			}

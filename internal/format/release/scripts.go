@@ -15,8 +15,7 @@ var powershell string
 // Shell returns a script for Linux and macOS that downloads mcpm from base and verifies it. With a registry, mcpm then uses
 // that hub, unless it has settings already.
 func Shell(base, registry string) string {
-	quote := func(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
-	return strings.NewReplacer("'@BASE@'", quote(base), "'@SETTINGS@'", quote(settings(registry))).Replace(shell)
+	return strings.NewReplacer("'@BASE@'", shell.QuotePOSIX(base), "'@SETTINGS@'", shell.QuotePOSIX(settings(registry))).Replace(shell)
 }
 
 // PowerShell is like Shell, for Windows.

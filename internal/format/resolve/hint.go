@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
 // maxHints is the maximum number of suggestions, and maxTried the number of requirements that are changed to find them.
@@ -150,7 +151,7 @@ func (f *failed) command(root int, changed Root) string {
 		}
 
 		if strings.ContainsAny(word, " <>|*~&;()$`\"'\\") {
-			word = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+			word = shell.QuotePOSIX(word)
 		}
 
 		words = append(words, word)

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -64,13 +63,23 @@ func (n Contents) String() string {
 // Write writes a temporary file and renames it at the end: a file of that name is always whole. Without partial it
 // fails when a bundle is missing.
 func Write(ctx context.Context, from Source, path string, partial bool) (n Contents, err error) {
-	f, err := os.CreateTemp(filepath.Dir(path), ".backup-*")
-	if err != nil {
+	started := false
+
+	err = atomicfile.Write(path, 0o600, func(w io.Writer) error {
+		started = true
+		n, err = writeArchive(ctx, from, w, partial)
+
+		return err
+	})
+	if err != nil && !started {
 		return n, core.Errorf(core.Unavailable, "cannot write to the directory of %s: %v", path, err)
 	}
-	defer atomicfile.Discard(f)
 
-	zip := gzip.NewWriter(f)
+	return n, err
+}
+
+func writeArchive(ctx context.Context, from Source, w io.Writer, partial bool) (n Contents, err error) {
+	zip := gzip.NewWriter(w)
 
 	out := tar.NewWriter(zip)
 	if err := addRecords(ctx, from, out); err != nil {
@@ -100,7 +109,7 @@ func Write(ctx context.Context, from Source, path string, partial bool) (n Conte
 		return n, fmt.Errorf("write backup: %w", err)
 	}
 
-	return n, atomicfile.Commit(f, path, filepath.Dir(path))
+	return n, nil
 }
 
 // incomplete is the error of a backup that would lack bundles.

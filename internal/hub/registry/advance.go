@@ -3,10 +3,10 @@ package registry
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/mcphub/mcphub/internal/core"
 	"github.com/mcphub/mcphub/internal/format/manifest"
+	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 // advance moves a submitted version through its stages to published, in review, or rejected, in one transaction, and completes the
@@ -101,12 +101,5 @@ func (s *Service) facts(ctx context.Context, w *Work) (*core.Server, error) {
 	return &srv, nil
 }
 
-// short truncates a message to 500 characters, the limit of the official API for status messages.
-func short(message string) string {
-	const most = 500
-	if len(message) <= most {
-		return message
-	}
-
-	return strings.ToValidUTF8(message[:most-3], "") + "..."
-}
+// short truncates a message to 500 bytes, the limit of the official API for status messages.
+func short(message string) string { return human.Shorten(message, 500-len("...")) }

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"fmt"
 	"maps"
 	"net/url"
 	"slices"
@@ -69,17 +68,6 @@ func engineLabel(e string) string {
 	}
 
 	return e
-}
-
-func formatBytes(n int64) string {
-	switch {
-	case n < 1024:
-		return fmt.Sprintf("%d bytes", n)
-	case n < 1<<20:
-		return fmt.Sprintf("%.1f KiB", float64(n)/1024)
-	}
-
-	return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20))
 }
 
 // placeLabel returns what a configuration file is used for: "macOS", "Projects on Linux".

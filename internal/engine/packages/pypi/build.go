@@ -20,6 +20,7 @@ import (
 	"github.com/mcphub/mcphub/internal/engine/packages/pypi/wheel"
 	"github.com/mcphub/mcphub/internal/engine/store/contentstore"
 	"github.com/mcphub/mcphub/internal/format/pep508"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 )
 
 // compiled is the start of the IDs of built wheels in the store. Count it up if builds give other files.
@@ -307,8 +308,8 @@ func writePrograms(site, bin string) error {
 			module, function, _ := strings.Cut(strings.TrimSpace(at), ":")
 
 			name = path.Base(strings.TrimSpace(name))
-			program := fmt.Sprintf("#!/bin/sh\nexec '%s' -c 'import sys, %s as m; sys.argv[0] = \"%s\"; sys.exit(m.%s())' \"$@\"\n",
-				strings.ReplaceAll(filepath.Join(bin, "python"), "'", `'\''`), module, name, function)
+			program := fmt.Sprintf("#!/bin/sh\nexec %s -c 'import sys, %s as m; sys.argv[0] = \"%s\"; sys.exit(m.%s())' \"$@\"\n",
+				shell.QuotePOSIX(filepath.Join(bin, "python")), module, name, function)
 
 			if err := writeNew(filepath.Join(bin, name), program); err != nil {
 				return err

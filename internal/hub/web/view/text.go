@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"strings"
 	"unicode"
+
+	"github.com/mcphub/mcphub/internal/lib/human"
 )
 
 // maxQuery is the length of the longest search, in bytes.
@@ -33,12 +35,7 @@ func CleanQuery(q string) string {
 
 // OneLine makes one line of at most n characters of a text.
 func OneLine(s string, n int) string {
-	s = strings.Join(strings.Fields(s), " ")
-	if r := []rune(s); len(r) > n {
-		return strings.TrimRight(string(r[:n-1]), " ,.;:") + "…"
-	}
-
-	return s
+	return human.FitWords(strings.Join(strings.Fields(s), " "), n)
 }
 
 // ServerName reads a server's name from an address, in any spelling.

@@ -14,6 +14,7 @@ import (
 	"github.com/mcphub/mcphub/internal/lib/human"
 	"github.com/mcphub/mcphub/internal/lib/lazyregexp"
 	"github.com/mcphub/mcphub/internal/lib/progress"
+	"github.com/mcphub/mcphub/internal/lib/shell"
 	"github.com/mcphub/mcphub/internal/mcpm/nameref"
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
@@ -79,7 +80,7 @@ func (o *options) command(in installIn) string {
 	words = append(words, in.Name)
 	for i, w := range words {
 		if !plainRE.MatchString(w) {
-			words[i] = "'" + strings.ReplaceAll(w, "'", `'\''`) + "'" // quoted for a shell, because ranges can contain >
+			words[i] = shell.QuotePOSIX(w) // quoted for a shell, because ranges can contain >
 		}
 	}
 

@@ -243,11 +243,11 @@ func (o *publishOptions) prepare(ctx context.Context, p *parcel) (err error) {
 	}
 
 	if p.archive != nil {
-		o.step("bundle", "%s, %s, %s", core.Plural(len(p.files), "file"), human.Bytes(p.bundle.Size), p.bundle.Integrity[:20]+"...")
+		o.step("bundle", "%s, %s, %s", core.Plural(len(p.files), "file"), human.Bytes(p.bundle.Size), human.Shorten(p.bundle.Integrity, 20))
 	}
 
 	if p.image != nil {
-		o.step("image", "%s, %s, %s", core.Plural(len(p.files), "file"), strings.Join(p.image.Platforms, " and "), p.image.Digest[:19]+"...")
+		o.step("image", "%s, %s, %s", core.Plural(len(p.files), "file"), strings.Join(p.image.Platforms, " and "), human.Shorten(p.image.Digest, 19))
 	} else if p.reference != "" {
 		o.step("image", "%s", p.reference)
 	}
@@ -370,7 +370,7 @@ func (o *publishOptions) preview(p *parcel) error {
 	}
 
 	for _, f := range p.files {
-		o.IO.Printf("%9s  %s\n", human.Bytes(f.Size), progress.Clean(f.Path))
+		o.IO.Printf("%10s  %s\n", human.Bytes(f.Size), progress.Clean(f.Path))
 	}
 
 	o.IO.Notef("Nothing was published (--dry-run).\n")

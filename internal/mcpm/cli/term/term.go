@@ -162,7 +162,7 @@ func CutWords(s string, width int) string {
 	}
 
 	if i := strings.LastIndexByte(cut, ' '); i > 0 {
-		cut = strings.TrimRight(cut[:i], " ,;:") + "..."
+		cut = strings.TrimRight(cut[:i], " ,;:") + "..." // Cut has measured the text in columns of the terminal.
 	}
 
 	return cut
